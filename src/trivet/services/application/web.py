@@ -14,10 +14,11 @@ import time
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
+from urllib.parse import urljoin, urlsplit, urlunsplit
 
 from trivet.health.config import NodeConfig
 from trivet.health.external import Deadline, NoAnswer, http_get
-from trivet.health.http import exchange
+from trivet.health.http import Response, exchange
 from trivet.node.command import run_command
 from trivet.node.errors import AgentError
 from trivet.services.application.contract import INSTANCES, SOCKETS
@@ -32,6 +33,8 @@ TAKEN_SECONDS = 30.0
 DRAINED_SECONDS = 90.0
 """Longer than nginx lets its old workers live (``nginx_worker_shutdown_timeout_seconds``)."""
 PAGE_SECONDS = 60.0
+REDIRECTS = 3
+"""Followed within the host. A Magento sends its visitors to HTTPS before it makes any page."""
 POLL_SECONDS = 0.05
 WHICH = "/trivet-instance"
 LOCAL_ONLY = "if ($server_addr != 127.0.0.1) { return 404; }"
@@ -158,8 +161,7 @@ def _warm_one(instance: Instance) -> list[Warmed]:
         if time.monotonic() > end:
             raise AgentError(f"nginx does not offer {instance.name}")
         time.sleep(POLL_SECONDS)
-    headers = visitor_headers(instance)
-    return [_ask(place, path, headers) for path in _pages(instance)]
+    return _pages(instance, place)
 
 
 def _listens(place: Path) -> bool:
@@ -184,25 +186,37 @@ def visitor_headers(instance: Instance) -> dict[str, str]:
 
 def visit(instance: Instance, config: NodeConfig) -> list[Warmed]:
     """Ask what serves for the same pages, as a proxy does."""
-    place, headers = (config.address, config.terms[NGINX_PORT]), visitor_headers(instance)
-    return [_ask(place, path, headers) for path in _pages(instance)]
+    return _pages(instance, (config.address, config.terms[NGINX_PORT]))
 
 
-def _pages(instance: Instance) -> list[str]:
-    return list(dict.fromkeys((*instance.warm_up, instance.health_page)))
+def _pages(instance: Instance, place: Path | tuple[str, int]) -> list[Warmed]:
+    """No proxy follows a redirect of the health page."""
+    paths = dict.fromkeys((*instance.warm_up, instance.health_page))
+    headers = visitor_headers(instance)
+    return [_ask(place, path, headers, 0 if path == instance.health_page else REDIRECTS) for path in paths]
 
 
-def _ask(place: Path | tuple[str, int], path: str, headers: Mapping[str, str]) -> Warmed:
-    began = time.monotonic()
+def _ask(place: Path | tuple[str, int], path: str, headers: Mapping[str, str], redirects: int) -> Warmed:
+    began, url = time.monotonic(), f"http://{headers['Host']}{path}"
     try:
-        family, address = (socket.AF_UNIX, str(place)) if isinstance(place, Path) else (socket.AF_INET, place)
-        with socket.socket(family, socket.SOCK_STREAM) as connection:
-            connection.settimeout(PAGE_SECONDS)
-            connection.connect(address)
-            answer = exchange(connection, "GET", path, headers)
+        answer = _get(place, path, headers)
+        for _ in range(redirects):
+            target = urlsplit(url := urljoin(url, answer.location))
+            if answer.status // 100 != 3 or target.netloc != headers["Host"]:
+                break
+            page = urlunsplit(("", "", target.path or "/", target.query, ""))
+            answer = _get(place, page, {**headers, "X-Forwarded-Proto": target.scheme})
     except (OSError, ValueError, NoAnswer) as problem:
         return Warmed(path, 0, round(time.monotonic() - began, 3), str(problem) or type(problem).__name__)
     return Warmed(path, answer.status, round(time.monotonic() - began, 3))
+
+
+def _get(place: Path | tuple[str, int], path: str, headers: Mapping[str, str]) -> Response:
+    family, address = (socket.AF_UNIX, str(place)) if isinstance(place, Path) else (socket.AF_INET, place)
+    with socket.socket(family, socket.SOCK_STREAM) as connection:
+        connection.settimeout(PAGE_SECONDS)
+        connection.connect(address)
+        return exchange(connection, "GET", path, headers)
 
 
 def serve(instance: Instance, config: NodeConfig) -> float:
