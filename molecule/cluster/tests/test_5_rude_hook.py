@@ -38,9 +38,9 @@ def rude(shop: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
     for page in ("index.php", "health_check.php"):
         edit(folder / "pub" / page, "declare(strict_types=1);", f"declare(strict_types=1);\n{CLOSED}")
     app = folder / ".magento.app.yaml"
-    edit(app, "php bin/store build", f"php bin/store build\n        {BUILT}\n        date +%s%N >init/build")
-    edit(app, "php bin/store deploy", "bin/hook deploy")
-    edit(app, "php bin/store index:ensure", "bin/hook post_deploy")
+    edit(app, "php bin/store build", f"php bin/store build\n        {BUILT}")
+    edit(app, "php bin/store deploy", "vendor/bin/ece-tools run scenario/deploy.xml")
+    edit(app, "php bin/store index:ensure", "vendor/bin/ece-tools post-deploy")
     edit(folder / ".trivet.yaml", "        hold: php bin/store setup:db:status\n", "")
     return folder
 
@@ -84,6 +84,38 @@ def test_it_goes_live_and_no_request_fails(environment: Environment, rude: Path,
     leaves_nothing(nodes)
 
 
+def orders_have_note(node: Host) -> bool:
+    where = "TABLE_NAME = 'store_order' AND COLUMN_NAME = 'note'"
+    return node.check_output("mariadb -Ne %s", f"SELECT 1 FROM information_schema.COLUMNS WHERE {where}") == "1"
+
+
+def test_a_new_column_needs_neither_upgrade_nor_static_content(
+    environment: Environment, rude: Path, nodes: list[Host]
+) -> None:
+    before = static(nodes), nodes[0].check_output(f"cat {SHARED}/var/upgraded")
+    nodes[0].check_output(f"touch {SHARED}/var/wants-note")
+    _, done = under_load(environment, rude, "rude-column")
+    nodes[0].check_output(f"rm {SHARED}/var/wants-note")
+    assert "extend" in done.steps and "hold" not in done.steps
+    assert all(map(orders_have_note, nodes))
+    assert (static(nodes), nodes[0].check_output(f"cat {SHARED}/var/upgraded")) == before
+    is_open(nodes)
+    leaves_nothing(nodes)
+
+
+def test_a_column_goes_while_requests_wait(environment: Environment, rude: Path, nodes: list[Host]) -> None:
+    """That is told before. The hook also makes a store, for which the static content is made anew."""
+    before, told = static(nodes), []
+    nodes[0].check_output(f"touch {SHARED}/var/wants-store")
+    done = deploy(environment, rude, lambda event: told.append(getattr(event, "text", "")))
+    nodes[0].check_output(f"rm {SHARED}/var/wants-store")
+    decided = told.index("requests wait for the hook: store_order changes or loses the column note")
+    assert told[decided + 1].startswith("expect them to wait about")
+    assert "hold" in done.steps and not any(map(orders_have_note, nodes))
+    assert len(static(nodes)) == 1 and static(nodes) != before
+    is_open(nodes)
+
+
 @pytest.mark.parametrize(
     "step",
     ["closed", "static", "cleaned", *(pytest.param(step, marks=LONG) for step in ("crons", "settings", "schema"))],
@@ -92,6 +124,8 @@ def test_one_that_fails_leaves_the_shop_open(
     environment: Environment, rude: Path, nodes: list[Host], fails_at: Host, step: str
 ) -> None:
     was = serving(nodes), static(nodes)
+    if step == "static":
+        (rude / "pub" / "more.css").write_text("p {}")
     fails_at.check_output(f"echo {step} >{FAILS_AT}; chmod 644 {FAILS_AT}")
     with pytest.raises(TrivetError, match=r"deploy hook failed with status code 1: .*\[error\] the step"):
         deploy(environment, rude)

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from trivet.ansible.variables import variables_of
@@ -59,12 +59,19 @@ class Ready:
 
 @contextmanager
 def ready(
-    environment: Environment, deploys: Deploys, source: Source, say: Say, *, leave_data: bool = False
+    environment: Environment,
+    deploys: Deploys,
+    source: Source,
+    say: Say,
+    *,
+    leave_data: bool = False,
+    full: bool = False,
 ) -> Iterator[Ready]:
     """Check the project, build its release and plan the deploy. Nothing of the environment is touched.
 
     Args:
         leave_data: the release may leave data of the one that serves behind unused.
+        full: requests wait for the deploy hook, and nothing of it is left out.
         say: takes each line of the log.
 
     Raises:
@@ -72,7 +79,8 @@ def ready(
     """
     with source.opened(environment, say) as opened:
         settings = build_settings(environment)
-        yield planned(environment, deploys, opened, settings, say, leave_data=leave_data)
+        made = planned(environment, deploys, opened, settings, say, leave_data=leave_data)
+        yield replace(made, plan=replace(made.plan, hold="always")) if full else made
 
 
 def planned(

@@ -21,6 +21,12 @@ from trivet.errors import InputError
 from trivet.model import Environment
 
 Work = Callable[[Deploys], DeployReport]
+Full = Annotated[
+    bool,
+    typer.Option(
+        "--full", help="Have ece-tools run setup:upgrade and make static content in any case. Requests wait meanwhile."
+    ),
+]
 
 
 def deploy(
@@ -41,6 +47,7 @@ def deploy(
         ),
     ] = False,
     resume: Annotated[bool, typer.Option("--resume", help="Go on with the deploy that was broken off.")] = False,
+    full: Full = False,
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
@@ -66,11 +73,12 @@ def deploy(
             _run(environment, output, deploys, lambda bound: bound.resume(), beside)
             return
         source = Source.built(release) if release else Source.named(what, application)
-        _deploy(environment, output, deploys, source, beside, plan=plan, yes=yes, leave_data=leave_data)
+        _deploy(environment, output, deploys, source, beside, plan=plan, yes=yes, leave_data=leave_data, full=full)
 
 
 def redeploy(
     env: OnlyEnv,
+    full: Full = False,
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
@@ -89,7 +97,7 @@ def redeploy(
     if json and not (plan or yes):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
     with Deploys(environment) as deploys:
-        _deploy(environment, output, deploys, Source.built(deploys.serving()), beside, plan=plan, yes=yes)
+        _deploy(environment, output, deploys, Source.built(deploys.serving()), beside, plan=plan, yes=yes, full=full)
 
 
 def _deploy(
@@ -101,10 +109,11 @@ def _deploy(
     *,
     plan: bool,
     yes: bool,
+    full: bool,
     leave_data: bool = False,
 ) -> None:
     """Show the plan, ask, and do it."""
-    with ready(environment, deploys, source, lambda line: _say(output, line), leave_data=leave_data) as made:
+    with ready(environment, deploys, source, lambda line: _say(output, line), leave_data=leave_data, full=full) as made:
         if plan or not yes:
             show_plan(output, made.plan)
         if plan:

@@ -3,10 +3,8 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
-from pathlib import Path
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from trivet.agent.journal import OPEN_STATES
@@ -15,7 +13,6 @@ from trivet.deploy.compose import Composed, check_runtime, compose
 from trivet.deploy.plan import (
     DEPLOY,
     ROLLBACK,
-    UNDONE_UNTIL,
     Data,
     DeployPlan,
     DeployStep,
@@ -25,10 +22,11 @@ from trivet.deploy.plan import (
     other_change,
 )
 from trivet.deploy.room import no_room
+from trivet.deploy.run import DeployReport, DeployRun, Work
 from trivet.deploy.source import Opened, Source
-from trivet.deploy.steps import IN_FLIGHT_SECONDS, DeploySteps
-from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, TrivetError
-from trivet.model import Environment, Node
+from trivet.deploy.steps import DeploySteps
+from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld
+from trivet.model import Node
 from trivet.remote import Nodes, observe
 from trivet.rotation.plan import Refusal
 from trivet.rotation.priorities import core_priorities
@@ -41,44 +39,6 @@ from trivet.run.lease import Lease, lease_holder
 from trivet.run.opened import OnNodes
 from trivet.run.steps import ChangeUnderWay, words
 from trivet.services.application.contract import is_own
-
-
-@dataclass(slots=True)
-class DeployReport:
-    """What was done. Seconds are wall clock, by step in ``steps``.
-
-    Attributes:
-        journal: this machine's copy.
-        held_seconds: how long requests waited; None when none had to.
-        lost: nodes that were lost meanwhile, and how that showed.
-    """
-
-    plan: DeployPlan
-    journal: Path
-    seconds: float = 0.0
-    steps: dict[str, float] = field(default_factory=dict)
-    held_seconds: float | None = None
-    lost: dict[str, str] = field(default_factory=dict)
-
-    def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
-        return {
-            "release": self.plan.release,
-            "instance": self.plan.instance,
-            "seconds": round(self.seconds, 1),
-            "held_seconds": self.held_seconds,
-            "steps": self.steps,
-            "lost": self.lost,
-            "journal": str(self.journal),
-        }
-
-
-@dataclass(frozen=True, slots=True)
-class _Work:
-    """What the steps of one deploy need. Without a release it is one that the nodes have."""
-
-    composed: Composed | None = None
-    release: Release | None = None
 
 
 class Deploys(OnNodes):
@@ -251,7 +211,7 @@ class Deploys(OnNodes):
             refusals = (*self._refusals(nodes), *no_room((release, *composed.beside), listed, plan.nodes))
             plan = replace(plan, before=self._current(listed), refusals=refusals)
             refuse(plan)
-            return self._begun(nodes, lease, plan, _Work(composed, release))
+            return self._begun(nodes, lease, plan, Work(composed, release))
 
     def rollback(self, instance: str = "") -> DeployReport:
         """Go back to the instance that served before, or to a named one, without a deploy hook.
@@ -266,7 +226,7 @@ class Deploys(OnNodes):
             if broken_off is not None:
                 return self._taken_back(nodes, lease, broken_off)
             plan = self._plan_back(nodes, instance)
-            return self._begun(nodes, lease, plan, _Work())
+            return self._begun(nodes, lease, plan, Work())
 
     def _plan_back(self, nodes: Nodes, instance: str) -> DeployPlan:
         listed = self._listed(nodes)
@@ -323,6 +283,7 @@ class Deploys(OnNodes):
             plan = _plan_of(journal)
             standing = Standing.of(journal.lines)
             journal.write("resumed", majority=True, owner=self._owner)
+            self._end_short_hold(nodes, standing)
             remaining = standing.remaining(plan.steps)
             if {DeployStep.SHIP, DeployStep.PREPARE} & set(remaining) and plan.kind == DEPLOY:
                 # Nothing of it can be seen, and what it runs with is not in the journal, since it has secrets.
@@ -331,7 +292,7 @@ class Deploys(OnNodes):
                     f"the {plan.purpose} had changed nothing yet, and was taken back",
                     f"trivet deploy {self._environment.label} again",
                 )
-            return self._run(nodes, lease, journal, plan, _Work(), remaining, held=standing.held)
+            return self._run(nodes, lease, journal, plan, Work(), remaining, held=standing.held)
 
     def check_open(self) -> None:
         """Refuse when there is nothing to go on with.
@@ -366,7 +327,7 @@ class Deploys(OnNodes):
                 return Journal.reopened(self._environment.label, item["id"], copies)
         return None
 
-    def _begun(self, nodes: Nodes, lease: Lease, plan: DeployPlan, work: _Work) -> DeployReport:
+    def _begun(self, nodes: Nodes, lease: Lease, plan: DeployPlan, work: Work) -> DeployReport:
         if self._stop.by:
             raise ChangeStopped(f"stopped by {self._stop.by} before anything was touched")
         journal = Journal.begin(self._environment.label, self._owner, NodeJournals(nodes))
@@ -379,7 +340,7 @@ class Deploys(OnNodes):
         lease: Lease,
         journal: Journal,
         plan: DeployPlan,
-        work: _Work,
+        work: Work,
         remaining: list[DeployStep],
         *,
         held: bool | None,
@@ -387,9 +348,8 @@ class Deploys(OnNodes):
         self._listener(RunBegan(journal.id, plan.purpose, plan.to_dict()))
         under_way = ChangeUnderWay(lease, journal, self._listener, self._stop)
         with core_priorities(self._environment).lower_runner_priority():
-            run = _Run(
-                self._environment, plan, work, under_way, DeploySteps(self._environment, nodes, self._owner, self._tell)
-            )
+            steps = DeploySteps(self._environment, nodes, self._owner, self._tell)
+            run = DeployRun(plan, work, under_way, steps, lambda: changes(NodeJournals(nodes).summaries()))
             run.held = held
             try:
                 if not Standing.of(journal.lines).ended:
@@ -405,7 +365,7 @@ class Deploys(OnNodes):
             raise run.problem
         return report
 
-    def _failed(self, nodes: Nodes, journal: Journal, plan: DeployPlan, run: _Run, error: BaseException) -> None:
+    def _failed(self, nodes: Nodes, journal: Journal, plan: DeployPlan, run: DeployRun, error: BaseException) -> None:
         """Undo what no customer has seen; else leave it to be gone on with. A runner that is killed gets here never.
 
         Without the lease nothing is undone: whoever has it by now may be at the same nodes.
@@ -434,6 +394,7 @@ class Deploys(OnNodes):
         """Take a deploy that was broken off back."""
         plan, standing = _plan_of(journal), Standing.of(journal.lines)
         journal.write("resumed", majority=True, owner=self._owner)
+        self._end_short_hold(nodes, standing)
         if standing.may_be_undone or plan.before is None:
             if plan.before is None and not standing.may_be_undone:
                 raise InputError(
@@ -452,126 +413,14 @@ class Deploys(OnNodes):
         if standing.held:
             DeploySteps(self._environment, nodes, self._owner, self._tell).release()
         journal.write("rolled back", by=self._owner)
-        return self._begun(nodes, lease, back, _Work())
+        return self._begun(nodes, lease, back, Work())
+
+    def _end_short_hold(self, nodes: Nodes, standing: Standing) -> None:
+        if standing.is_extending:
+            DeploySteps(self._environment, nodes, self._owner, self._tell).release()
 
     def _tell(self, node: str, text: str) -> None:
         self._listener(Progressed(node, text))
-
-
-class _Run:
-    """The steps of one deploy, one after the other."""
-
-    def __init__(
-        self, environment: Environment, plan: DeployPlan, work: _Work, under_way: ChangeUnderWay, steps: DeploySteps
-    ) -> None:
-        self._environment = environment
-        self._plan = plan
-        self._work = work
-        self._under_way = under_way
-        self._steps = steps
-        self._began = time.monotonic()
-        self._seconds: dict[str, float] = {}
-        self._hold_began: float | None = None
-        self._hold_ended: float | None = None
-        self.held: bool | None = None
-        self.beyond_return = False
-        self.problem: TrivetError | None = None
-        """A post-deploy hook that failed: the release is live all the same."""
-
-    def through(self, remaining: list[DeployStep]) -> None:
-        """Do the steps.
-
-        Raises:
-            TrivetError: one failed, or it was stopped.
-        """
-        # On the way already: what may have been seen is not undone by itself.
-        self.beyond_return = UNDONE_UNTIL not in remaining
-        for step in remaining:
-            if step in (DeployStep.HOLD, DeployStep.RELEASE) and not self.held:
-                continue
-            self._under_way.check_lease(step)
-            self._heed_stop(step)
-            self.beyond_return = self.beyond_return or step == UNDONE_UNTIL
-            self._under_way.begin(step, majority=step in (DeployStep.HOOK, DeployStep.RECORD))
-            self._seconds[step] = self._under_way.do(step, self._works()[step])
-
-    def _heed_stop(self, before: DeployStep) -> None:
-        """Stop where nothing is half-done: up to the record it is undone, and later it is short."""
-        if before not in (DeployStep.SWITCH, DeployStep.RELEASE) and (by := self._under_way.stopped_by()):
-            raise ChangeStopped(f"stopped by {by} before {before}", f"trivet deploy {self._plan.label} --resume")
-
-    def _works(self) -> Mapping[DeployStep, Callable[[], None]]:
-        instance = self._plan.instance
-        return {
-            DeployStep.SHIP: self._ship,
-            DeployStep.PREPARE: self._prepare,
-            DeployStep.ASK: self._ask,
-            DeployStep.HOLD: self._hold,
-            DeployStep.REST: self._steps.rest,
-            DeployStep.WORK: self._steps.work,
-            DeployStep.HOOK: lambda: self._hook("deploy"),
-            DeployStep.TAKE: lambda: self._steps.take(
-                instance, self._plan.hook_node, is_return=self._plan.kind == ROLLBACK
-            ),
-            DeployStep.WARM: lambda: self._steps.warm(instance),
-            DeployStep.RECORD: lambda: self._steps.record(instance),
-            DeployStep.SWITCH: lambda: self._steps.switch(instance, at_once=bool(self.held)),
-            DeployStep.RELEASE: self._release,
-            DeployStep.POST_DEPLOY: self._post_deploy,
-            DeployStep.RETIRE: lambda: self._steps.retire(instance),
-            DeployStep.VERDICT: self._steps.verdict,
-        }
-
-    def _ship(self) -> None:
-        assert self._work.release is not None and self._work.composed is not None
-        for release in (self._work.release, *self._work.composed.beside):
-            self._steps.ship(release.name, release.archive, release.sha256)
-
-    def _prepare(self) -> None:
-        if self._work.composed is None:
-            self._steps.restore(self._plan.instance)
-            return
-        self._steps.prepare(self._work.composed.instance, self._work.composed.accounts)
-
-    def _ask(self) -> None:
-        self.held, why = self._steps.ask(self._plan.instance, self._plan.hold, self._plan.before)
-        for instance, hold in self._plan.beside.items():
-            if not self.held:
-                self.held, why = self._steps.ask(instance, hold, self._plan.before)
-        self._under_way.journal.write("decided", hold=self.held, reason=why)
-        self._under_way.listener(Noted(f"requests {'wait for' if self.held else 'do not wait for'} the hook: {why}"))
-
-    def _hold(self) -> None:
-        self._hold_began = time.monotonic()
-        if left := self._steps.hold():
-            raise ChangeHalted(
-                f"{left} requests were still in flight after {IN_FLIGHT_SECONDS:.0f} s, and the hook would change the "
-                f"database below them",
-                f"trivet-agent proxy sessions web, on each node; then deploy to {self._plan.label} again",
-            )
-
-    def _hook(self, hook: str) -> None:
-        self._steps.hook(self._plan.instance, hook, self._plan.hook_node)
-
-    def _release(self) -> None:
-        self._steps.release()
-        self._hold_ended = time.monotonic()
-
-    def _post_deploy(self) -> None:
-        try:
-            self._hook("post_deploy")
-        except TrivetError as error:
-            self.problem = error
-            self._under_way.journal.write("note", text=error.message)
-            self._under_way.listener(Noted(f"W: {error.message} (the new release is live)"))
-
-    def report(self, journal: Path) -> DeployReport:
-        """What was done."""
-        held = None
-        if self._hold_began is not None and self._hold_ended is not None:
-            held = round(self._hold_ended - self._hold_began, 2)
-        seconds = time.monotonic() - self._began
-        return DeployReport(self._plan, journal, seconds, dict(self._seconds), held, self._steps.lost)
 
 
 def _plan_of(journal: Journal) -> DeployPlan:

@@ -22,7 +22,9 @@ class DeployStep(StrEnum):
     SHIP = "ship"
     PREPARE = "prepare"
     ASK = "ask"
+    STATIC = "static"
     REST = "rest"
+    EXTEND = "extend"
     HOLD = "hold"
     HOOK = "hook"
     TAKE = "take"
@@ -42,6 +44,8 @@ WHAT_HAPPENS: Mapping[DeployStep, str] = {
         "databases and folders are made; the new instance starts beside the old one and answers real pages"
     ),
     DeployStep.ASK: "the new release is asked whether requests must wait for its deploy hook",
+    DeployStep.STATIC: "static content is taken over, or made anew where its sources differ (only with ece-tools)",
+    DeployStep.EXTEND: "new tables, columns and keys are added in a short hold (only when that is all that changes)",
     DeployStep.HOLD: "new requests wait in every HAProxy; those in flight end (only when the release asked for it)",
     DeployStep.REST: "crons and workers of the old instance end, within their limits",
     DeployStep.HOOK: "the deploy hook runs on one node; what it writes is seen by the new release alone",
@@ -158,11 +162,18 @@ class Standing:
         ended: the steps that were done.
         held: whether requests were to wait; None while it was not asked.
         switched: nodes that serve the new instance, or may.
+        begun: the steps that were begun.
     """
 
     ended: frozenset[DeployStep]
     held: bool | None
     switched: bool
+    begun: frozenset[DeployStep] = frozenset()
+
+    @property
+    def is_extending(self) -> bool:
+        """Whether requests may be left in the short hold of the step *extend*."""
+        return DeployStep.EXTEND in self.begun - self.ended
 
     @property
     def may_be_undone(self) -> bool:
@@ -174,19 +185,23 @@ class Standing:
         """Read a journal."""
         ended: set[DeployStep] = set()
         held: bool | None = None
-        switched = False
+        begun: set[DeployStep] = set()
         for line in lines:
             if line["kind"] == "end":
                 ended.add(DeployStep(line["step"]))
             elif line["kind"] == "decided":
                 held = bool(line["hold"])
-            elif line["kind"] == "begin" and line["step"] == DeployStep.RECORD:
-                switched = True
-        return cls(frozenset(ended), held, switched)
+            elif line["kind"] == "begin":
+                begun.add(DeployStep(line["step"]))
+        return cls(frozenset(ended), held, DeployStep.RECORD in begun, frozenset(begun))
 
     def remaining(self, steps: Sequence[DeployStep]) -> list[DeployStep]:
-        """The steps that are left. A hold lives in the memory of the proxies: it is begun anew."""
-        left = [step for step in steps if step not in self.ended]
+        """The steps that are left. A hold lives in the memory of the proxies: it is begun anew.
+
+        Before hold and hook the release is asked again: only the database knows how much was added to it.
+        """
+        again = () if self.begun & {DeployStep.HOLD, DeployStep.HOOK} else (DeployStep.ASK, DeployStep.EXTEND)
+        left = [step for step in steps if step not in self.ended or step in again]
         if self.held and DeployStep.RELEASE in left and DeployStep.HOLD not in left:
             left.insert(0, DeployStep.HOLD)
         return left

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.deploy.database import Account, accounts_script
+from trivet.deploy.wait import Decision, decision_of, listed
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.health.findings import State
 from trivet.model import Environment, Node
@@ -34,8 +35,8 @@ SERVING = ("web", "application")
 UPGRADE_NEEDED = 2
 """Exit code of Magento's ``setup:db:status`` and ``app:config:status`` (2.4.7, DbStatusCommand)."""
 DATABASE_QUESTION, SETTINGS_QUESTION = "php bin/magento setup:db:status", "php bin/magento app:config:status"
-NAMED = 5
-"""Modules that a message names."""
+LULL_SECONDS = (1.0, 1.0, 1.5, 1.5, 5.0, IN_FLIGHT_SECONDS)
+"""How long each try of a short hold waits for the requests in flight."""
 MAGENTO_SETTINGS = "app/etc/config.php"
 """Names the modules of a release. In its mount it is the old release's until the deploy hook has run: asked with that
 one, a release with a new module would say that it needs nothing."""
@@ -95,31 +96,35 @@ class DeploySteps:
         answers = self._everywhere("release", "restore", instance, timeout=PREPARE_SECONDS)
         self._need_answers(answers, health_page=None)
 
-    def ask(self, instance: str, hold: str, before: str | None) -> tuple[bool, str]:
+    def ask(self, instance: str, hold: str, before: str | None, name: str = "") -> Decision:
         """Whether requests must wait for the deploy hook, and why, in words.
 
         Args:
             hold: ``always``, ``never``, ``auto`` or a command (exit code 0: no, 2: yes).
             before: the instance that serves; None when this is the first.
+            name: the node of the hook; by default the first one.
 
         Raises:
             ChangeHalted: the release does not say.
         """
         if hold == "always":
-            return True, "the project says so"
+            return Decision(True, "`hold: always` or --full says so")
         if hold == "never":
-            return False, "the project says so"
+            return Decision(False, "the project says so")
         if hold != "auto":
-            return self._needs_change(instance, hold), f"`{hold}` says so"
+            return Decision(self._needs_change(instance, hold), f"`{hold}` says so")
         if self._asked(instance, "test -f bin/magento") != 0:
-            return True, "the release has nothing that could be asked"
+            return Decision(True, "the release has nothing that could be asked")
         if before is None:
             # What is not installed yet ends each question with 1, as any failure does.
-            return True, "it is the first release here"
+            return Decision(True, "it is the first release here")
+        said = self._said(name or self.present[0].name, "release", "foresee", instance, timeout=HOOK_SECONDS)
+        if said["forecast"] is not None:
+            return decision_of(said["forecast"], static=said["static"])
         return self._ask_magento(instance, before)
 
-    def _ask_magento(self, instance: str, before: str) -> tuple[bool, str]:
-        """Whether a Magento changes the database, and by which modules.
+    def _ask_magento(self, instance: str, before: str) -> Decision:
+        """Whether a Magento with a hook of its own changes the database, and by which modules.
 
         ``setup:db:status`` names none, and a Magento that does not know the server's version never finds the database
         as declared. So it counts only where the two releases declare something else.
@@ -128,11 +133,10 @@ class DeploySteps:
         node = self.present[0]
         changed = self._nodes.answer(self._nodes.asked(node, words, ASK_SECONDS), words)["changed"]
         if changed and self._needs_change(instance, DATABASE_QUESTION):
-            more = f" and {len(changed) - NAMED} more" if len(changed) > NAMED else ""
-            return True, f"the database changes for {', '.join(changed[:NAMED])}{more}"
+            return Decision(True, f"the database changes for {listed(changed)}")
         if self._needs_change(instance, SETTINGS_QUESTION) and not self._needs_change(before, SETTINGS_QUESTION):
-            return True, f"`{SETTINGS_QUESTION}` says that settings are to be imported"
-        return False, "the new release needs no change of the database"
+            return Decision(True, f"`{SETTINGS_QUESTION}` says that settings are to be imported")
+        return Decision(False, "the new release needs no change of the database")
 
     def _needs_change(self, instance: str, question: str) -> bool:
         """Raises ``ChangeHalted`` when it does not say."""
@@ -148,14 +152,58 @@ class DeploySteps:
         result = self._nodes.follow(node, words, lambda line: self._tell(node.name, line), ASK_SECONDS + 30)
         return int(self._nodes.answer(result, words[1:])["code"])
 
+    def static(self, instance: str, name: str) -> None:
+        """Have the static content of an instance on the node of its hook."""
+        self._tell(name, self._followed(name, "static", instance)["done"])
+
+    def extend(self, instance: str, name: str) -> float:
+        """Add what the release needs to the database; seconds of the longest hold.
+
+        Raises:
+            ChangeHalted: the database refuses, or requests do not end.
+        """
+        longest = self._extend_in_lull(instance, name)
+        if self._said(name, "release", "follow-up", instance, timeout=ASK_SECONDS + 30)["statements"]:
+            longest = max(longest, self._extend_in_lull(instance, name))
+        return longest
+
+    def _extend_in_lull(self, instance: str, name: str) -> float:
+        """Nobody is to wait for somebody else's slow page: while there is one, all go on, and it is tried again."""
+        longest = 0.0
+        for patience in LULL_SECONDS:
+            began = time.monotonic()
+            try:
+                if not (left := self._hold_proxies(patience)):
+                    self._said(name, "release", "extend", instance, timeout=ASK_SECONDS + 30)
+            finally:
+                self._release_proxies()
+            seconds = time.monotonic() - began
+            longest = max(longest, seconds)
+            self._tell("all", f"requests waited {seconds:.1f} s" + (f" in vain: {left} in flight" if left else ""))
+            if not left:
+                return longest
+            time.sleep(min(2 * patience, 10.0))
+        raise still_in_flight(left, self._environment.label)
+
     def hold(self) -> int:
         """Have new requests wait in every proxy; how many are still in flight after the limit."""
-        proxies = [node for node in self._environment.nodes if node.name not in self._lost]
         self._tell("all", "requests wait")
-        words = ("proxy", "hold", "web", "--wait", str(IN_FLIGHT_SECONDS))
-        answers = self._each(proxies, lambda node: self._nodes.asked(node, words, IN_FLIGHT_SECONDS + 30), words)
+        left = self._hold_proxies(IN_FLIGHT_SECONDS)
         self.announce()
+        return left
+
+    def _hold_proxies(self, patience: float) -> int:
+        words = ("proxy", "hold", "web", "--wait", str(patience))
+        answers = self._each(self._proxies, lambda node: self._nodes.asked(node, words, patience + 30), words)
         return sum(int(answer["in_flight"]) for answer in answers.values())
+
+    def _release_proxies(self) -> None:
+        words = ("proxy", "release", "web")
+        self._each(self._proxies, lambda node: self._nodes.asked(node, words), words)
+
+    @property
+    def _proxies(self) -> list[Node]:
+        return [node for node in self._environment.nodes if node.name not in self._lost]
 
     def rest(self) -> None:
         """Have no cron begin on any node, and end those that run, and the workers."""
@@ -171,8 +219,7 @@ class DeploySteps:
 
     def release(self) -> None:
         """Let the requests go that wait."""
-        proxies = [node for node in self._environment.nodes if node.name not in self._lost]
-        self._each(proxies, lambda node: self._nodes.asked(node, ("proxy", "release", "web")), ("proxy", "release"))
+        self._release_proxies()
         self._each(self.present, lambda node: self._nodes.asked(node, ("withdraw",)), ("withdraw",))
 
     def announce(self) -> None:
@@ -186,14 +233,17 @@ class DeploySteps:
         Raises:
             ChangeHalted: it failed.
         """
+        return float(self._followed(name, "hook", instance, hook)["seconds"])
+
+    def _followed(self, name: str, *own: str) -> dict[str, Any]:
+        """The answer of a command that runs the application's own; what it says is told as it comes."""
         node = self._environment.node(name)
-        words = ["trivet-agent", "release", "hook", instance, hook, "--timeout", str(HOOK_SECONDS)]
+        words = ["trivet-agent", "release", *own, "--timeout", str(HOOK_SECONDS)]
         result = self._nodes.follow(node, words, lambda line: self._tell(name, line), HOOK_SECONDS + 60)
         try:
-            answer = self._nodes.answer(result, words[1:4])
+            return self._nodes.answer(result, words[1:4])
         except RemoteError as error:
             raise ChangeHalted(f"{name}: {error.message.rpartition(': trivet-agent ')[2] or error.message}") from error
-        return float(answer["seconds"])
 
     def take(self, instance: str, name: str, *, is_return: bool) -> None:
         """Have what the deploy hook wrote on a node on all of them.
@@ -204,10 +254,13 @@ class DeploySteps:
         Raises:
             ChangeHalted: it cannot be kept, or the node is lost, and with it what the hook wrote.
         """
-        words = ("release", "take", instance, *(["--return"] if is_return else []))
-        result = self._nodes.asked(self._environment.node(name), words, UNPACK_SECONDS)
+        self._said(name, "release", "take", instance, *(["--return"] if is_return else []), timeout=UNPACK_SECONDS)
+
+    def _said(self, name: str, *words: str, timeout: float) -> dict[str, Any]:
+        """The answer of a node that no other one can stand in for."""
+        result = self._nodes.asked(self._environment.node(name), words, timeout)
         try:
-            self._nodes.answer(result, words)
+            return self._nodes.answer(result, words)
         except RemoteError as error:
             raise ChangeHalted(error.message) from error
 
@@ -364,6 +417,15 @@ class DeploySteps:
                         f"trivet logs {self._environment.label} php --node {name}",
                     )
                 self._tell(name, f"{page['path']}: {page['status']} in {page['seconds'] * 1000:.0f} ms")
+
+
+def still_in_flight(left: int, label: str) -> ChangeHalted:
+    """The error for requests that do not end."""
+    return ChangeHalted(
+        f"{left} requests were still in flight after {IN_FLIGHT_SECONDS:.0f} s, and the database would change "
+        f"below them",
+        f"trivet-agent proxy sessions web, on each node; then deploy to {label} again",
+    )
 
 
 def complaint(page: Mapping[str, Any], health_page: str | None) -> str | None:

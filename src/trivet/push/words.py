@@ -11,7 +11,7 @@ from trivet.project.application import Application
 from trivet.run.events import Event, LeaseTold, Noted, Progressed, Replanned, StepBegan
 from trivet.runtime.routes import concrete
 
-HOOKS = (DeployStep.HOOK, DeployStep.POST_DEPLOY)
+HOOKS = (DeployStep.STATIC, DeployStep.HOOK, DeployStep.POST_DEPLOY)
 
 
 class Deploying:
@@ -27,6 +27,8 @@ class Deploying:
         self._step = ""
         self._words = {
             DeployStep.SHIP: "Preparing deployment",
+            DeployStep.STATIC: "Preparing static content",
+            DeployStep.EXTEND: "Extending the database",
             DeployStep.HOLD: f"Closing service {application}",
             DeployStep.HOOK: f"Executing deploy hook for application {application}",
             DeployStep.SWITCH: f"Opening application {application} and its relationships",

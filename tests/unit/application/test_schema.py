@@ -50,3 +50,31 @@ def test_a_module_is_named_that_declares_something_else(
     before, after = write(tmp_path / "before", files), write(tmp_path / "after", {**files, name: text})
     assert schema.changed(before, after) == changed
     assert schema.changed(after, after) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "changed"),
+    [
+        ("app/code/Shop/Old/etc/db_schema.xml", []),
+        ("app/code/Shop/Old/etc/di.xml", []),
+        ("app/code/Shop/Old/etc/frontend/routes.xml", []),
+        ("app/code/Shop/Old/etc/mview.xml", ["app/code/Shop/Old"]),
+        ("app/code/Shop/Old/etc/queue_topology.xml", ["app/code/Shop/Old"]),
+        ("app/code/Shop/Old/etc/integration/config.xml", ["app/code/Shop/Old"]),
+        ("app/code/Shop/Old/etc/never_heard_of.xml", ["app/code/Shop/Old"]),
+        ("app/code/Shop/Old/Setup/RecurringData.php", ["app/code/Shop/Old"]),
+        ("app/design/frontend/Shop/look/theme.xml", ["app/design/frontend/Shop/look"]),
+        ("packages/linked/etc/indexer.xml", ["vendor/shop/linked"]),
+    ],
+)
+def test_what_recurring_scripts_may_read_needs_an_upgrade(tmp_path: Path, name: str, changed: list[str]) -> None:
+    after = write(tmp_path / "after", {name: "", "vendor/shop/README": ""})
+    (after / "vendor/shop/linked").symlink_to("../../packages/linked")
+    assert schema.set_up_otherwise(tmp_path / "before", after) == changed
+
+
+def test_so_does_a_module_with_an_indexer_that_is_turned_on(tmp_path: Path) -> None:
+    files = {"vendor/shop/off/etc/module.xml": '<module name="Shop_Off"/>', "vendor/shop/off/etc/indexer.xml": ""}
+    before = write(tmp_path / "before", {**files, "app/etc/config.php": CONFIG})
+    after = write(tmp_path / "after", {**files, "app/etc/config.php": CONFIG.replace("0", "1, 'Shop_Plain' => 1")})
+    assert schema.set_up_otherwise(before, after) == ["Shop_Off"]

@@ -29,6 +29,8 @@ class Asked:
         self.commands: list[Sequence[str]] = []
 
     def asked(self, node: Node, words: Sequence[str], timeout: float) -> RemoteResult:
+        if words[1] == "foresee":
+            return RemoteResult(node.name, 0, json.dumps({"forecast": None, "static": False}), "")
         assert tuple(words) == ("release", "schema", "shop-2")
         return RemoteResult(node.name, 0, json.dumps({"changed": self._changed}), "")
 
@@ -43,7 +45,9 @@ class Asked:
 
 def ask(codes: Mapping[str, int], hold: str = "auto", before: str | None = "shop-1", **said: Any) -> tuple[bool, str]:
     nodes = Asked(codes, **said)
-    return DeploySteps(environment(), cast(Nodes, nodes), "me", lambda _node, _text: None).ask("shop-2", hold, before)
+    return DeploySteps(environment(), cast(Nodes, nodes), "me", lambda _node, _text: None).ask("shop-2", hold, before)[
+        :2
+    ]
 
 
 def test_a_release_that_needs_no_change_does_not_wait() -> None:

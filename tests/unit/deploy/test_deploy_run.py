@@ -11,10 +11,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.deploy.test_deploy_plan import PLAN
-from tests.unit.environments import environment
-from trivet.deploy.deploys import _Run, _Work
 from trivet.deploy.plan import DEPLOY_STEPS, DeployStep, Standing
+from trivet.deploy.run import DeployRun, Work
 from trivet.deploy.steps import DeploySteps
+from trivet.deploy.wait import Decision
 from trivet.errors import ChangeHalted, ChangeStopped
 from trivet.run.events import unheard
 from trivet.run.journal import Journal
@@ -56,7 +56,10 @@ class World:
         if name == "prepare":
             self.prepared = True
         elif name == "ask":
-            return self.asks_for_hold, "so it is"
+            return Decision(self.asks_for_hold, "so it is", static=True, extends="extend" not in self.done)
+        elif name == "extend":
+            assert not self.crons and "deploy hook" not in self.done
+            return 0.5
         elif name == "hold":
             self.held = True
             return 0
@@ -102,14 +105,12 @@ class Held:
         """It is ours."""
 
 
-def run(world: World, journal: Lines, stop: StopRequest | None = None) -> _Run:
+def run(world: World, journal: Lines, stop: StopRequest | None = None) -> DeployRun:
     """One runner: begins, or goes on from the journal."""
     under_way = ChangeUnderWay(cast(HeldLease, Held()), cast(Journal, journal), unheard, stop or StopRequest())
     standing = Standing.of(journal.lines)
     fake = cast(DeploySteps, world)
-    made = _Run(
-        environment(), PLAN, _Work(composed=cast(Any, Composed()), release=cast(Any, Composed())), under_way, fake
-    )
+    made = DeployRun(PLAN, Work(composed=cast(Any, Composed()), release=cast(Any, Composed())), under_way, fake, list)
     made.held = standing.held
     made.through(standing.remaining(DEPLOY_STEPS))
     return made
@@ -144,6 +145,7 @@ def test_every_killed_runner_s_work_is_gone_on_with(hold: bool, moments: list[tu
     run(world, journal)
     assert (world.serving, world.recorded) == (PLAN.instance, PLAN.instance)
     assert world.crons and not world.held
+    assert world.done.count("extend") == 1
     if hold:
         assert all(world.hooked_while_held), "the schema was changed while requests came"
         assert world.served_while_held[-1], "the release was switched while requests came"

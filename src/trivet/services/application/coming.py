@@ -8,10 +8,11 @@ import json
 import shutil
 
 from trivet.node.errors import AgentError
-from trivet.services.application import generated, hooks, instance, settings, view
+from trivet.services.application import generated, hooks, instance, scenario, settings, static, view
 from trivet.services.application.contract import HOOKS, OWN
 from trivet.services.application.instance import Instance
 from trivet.services.application.releases import KEPT, Store
+from trivet.services.application.upgrade import forecast
 
 DEPLOY = HOOKS[0]
 
@@ -24,7 +25,7 @@ def begin(found: Instance, store: Store) -> None:
     """
     serving = store.recorded()
     for one in found.together:
-        settings.begin(one, _same_application(serving, one))
+        settings.begin(one, same_application(serving, one))
 
 
 def run_deploy_hook(found: Instance, store: Store, seconds: float) -> None:
@@ -36,12 +37,35 @@ def run_deploy_hook(found: Instance, store: Store, seconds: float) -> None:
     serving = store.recorded()
     for one in found.together:
         hooks.wait_for_earlier(one, DEPLOY, seconds)
-        before = _same_application(serving, one)
-        generated.begin(one, before)
-        is_apart = before is not None and DEPLOY in one.hooks and view.can_view()
-        if is_apart:
-            view.open_view(one)
-        hooks.run_hook(one, DEPLOY, seconds, view.places(one) if is_apart else {})
+        before = same_application(serving, one)
+        if not (has_static := static.is_made(one)):
+            generated.begin(one, before)
+        seen = _apart(one) if before is not None and DEPLOY in one.hooks else {}
+        shorter = scenario.shortened(one, upgrade=not forecast.is_upgraded(one), static=not has_static)
+        hooks.run_hook(one, DEPLOY, seconds, {**seen, **shorter})
+        if static.applies(one):
+            static.settle(one, seconds, seen)
+
+
+def provide_static(found: Instance, serving: Instance, seconds: float) -> str:
+    """Have its static content before its hook runs, unseen by customers; what was done, in words."""
+    hooks.wait_for_earlier(found, DEPLOY, seconds)
+    try:
+        why = static.provide(found, serving, seconds, _apart(found))
+    except AgentError as problem:
+        # New code may need the database that the hook makes.
+        return f"static content is left to the hook, since it cannot be made before: {problem}"
+    finally:
+        view.close_view(found)
+    return f"static content was made anew: {why}" if why else "static content stays: none of its sources has changed"
+
+
+def _apart(found: Instance) -> dict[str, str]:
+    """Open a view of its own, where this node can have one; the folders that it is made of, by path."""
+    if not view.can_view():
+        return {}
+    view.open_view(found)
+    return view.places(found)
 
 
 def take(found: Instance, store: Store, *, is_return: bool) -> int:
@@ -56,7 +80,7 @@ def take(found: Instance, store: Store, *, is_return: bool) -> int:
     serving = store.recorded()
     changed = 0
     for one in found.together:
-        settings.settle(one, _same_application(serving, one), keep_key=is_return)
+        settings.settle(one, same_application(serving, one), keep_key=is_return)
         if not is_return:
             changed += view.take(one, store)
             generated.pack(one, store)
@@ -121,7 +145,8 @@ def _described(store: Store) -> list[str]:
     return names
 
 
-def _same_application(serving: Instance | None, found: Instance) -> Instance | None:
+def same_application(serving: Instance | None, found: Instance) -> Instance | None:
+    """Of what serves, the instance whose place another one takes."""
     if serving is None:
         return None
     return next((one for one in serving.together if one.application == found.application), None)

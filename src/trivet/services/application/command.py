@@ -6,7 +6,6 @@ from __future__ import annotations
 import argparse
 import contextlib
 import json
-import pwd
 import sys
 import time
 from collections.abc import Mapping
@@ -16,6 +15,7 @@ from trivet.health.config import NodeConfig
 from trivet.node.command import run_command
 from trivet.node.errors import AgentError
 from trivet.services.application import (
+    ahead,
     coming,
     consumers,
     crons,
@@ -23,7 +23,6 @@ from trivet.services.application import (
     hooks,
     instance,
     releases,
-    schema,
     web,
     workers,
 )
@@ -70,9 +69,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     take.add_argument("instance")
     take.add_argument("--return", dest="is_return", action="store_true", help="it served before, and ran no hook now")
     take.set_defaults(run=run_take)
-    declared = commands.add_parser("schema", help="modules that declare another database than the release that serves")
-    declared.add_argument("instance")
-    declared.set_defaults(run=run_schema)
+    ahead.add_commands(commands)
     run = commands.add_parser("run", help="run a command as the instance does; what it says goes to standard error")
     run.add_argument("instance", help="its name, or `current`")
     run.add_argument("words", nargs="+")
@@ -138,7 +135,7 @@ def run_mounts(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     store = Store(NodeConfig.from_mapping(config))
     store.ready()
     found = Instance.from_dict(json.load(sys.stdin))
-    made = [path for one in found.together for path in instance.make_mounts(one, _account(one), shared=True)]
+    made = [path for one in found.together for path in instance.make_mounts(one, hooks.account_of(one), shared=True)]
     coming.begin(found, store)
     return {"made": made}
 
@@ -183,7 +180,7 @@ def _start_one(found: Instance, store: Store) -> None:
     if not found.code.is_dir():
         raise AgentError(f"this node does not have the release {found.release}")
     releases.make_mount_points(found)
-    account = _account(found)
+    account = hooks.account_of(found)
     instance.make_mounts(found, account, shared=False)
     generated.fetch(found, store)
     instance.write(found, account[1])
@@ -200,14 +197,6 @@ def _last_words(unit: str) -> str:
     words = ["journalctl", f"_SYSTEMD_UNIT={unit}", "--lines=3", "--output=cat", "--no-pager"]
     said = run_command(words, 30.0).stdout.splitlines()
     return "; ".join(line.strip() for line in said if line.strip()) or f"journalctl -u {unit}"
-
-
-def _account(found: Instance) -> tuple[int, int]:
-    try:
-        entry = pwd.getpwnam(found.user)
-    except KeyError as problem:
-        raise AgentError(f"this node has no account {found.user}") from problem
-    return entry.pw_uid, entry.pw_gid
 
 
 def run_warm(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
@@ -248,15 +237,6 @@ def run_take(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     }
 
 
-def run_schema(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Compare what two releases declare."""
-    found, serving = instance.load(args.instance), {one.application: one for one in _serving()}
-    before = serving.get(found.application)
-    if before is None:
-        raise AgentError("no release serves on this node")
-    return {"instance": found.name, "changed": schema.changed(before.code, found.code)}
-
-
 def run_command_line(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """Run a command; how it ended is part of the answer."""
     name = args.instance if args.instance != instance.CURRENT else instance.current()
@@ -265,7 +245,7 @@ def run_command_line(args: argparse.Namespace, _config: Mapping[str, Any]) -> di
     found = instance.load(name)
     unit = f"trivet-run-{time.time_ns()}.service"
     for path in args.built:
-        instance.need_mount_point(found, path, _account(found))
+        instance.need_mount_point(found, path, hooks.account_of(found))
     seen = (instance.built(found, path) for path in args.built)
     words = hooks.within(found, unit, args.timeout, [hooks.SHELL, "-c", hooks.shell_line(args.words)], *seen)
     code, last = hooks.shown(words, args.timeout)

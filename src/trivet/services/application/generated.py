@@ -38,14 +38,19 @@ def mounts_of(found: Instance) -> list[Mount]:
     return [mount for mount in found.mounts if mount.source.startswith(inside)]
 
 
-def begin(found: Instance, serving: Instance | None) -> None:
+def begin(found: Instance, serving: Instance | None, *, anew: bool = False) -> None:
     """Have the folders as the release that serves has them: a hook may make a part of them anew, or nothing.
+
+    Args:
+        anew: whatever is in them goes first.
 
     Raises:
         AgentError: they do not fit on the disk.
     """
     folder = folder_of(found)
     (folder / COMPLETE).unlink(missing_ok=True)
+    if anew:
+        _empty(found)
     for mount in mounts_of(found):
         former = next((item.source for item in serving.mounts if item.target == mount.target), "") if serving else ""
         source = Path(former or mount.begins_as or "/nowhere")
@@ -105,14 +110,18 @@ def fetch(found: Instance, store: Store) -> bool:
     folder, archive = folder_of(found), _archive(found.name, store)
     if not mounts_of(found) or (folder / COMPLETE).exists() or not archive.is_file():
         return False
-    for mount in mounts_of(found):
-        # The folder itself is mounted already.
-        for item in Path(mount.source).iterdir():
-            shutil.rmtree(item) if item.is_dir() and not item.is_symlink() else item.unlink()
+    _empty(found)
     words = ["tar", "--extract", "--zstd", "--file", str(archive), "--directory", str(folder)]
     run_command(["nice", "-n", "5", *words, "--same-owner", "--preserve-permissions"], SECONDS)
     (folder / COMPLETE).touch()
     return True
+
+
+def _empty(found: Instance) -> None:
+    for mount in mounts_of(found):
+        # The folder itself is mounted already.
+        for item in Path(mount.source).iterdir():
+            shutil.rmtree(item) if item.is_dir() and not item.is_symlink() else item.unlink()
 
 
 def remove(name: str) -> None:

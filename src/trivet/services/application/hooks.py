@@ -3,13 +3,17 @@
 
 from __future__ import annotations
 
+import base64
+import json
 import os
+import pwd
 import re
 import shlex
 import subprocess
 import sys
 import time
 from collections.abc import Mapping, Sequence
+from typing import Any
 
 from trivet.node.command import run_command, transient
 from trivet.node.errors import AgentError
@@ -22,6 +26,8 @@ WAITED_FOR = ("--collect", "--wait", "--pipe")
 POLL_SECONDS = 0.2
 READ_BYTES = 65536
 NOTHING: Mapping[str, str] = {}
+ANSWER = "\ntrivet-answer:"
+"""Stands before the answer of a program of PHP, whose libraries may print, too."""
 LAST_LINES = 3
 LONGEST_LINE = 200
 """Characters of each of the last lines: the usage of a command can be one line of thousands."""
@@ -44,14 +50,60 @@ def run_hook(instance: Instance, hook: str, seconds: float, seen: Mapping[str, s
     Raises:
         AgentError: its exit code is not 0, or it did not end in time.
     """
-    if hook not in instance.hooks:
-        return
+    if hook in instance.hooks:
+        run_script(instance, hook, instance.hooks[hook], seconds, seen)
+
+
+def run_script(instance: Instance, hook: str, script: str, seconds: float, seen: Mapping[str, str]) -> None:
+    """Run a script in the place of a hook, as :func:`run_hook` does."""
     unit = unit_of(instance, hook)
     wait_for_earlier(instance, hook, seconds)
-    words = within(instance, unit, seconds, [SHELL, "-c", instance.hooks[hook]], seen=seen)
+    words = within(instance, unit, seconds, [SHELL, "-c", script], seen=seen)
     code, last = shown(words, seconds)
     if code != 0:
         raise AgentError(f"the {hook} hook failed with status code {code}" + (f": {last}" if last else ""))
+
+
+def ask_php(instance: Instance, program: str, seconds: float, *properties: str) -> dict[str, Any]:
+    """What a program of PHP leaves in ``$answer``. It runs as hooks do.
+
+    Raises:
+        AgentError: it does not get to its end; with what it said last.
+    """
+    failed = "set_exception_handler(function ($error) { echo PHP_EOL, $error->getMessage(); exit(1); });"
+    told = f"echo {json.dumps(ANSWER)}, json_encode((object) $answer, JSON_THROW_ON_ERROR), PHP_EOL;"
+    unit = f"trivet-run-{time.time_ns()}.service"
+    words = within(instance, unit, seconds, ["php", "-r", f"{failed}{program}{told}"], *properties)
+    done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, check=False)
+    other, mark, answer = done.stdout.partition(ANSWER.encode())
+    if done.returncode != 0 or not mark:
+        last = LastLines()
+        last.take(done.stderr + other)
+        raise AgentError(last.end() or f"PHP ended with status code {done.returncode}")
+    return dict(json.loads(answer.partition(b"\n")[0]))
+
+
+def variables_of(instance: Instance) -> dict[str, Any]:
+    """What its hooks find in ``MAGENTO_CLOUD_VARIABLES``."""
+    return dict(json.loads(base64.b64decode(instance.environment.get("MAGENTO_CLOUD_VARIABLES", "")) or b"{}"))
+
+
+def account_of(instance: Instance) -> tuple[int, int]:
+    """Numbers of its user and group.
+
+    Raises:
+        AgentError: this node has no such account.
+    """
+    try:
+        entry = pwd.getpwnam(instance.user)
+    except KeyError as problem:
+        raise AgentError(f"this node has no account {instance.user}") from problem
+    return entry.pw_uid, entry.pw_gid
+
+
+def as_user(user: str, *words: str) -> list[str]:
+    """What runs a program of the node under an account, outside of any instance."""
+    return ["setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups", "--no-new-privs", *words]
 
 
 def within(

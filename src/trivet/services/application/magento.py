@@ -42,6 +42,7 @@ if ($kept === 'key' && isset($was['crypt'])) {
 foreach (['default', 'page_cache'] as $name) {
     $made['cache']['frontend'][$name]['id_prefix'] = $prefix;
 }
+$made['deployment']['blue_green']['enabled'] ??= true;
 $staged = $file . '.' . getmypid();
 file_put_contents($staged, "<?php\nreturn " . var_export($made, true) . ";\n");
 chmod($staged, fileperms($file) & 0777);
@@ -50,6 +51,8 @@ rename($staged, $file);
 """A program of PHP that writes settings anew, if they are values alone: what is computed must stay so.
 
 Its arguments are the file, the one that serves, ``key`` to have that one's key, and what names in the cache begin with.
+Without ``blue_green`` a release answers every page with 500 once another one has imported its settings, or upgraded a
+module (``ConfigChangeDetector``, ``DbStatusValidator``): beside a hook, after one that failed, and after a rollback.
 """
 
 

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 from trivet.node.command import run_command
-from trivet.services.application import magento
+from trivet.services.application import hooks, magento
 from trivet.services.application.contract import HOME, is_own
 from trivet.services.application.instance import Instance
 
@@ -54,7 +54,6 @@ def settle(found: Instance, serving: Instance | None, *, keep_key: bool = False)
     if folder is None or not is_own(str(folder)) or not (folder / magento.SETTINGS).is_file():
         return
     before = folder_of(serving) if serving else None
-    account = [f"--reuid={found.user}", f"--regid={found.user}", "--init-groups", "--no-new-privs"]
     words = [str(folder / magento.SETTINGS), str((before or folder) / magento.SETTINGS), "key" if keep_key else ""]
     prefix = f"t{time.time_ns() // 10**6:x}_"
-    run_command(["setpriv", *account, "php", "-r", magento.SETTLE, "--", *words, prefix], SECONDS)
+    run_command(hooks.as_user(found.user, "php", "-r", magento.SETTLE, "--", *words, prefix), SECONDS)

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a statement does is found out on a copy of its table, with a real server; the table itself stays as it is."""
+
+from __future__ import annotations
+
+import tempfile
+from pathlib import Path
+
+import pytest
+
+from trivet.node.errors import AgentError
+from trivet.services.application.sql import Database, script
+from trivet.services.application.upgrade import rehearsal
+from trivet.services.application.upgrade.pending import Statement
+
+TABLE = """(id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(40) COMMENT 'it''s,\\n`x`', data BLOB, parent INT,
+  FOREIGN KEY (parent) REFERENCES parent (id))"""
+CHANGES = {
+    "ADD COLUMN note TEXT NULL COMMENT 'is NOT NULL; \\\\! größer'": ("gets the column note", True),
+    "ADD COLUMN n INT NOT NULL DEFAULT 0, ADD INDEX by_n (n)": ("gets the column n, the key by_n", True),
+    "ADD COLUMN settings JSON NULL": ("gets the column settings", True),
+    "ADD COLUMN n INT NOT NULL COMMENT 'no DEFAULT 1'": ("gets the column n, which may refuse rows", False),
+    "ADD CONSTRAINT one UNIQUE KEY (name)": ("gets the key one, which may refuse rows", False),
+    "ADD CONSTRAINT up FOREIGN KEY (id) REFERENCES parent (id)": ("gets the key up, which may refuse rows", False),
+    "MODIFY COLUMN name VARCHAR(20)": ("changes or loses the column name", False),
+    "ADD COLUMN more BLOB, DROP COLUMN data": ("changes or loses the column data", False),
+    "DEFAULT CHARSET=ascii": ("changes or loses the column name, its options", False),
+    "MODIFY COLUMN data BLOB NULL": None,
+}
+
+
+@pytest.fixture
+def live(begin):
+    server = begin("live")
+    server.ask("CREATE DATABASE shop; CREATE TABLE shop.parent (id INT PRIMARY KEY)")
+    return Database("shop", "root", f"[client]\nuser=root\nsocket={server.socket}\ndefault-character-set=utf8mb4\n")
+
+
+@pytest.fixture
+def folder():
+    """With a name that is short enough for a socket. Nothing is left of it."""
+    with tempfile.TemporaryDirectory() as parent:
+        yield Path(parent) / "rehearsal"
+        assert not any(Path(parent).iterdir())
+
+
+def fill(live, table, rows=3):
+    live.ask(f"CREATE TABLE {table} {TABLE}; INSERT {table} (name, data) SELECT seq, 0xFF00 FROM seq_1_to_{rows}")
+
+
+def test_each_change_is_told_as_what_it_is(live, folder):
+    tables = [f"t{number}" for number in range(len(CHANGES))]
+    for table in (*tables, "old"):
+        fill(live, table)
+    statements = [Statement(table, f"ALTER TABLE {table} {text}") for table, text in zip(tables, CHANGES, strict=True)]
+    statements += [Statement("ne`w", f"CREATE TABLE `ne``w` {TABLE}"), Statement("old", "DROP TABLE old")]
+    before = live.dump([], "--skip-comments")
+    done = rehearsal.rehearse(statements, live, folder)
+    assert [(one.effect.words, one.effect.only_adds) for one in done] == [
+        *((f"{table} {said[0]}", said[1]) for table, said in zip(tables, CHANGES.values(), strict=True) if said),
+        ("the table ne`w is new", True),
+        ("the table old goes", False),
+    ]
+    assert live.dump([], "--skip-comments") == before
+    assert done[0].statement.text.endswith("ALGORITHM=INSTANT")
+    live.ask(script([one.statement.text for one in done if one.effect.only_adds]))
+    assert live.ask("SHOW FULL COLUMNS FROM t0 LIKE 'note'").endswith("\tis NOT NULL; \\! größer\n")
+
+
+def test_rows_count_where_they_are_read(live, folder, monkeypatch):
+    fill(live, "large", 10_000)
+    live.ask("ANALYZE TABLE large")
+    timed = rehearsal._timed
+    monkeypatch.setattr(rehearsal, "SAMPLE_ROWS", 100)
+    monkeypatch.setattr(rehearsal, "_timed", lambda *words: timed(*words) and 1.0)
+    statements = [Statement("large", f"ALTER TABLE large ADD {text}") for text in ("COLUMN n INT", "INDEX (n)")]
+    column, key = rehearsal.rehearse(statements, live, folder)
+    assert (column.seconds, key.seconds) == (1.0, pytest.approx(200, rel=0.3))
+    with pytest.raises(AgentError, match=r"the change of large fails in a copy of it: .*Duplicate entry"):
+        rehearsal.rehearse([Statement("large", "ALTER TABLE large ADD UNIQUE (data(2))")], live, folder)

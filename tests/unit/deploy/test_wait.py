@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The wait is told before it begins, and a short hold stays short."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from tests.unit.environments import environment
+from trivet.deploy import steps
+from trivet.deploy.wait import expectation
+from trivet.errors import ChangeHalted, RemoteError
+from trivet.remote import RemoteResult
+
+
+def journal(before="shop-1", tables=0.0, **seconds):
+    change = {"kind": "deploy", "hold": "auto", "before": before}
+    return {"change": change, "result": {"steps": seconds, "table_seconds": tables}}
+
+
+def test_the_last_wait_counts_without_its_tables():
+    failed = {**journal(), "result": None}
+    history = [failed, journal(hook=9), journal(ship=99, hold=1, hook=70, warm=5, tables=40), journal(hold=1, hook=5)]
+    assert expectation(history, "auto", 12.0).startswith("expect them to wait about 47 s, 12 s of them for tables")
+    assert expectation(history, "auto", 400.0).endswith("a request gets 503 after 300 s")
+
+
+def test_an_installation_says_nothing_of_an_upgrade():
+    assert expectation([journal(before=None, hold=1, hook=200)], "auto", 0.1) == ""
+
+
+class Agents:
+    """So many requests are in flight at each hold; the first node writes down what it is asked."""
+
+    def __init__(self, in_flight, triggers=0, refuses=False):
+        self.in_flight, self.triggers, self.refuses, self.done = iter(in_flight), triggers, refuses, []
+
+    def at_once(self, question, nodes):
+        return [question(next(iter(nodes)))]
+
+    def asked(self, node, words, timeout=0):
+        self.done.append(words[1])
+        said = {"in_flight": next(self.in_flight)} if words[1] == "hold" else {"statements": self.triggers}
+        return RemoteResult(node.name, 0, json.dumps(said), "")
+
+    def answer(self, result, words):
+        if self.refuses and words[1] == "extend":
+            raise RemoteError("Row size too large")
+        return json.loads(result.output)
+
+    def extend(self):
+        made = environment()
+        steps.DeploySteps(made, self, "me", lambda *_: None).extend("shop-2", made.nodes[0].name)
+        return " ".join(self.done)
+
+
+@pytest.fixture(autouse=True)
+def no_pause(monkeypatch):
+    monkeypatch.setattr(steps, "LULL_SECONDS", (0, 0, 0))
+
+
+def test_nobody_waits_for_a_slow_page_of_somebody_else():
+    assert Agents([1, 0]).extend() == "hold release hold extend release follow-up"
+
+
+def test_triggers_learn_of_new_columns_in_a_hold_of_their_own():
+    assert Agents([0, 0], triggers=1).extend() == "hold extend release follow-up hold extend release"
+
+
+@pytest.mark.parametrize(("in_flight", "why"), [([2, 2, 2], "2 requests were still in flight"), ([0], "Row size")])
+def test_requests_go_on_when_nothing_can_be_added(in_flight, why):
+    agents = Agents(in_flight, refuses=True)
+    with pytest.raises(ChangeHalted, match=why):
+        agents.extend()
+    assert agents.done[-1] == "release"
