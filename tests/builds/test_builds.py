@@ -314,3 +314,24 @@ def test_a_tool_that_is_not_to_be_had_is_named(tmp_path: Path, site: Site) -> No
         site.build(write_project(tmp_path / "project", text))
     said = "dependencies.php: the installation of composer/composer:^1.10 failed with status code"
     assert said in error.value.message and "the build has no network" in error.value.message
+
+
+def test_a_changed_template_goes_into_the_last_build(tmp_path: Path, site: Site) -> None:
+    """A changed style does not, where the build has made static content of it."""
+    view = "app/code/Acme/Gift/view/frontend"
+    files = {
+        "composer.json": "{}",
+        "composer.lock": "{}",
+        "vendor/bin/ece-tools": "<?php file_put_contents('.static_content_deploy', uniqid());",
+        f"{view}/templates/-a \\n.phtml": "before",
+        f"{view}/web/a.css": "before",
+    }
+    project = write_project(tmp_path / "project", more="hooks: {build: php vendor/bin/ece-tools build}\n", **files)
+    first = site.build(project)
+    (project / view / "templates/-a \\n.phtml").write_text("after")
+    second = site.build(project)
+    assert content(second, f"app/{view}/templates/-a \\n.phtml") == "after"
+    assert json.loads(second.parts.read_text())["metadata"]["component"]["name"] == second.name != first.name
+    (project / view / "web/a.css").write_text("after")
+    runs = [content(one, "app/.static_content_deploy") for one in (first, second, site.build(project))]
+    assert runs[0] == runs[1] != runs[2]

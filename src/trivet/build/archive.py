@@ -94,7 +94,7 @@ def pack(source: IO[bytes], archive: Path, rules: Rules) -> Packed:
                 tarfile.open(fileobj=compressor.stdin, mode="w|", format=tarfile.GNU_FORMAT) as written,
             ):
                 for member in members:
-                    _copy(member, members, written, rules, packed)
+                    copy_member(member, members, written, rules, packed)
         except tarfile.TarError as error:
             raise BuildError(f"the builder handed over no readable archive: {error}") from error
         except BrokenPipeError:
@@ -110,9 +110,14 @@ def pack(source: IO[bytes], archive: Path, rules: Rules) -> Packed:
     return packed
 
 
-def _copy(
+def copy_member(
     member: tarfile.TarInfo, members: tarfile.TarFile, written: tarfile.TarFile, rules: Rules, packed: Packed
 ) -> None:
+    """Write one member as a release has it.
+
+    Raises:
+        BuildError: A release must not have it.
+    """
     name = _checked_name(member.name)
     entry = tarfile.TarInfo(name)
     entry.uname = entry.gname = "root"

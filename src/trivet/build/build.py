@@ -7,10 +7,12 @@ import hashlib
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+from trivet.build import verbatim
 from trivet.build.archive import Packed, Rules, pack, sha256_of
 from trivet.build.builder import INSIDE, builder
 from trivet.build.cache import cache_of
@@ -22,6 +24,7 @@ from trivet.build.preflight import check_result
 from trivet.build.recipe import Needs, needs_of
 from trivet.build.secrets import Secrets
 from trivet.build.settings import BuildSettings
+from trivet.build.splice import Unfit, splice
 from trivet.build.store import ARCHIVE, FORMAT, ID_DIGITS, LOG, PARTS, Release, Store
 from trivet.build.tree import Contents, Tree
 from trivet.build.variables import environment_of, exports, ini_of
@@ -29,7 +32,7 @@ from trivet.build.work import ENVIRONMENT, Work
 from trivet.errors import BuildError, TrivetError
 from trivet.project.application import Application
 
-UNCOMMITTED_TOLD = 3
+FILES_TOLD = 3
 HOOK = f"{INSIDE}/build-hook"
 
 
@@ -110,7 +113,7 @@ def build(
                 log.close()
                 return found
         with _logged(log, store, folder, name):
-            manifest = _built(tree, contents, application, settings, name, folder, cache, log, store)
+            manifest = _made(_Order(tree, contents, application, settings, name, folder, log, store), cache)
         release = store.publish(folder, manifest["release"], manifest)
         if release.name != name:
             store.supersede(name, release.name)
@@ -134,21 +137,63 @@ def _logged(log: Log, store: Store, folder: Path, name: str) -> Iterator[None]:
         log.close()
 
 
-def _built(
-    tree: Tree,
-    contents: Contents,
-    application: Application,
-    settings: BuildSettings,
-    name: str,
-    folder: Path,
-    cache: Path,
-    log: Log,
-    store: Store,
-) -> dict[str, Any]:
-    """Build into a folder; the manifest of what it has."""
+@dataclass(frozen=True)
+class _Order:
+    """A release that is to be made in ``folder``."""
+
+    tree: Tree
+    contents: Contents
+    application: Application
+    settings: BuildSettings
+    name: str
+    folder: Path
+    log: Log
+    store: Store
+
+    @property
+    def files(self) -> Path:
+        return self.tree.folder(self.application.root)
+
+
+def _made(order: _Order, cache: Path) -> dict[str, Any]:
+    """Make it by the shortest way; its manifest."""
+    given = release_name("", order.application, order.settings)
+    sources = verbatim.sources_of(order.contents, order.files, order.application, given)
+    if sources is None:
+        return _built(order, cache)
+    sources.keep(order.folder)
+    found = None if order.settings.rebuild else verbatim.base_for(sources, order.store)
+    if found is not None and not pointers(order.files, found[1]):
+        try:
+            return _spliced(order, *found)
+        except Unfit as why:
+            order.log.step(f"Not reusing {found[0].name}: {why}.")
+    return _built(order, cache)
+
+
+def _spliced(order: _Order, base: Release, changed: Mapping[str, str | None]) -> dict[str, Any]:
+    """Make it of another one.
+
+    Raises:
+        Unfit: The build of that one has touched the files.
+    """
+    from trivet.build import sbom
+
+    rules = _rules(order.application, order.settings)
+    packed = splice(base.archive, order.folder / ARCHIVE, order.files, changed, rules, verbatim.made_of(changed))
+    order.log.step(f"Reusing the build of {base.name} with {_some(sorted(changed))}")
+    manifest = _manifest(order, packed, base.manifest["built_with"])
+    parts = sbom.for_other(base.parts.read_text(encoding="utf-8"), manifest["release"], order.contents.id)
+    (order.folder / PARTS).write_text(parts, encoding="utf-8")
+    return manifest
+
+
+def _built(order: _Order, cache: Path) -> dict[str, Any]:
+    """Make it in a builder."""
     # Its library is slow to load, and every command loads this module.
     from trivet.build import sbom
 
+    application, settings, contents, log = order.application, order.settings, order.contents, order.log
     needs = needs_of(application, settings)
     for warning in needs.warnings:
         log.warning(warning)
@@ -160,7 +205,7 @@ def _built(
         memory_mib=settings.memory_mib,
         progress=log.step,
     ) as made:
-        work = Work(made, application, settings, needs, contents, tree.folder(application.root), log)
+        work = Work(made, application, settings, needs, contents, order.files, log)
         stand_ins = pointers(work.folder, contents.files)
         warn_of_pointers(work, stand_ins)
         made.bring(work.folder, contents.files)
@@ -170,22 +215,27 @@ def _built(
         install_packages(work)
         _run_hook(work)
         refuse_pointers(work, stand_ins)
-        packed = _packed(work, folder / ARCHIVE, sbom.READ)
+        packed = _packed(work, order.folder / ARCHIVE, sbom.READ)
         debian = made.ask(sbom.DEBIAN_QUERY)
     log.step("Beaming package to its final destination.")
-    archive = folder / ARCHIVE
+    manifest = _manifest(order, packed, {"image": needs.image.alias, "packages": _versions(debian, needs)})
+    parts = sbom.list_of(manifest["release"], contents.id, packed.kept, debian)
+    (order.folder / PARTS).write_text(parts, encoding="utf-8")
+    return manifest
+
+
+def _manifest(order: _Order, packed: Packed, built_with: Mapping[str, Any]) -> dict[str, Any]:
+    application, contents, archive = order.application, order.contents, order.folder / ARCHIVE
     digest = sha256_of(archive)
-    final = store.name_for(name, digest)
-    (folder / PARTS).write_text(sbom.list_of(final, contents.id, packed.kept, debian), encoding="utf-8")
     return {
         "format": FORMAT,
-        "release": final,
+        "release": order.store.name_for(order.name, digest),
         "application": application.name,
         "tree": contents.id,
-        "commit": None if contents.uncommitted else tree.commit,
+        "commit": None if contents.uncommitted else order.tree.commit,
         "created": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
         "runtime": f"{application.runtime}:{application.version}",
-        "built_with": {"image": needs.image.alias, "packages": _versions(debian, needs)},
+        "built_with": built_with,
         "files": packed.files,
         "bytes": packed.size_bytes,
         "archive": {"sha256": digest, "bytes": archive.stat().st_size},
@@ -194,10 +244,12 @@ def _built(
 
 def _tell_uncommitted(contents: Contents, log: Log) -> None:
     if contents.uncommitted:
-        some = ", ".join(contents.uncommitted[:UNCOMMITTED_TOLD])
-        more = len(contents.uncommitted) - UNCOMMITTED_TOLD
-        rest = f" and {more} more" if more > 0 else ""
-        log.warning(f"Changes that are not committed are built, too: {some}{rest}")
+        log.warning(f"Changes that are not committed are built, too: {_some(contents.uncommitted)}")
+
+
+def _some(names: Sequence[str]) -> str:
+    more = len(names) - FILES_TOLD
+    return ", ".join(names[:FILES_TOLD]) + (f" and {more} more" if more > 0 else "")
 
 
 def _configure(work: Work) -> dict[str, str]:
@@ -226,14 +278,18 @@ def _run_hook(work: Work) -> None:
         raise BuildError(f"The build hook failed with status code {status}. Aborted build.")
 
 
-def _packed(work: Work, archive: Path, keep: Sequence[str]) -> Packed:
-    rules = Rules(
-        secrets=Secrets(work.settings.secrets),
-        mounts=[mount.path for mount in work.application.mounts],
-        largest_bytes=work.settings.largest_bytes,
-        largest_file_bytes=work.settings.largest_file_bytes,
+def _rules(application: Application, settings: BuildSettings, keep: Sequence[str] = ()) -> Rules:
+    return Rules(
+        secrets=Secrets(settings.secrets),
+        mounts=[mount.path for mount in application.mounts],
+        largest_bytes=settings.largest_bytes,
+        largest_file_bytes=settings.largest_file_bytes,
         keep=keep,
     )
+
+
+def _packed(work: Work, archive: Path, keep: Sequence[str]) -> Packed:
+    rules = _rules(work.application, work.settings, keep)
     # Whatever a hook left running would go on writing.
     work.builder.end_processes()
     check_result(work, rules)

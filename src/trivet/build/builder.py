@@ -6,10 +6,10 @@ from __future__ import annotations
 import os
 import selectors
 import subprocess
-import tarfile
+import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from typing import IO
 
@@ -99,17 +99,22 @@ class Builder:
         Raises:
             BuildError: The builder did not take them.
         """
-        command = ["tar", "--extract", "--file=-", "--directory=/app"]
-        with started(self._command(command, USER_ID), stdin=subprocess.PIPE, stderr=subprocess.PIPE) as process:
-            assert process.stdin is not None and process.stderr is not None
-            with suppress(BrokenPipeError), tarfile.open(fileobj=process.stdin, mode="w|") as archive:
-                for name in files:
-                    archive.add(folder / name, name, recursive=False)
-            with suppress(BrokenPipeError):
-                process.stdin.close()
-            said = process.stderr.read().decode(errors="replace").strip()
-            if process.wait() != 0:
-                raise BuildError(f"the files could not be copied into the builder: {said}")
+        command = ["tar", "--extract", "--file=-", "--directory=/app", "--blocking-factor=128", "--ignore-zeros"]
+        # Python's tarfile takes a minute for the files of a shop.
+        packing = ["env", "--unset=TAR_OPTIONS", "tar", "--create", "--file=-", f"--directory={folder}"]
+        packing += ["--numeric-owner", "--blocking-factor=128", "--no-recursion", "--null", "--files-from=-"]
+        with tempfile.TemporaryFile() as names, tempfile.TemporaryFile() as said:
+            names.writelines(os.fsencode(name) + b"\0" for name in files)
+            names.seek(0)
+            with started(packing, stdin=names, stderr=said) as source:
+                assert source.stdout is not None
+                with started(self._command(command, USER_ID), stdin=source.stdout, stderr=said) as target:
+                    source.stdout.close()
+                    codes = target.wait(), source.wait()
+            if any(codes):
+                said.seek(0)
+                why = said.read().decode(errors="replace").strip()
+                raise BuildError(f"the files could not be copied into the builder: {why}")
 
     def end_processes(self) -> None:
         """End all that still runs for the build's user."""

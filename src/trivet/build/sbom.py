@@ -33,7 +33,7 @@ def list_of(release: str, tree_id: str, files: Mapping[str, bytes], debian: str)
         debian: What :data:`DEBIAN_QUERY` answered in the builder.
     """
     application = Component(name=release, version=tree_id, type=ComponentType.APPLICATION, bom_ref=release)
-    bom = Bom(serial_number=uuid.uuid5(uuid.NAMESPACE_URL, release), metadata=BomMetaData(component=application))
+    bom = Bom(serial_number=_serial(release), metadata=BomMetaData(component=application))
     inside = {component.bom_ref.value: component for component in (*_of_composer(files), *_of_npm(files))}
     for component in inside.values():
         bom.components.add(component)
@@ -44,6 +44,17 @@ def list_of(release: str, tree_id: str, files: Mapping[str, bytes], debian: str)
         # An application of its own code alone depends on nothing, which the library takes for an omission.
         warnings.filterwarnings("ignore", message="The Component this BOM is describing")
         return JsonV1Dot6(bom).output_as_string(indent=2) + "\n"
+
+
+def for_other(text: str, release: str, tree_id: str) -> str:
+    """A list as that of another release with the same packages."""
+    was = json.loads(text)["metadata"]["component"]
+    text = text.replace(str(_serial(was["name"])), str(_serial(release)))
+    return text.replace(was["name"], release).replace(was["version"], tree_id)
+
+
+def _serial(release: str) -> uuid.UUID:
+    return uuid.uuid5(uuid.NAMESPACE_URL, release)
 
 
 def _of_composer(files: Mapping[str, bytes]) -> Iterator[Component]:

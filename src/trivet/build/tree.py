@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from trivet.build.tree_id import tree_id
@@ -35,11 +35,13 @@ class Contents:
         id: Git's id of them.
         files: Their names within the folder.
         uncommitted: Those that differ from the commit, so that the commit does not tell what was built.
+        blobs: Mode and id of each, as Git writes them.
     """
 
     id: str
     files: tuple[str, ...]
     uncommitted: tuple[str, ...]
+    blobs: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -159,7 +161,7 @@ def _of_work_tree(directory: Path, folder: Path, commit: str | None, scratch: Pa
     if commit is None:
         return contents
     changed = _git(["diff-index", "--cached", "--name-only", "-z", "--relative", commit], folder, environment)
-    return Contents(contents.id, contents.files, tuple(name for name in changed.split("\0") if name))
+    return replace(contents, uncommitted=tuple(name for name in changed.split("\0") if name))
 
 
 def _of_plain_folder(folder: Path) -> Contents:
@@ -170,18 +172,19 @@ def _of_plain_folder(folder: Path) -> Contents:
         raise _submodule(submodules[0])
     if made is None:
         raise InputError(f"{folder} has no files to build")
-    return Contents(made, names, ())
+    return Contents(made, tuple(names), (), names)
 
 
 def _contents(folder: Path, environment: Mapping[str, str]) -> Contents:
     listed = _git(["ls-files", "--stage", "-z"], folder, environment)
     _refuse_submodules(listed)
-    names = tuple(entry.partition("\t")[2] for entry in listed.split("\0") if entry)
+    entries = (entry.partition("\t") for entry in listed.split("\0") if entry)
+    names = {name: staged.rpartition(" ")[0] for staged, _, name in entries}
     if not names:
         raise InputError(f"{folder} has no files to build")
     prefix = _git(["rev-parse", "--show-prefix"], folder, environment).rstrip("\n")
     written = _git(["write-tree", *([f"--prefix={prefix}"] if prefix else [])], folder, environment)
-    return Contents(written.strip(), names, ())
+    return Contents(written.strip(), tuple(names), (), names)
 
 
 def _refuse_submodules(listed: str) -> None:
@@ -212,9 +215,11 @@ def _refuse_links_out(files: Path, listed: str) -> None:
     """
     root = files.resolve()
     for entry in listed.split("\0"):
+        if not entry.startswith(LINK):
+            continue
         name = entry.partition("\t")[2]
         target = os.path.realpath(files / name)
-        if entry.startswith(LINK) and os.path.lexists(target) and not Path(target).is_relative_to(root):
+        if os.path.lexists(target) and not Path(target).is_relative_to(root):
             raise InputError(f"{name} is a link that leads out of the repository", f"git rm {name}, and commit a file")
 
 

@@ -17,8 +17,8 @@ BLOCK = 1 << 20
 FILE, EXECUTABLE, LINK, FOLDER = b"100644", b"100755", b"120000", b"40000"
 
 
-def tree_id(folder: Path, submodules: list[str]) -> tuple[str | None, tuple[str, ...]]:
-    """Git's id of the files of a folder, and their names within it; no id when it has none.
+def tree_id(folder: Path, submodules: list[str]) -> tuple[str | None, dict[str, str]]:
+    """Git's id of the files of a folder, and mode and id of each by its name within it; no id when it has none.
 
     Args:
         folder: Read as it is: no file is ignored, no line end changed.
@@ -27,15 +27,15 @@ def tree_id(folder: Path, submodules: list[str]) -> tuple[str | None, tuple[str,
     Raises:
         InputError: A file cannot be read.
     """
-    names: list[str] = []
+    names: dict[str, str] = {}
     try:
         made = _folder(folder, "", names, submodules)
     except OSError as problem:
         raise InputError(f"{problem.filename or folder} cannot be read: {problem.strerror}") from problem
-    return (made.hex() if made is not None else None), tuple(sorted(names))
+    return (made.hex() if made is not None else None), dict(sorted(names.items()))
 
 
-def _folder(path: Path, inner: str, names: list[str], submodules: list[str]) -> bytes | None:
+def _folder(path: Path, inner: str, names: dict[str, str], submodules: list[str]) -> bytes | None:
     """Git has no folder without files."""
     entries: list[tuple[bytes, bytes, bytes]] = []
     with os.scandir(path) as found:
@@ -57,7 +57,7 @@ def _folder(path: Path, inner: str, names: list[str], submodules: list[str]) -> 
                 entries.append((name, EXECUTABLE if executable else FILE, _file(path / entry.name)))
             else:
                 continue
-            names.append(inner + entry.name)
+            names[inner + entry.name] = f"{entries[-1][1].decode()} {entries[-1][2].hex()}"
     if not entries:
         return None
     # Git sorts a folder as if its name ended with a slash.
@@ -71,6 +71,11 @@ def _file(path: Path) -> bytes:
         while block := stream.read(BLOCK):
             digest.update(block)
     return digest.digest()
+
+
+def blob_id(content: bytes) -> str:
+    """Git's id of a file."""
+    return _object(b"blob", content).hex()
 
 
 def _object(kind: bytes, content: bytes) -> bytes:

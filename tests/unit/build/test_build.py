@@ -17,8 +17,8 @@ from trivet.build.archive import sha256_of
 
 @pytest.fixture
 def _without_containers(monkeypatch: pytest.MonkeyPatch) -> None:
-    def built(*given: Any) -> dict[str, Any]:
-        application, name, folder = given[2], given[4], given[5]
+    def built(order: Any, _cache: Path) -> dict[str, Any]:
+        application, name, folder = order.application, order.name, order.folder
         (folder / "archive.tar.zst").write_bytes(b"archive")
         archive = {"sha256": sha256_of(folder / "archive.tar.zst"), "bytes": 7}
         names = {"release": name, "application": application.name}

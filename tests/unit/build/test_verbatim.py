@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Verbatim files go into the last build, and the archive is the one that a builder would have handed over."""
+
+from __future__ import annotations
+
+import subprocess
+from dataclasses import replace
+
+import pytest
+
+from tests.unit.build.applications import read, write_project
+from tests.unit.build.test_archive import rules
+from trivet.build import BuildError, tree_of_directory, verbatim
+from trivet.build.archive import pack
+from trivet.build.splice import Unfit, splice
+from trivet.build.tree_id import blob_id
+
+THEME = "app/design/frontend/Acme/look"
+PAGE = f"{THEME}/Magento_Theme/templates/page.phtml"
+HOOK = "set -e\ncomposer install --no-dev\nphp ./vendor/bin/ece-tools run scenario/build/generate.xml\n"
+
+
+def put(folder, name, content=b"x"):
+    (folder / name).parent.mkdir(parents=True, exist_ok=True)
+    (folder / name).write_bytes(content)
+
+
+def packed(folder, archive):
+    words = ["tar", "--create", "--file=-", f"--directory={folder.parent}", "--sort=name", "--format=gnu", "app"]
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as tar:
+        return pack(tar.stdout, archive, rules())
+
+
+@pytest.fixture
+def built(tmp_path):
+    folder = tmp_path / "app"
+    for name in (PAGE, "a/b", "a.b", "a-b", "long/" + "n" * 200, "n" * 96):
+        put(folder, name)
+    put(folder, "large", bytes(2 * 2**20 + 1))
+    (folder / ("link" * 40)).symlink_to("long/" + "n" * 200)
+    packed(folder, tmp_path / "base")
+    return folder
+
+
+@pytest.mark.parametrize("content", [b"", b"\0" * 512, b"<p>\xff" * 300], ids=len)
+def test_the_archive_is_that_of_a_whole_build(built, tmp_path, content):
+    changed = dict.fromkeys(["0", "a/a", "a/c/d", "a+", "zz/ü \udcff\n", "long/" + "m" * 200])
+    changed |= dict.fromkeys([PAGE, "n" * 96, "long/" + "n" * 200], blob_id(b"x"))
+    for name in changed:
+        put(built, name, content)
+    (built / PAGE).chmod(0o700)
+    got, whole = splice(tmp_path / "base", tmp_path / "got", built, changed, rules(), ()), packed(built, tmp_path / "w")
+    assert (tmp_path / "got").read_bytes() == (tmp_path / "w").read_bytes()
+    assert (got.files, got.size_bytes) == (whole.files, whole.size_bytes)
+
+
+@pytest.mark.parametrize(
+    ("changed", "absent", "why"),
+    [
+        ({PAGE: blob_id(b"before a patch")}, (), "wrote"),
+        ({PAGE: None}, (), "wrote"),
+        ({"a/gone": blob_id(b"x")}, (), "removed a/gone"),
+        ({"link" * 40 + "/below": None}, (), "made link"),
+        ({PAGE: blob_id(b"x")}, ("large",), "made large"),
+    ],
+)
+def test_what_the_build_has_touched_is_built_again(built, tmp_path, changed, absent, why):
+    with pytest.raises(Unfit, match=why):
+        splice(tmp_path / "base", tmp_path / "got", built, changed, rules(), absent)
+
+
+def test_no_secret_gets_in_this_way(built, tmp_path):
+    put(built, PAGE, b"very-secret")
+    with pytest.raises(BuildError, match="value of a secret"):
+        splice(tmp_path / "base", tmp_path / "got", built, {PAGE: blob_id(b"x")}, rules({"KEY": "very-secret"}), ())
+
+
+@pytest.fixture
+def shop(tmp_path):
+    return write_project(tmp_path / "shop", **{"composer.json": "{}", "composer.lock": "{}"})
+
+
+def sources(shop, hook=HOOK):
+    return verbatim.sources_of(
+        tree_of_directory(shop).contents("/"), shop, replace(read(shop), hooks={"build": hook}), ""
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "is_verbatim"),
+    [
+        (PAGE, True),
+        ("app/code/Acme/Gift/etc/db_schema.xml", True),
+        (f"{THEME}/web/css/source/_theme.less", True),
+        ("app/code/Acme/Gift/view/frontend/layout/default.xml", True),
+        ("app/code/Acme/Gift/view/frontend/web/Class.php", False),
+        ("app/code/Acme/Gift/etc/di.xml", False),
+        (f"{THEME}/theme.xml", False),
+        ("m2-hotfixes/templates/a.phtml", False),
+    ],
+)
+def test_every_other_file_makes_another_build(shop, name, is_verbatim):
+    before = sources(shop)
+    put(shop, name)
+    after = sources(shop)
+    assert (after.rest == before.rest, name in after.verbatim) == (is_verbatim, is_verbatim)
+    subprocess.run(["git", "init", "-q", shop], check=True)
+    assert sources(shop) == after
+
+
+@pytest.mark.parametrize(
+    "hook", ["", "composer install", HOOK + "npm run tailwind", HOOK.rstrip() + " own.xml", HOOK.rstrip() + "; make"]
+)
+def test_a_hook_that_may_read_templates_always_runs(shop, hook):
+    assert sources(shop, hook) is None
+
+
+def test_so_do_scripts_of_composer(shop):
+    put(shop, "composer.json", b'{"scripts": {"post-install-cmd": "tailwindcss"}}')
+    assert sources(shop) is None
