@@ -17,10 +17,11 @@ BEGIN = r"""
 use Magento\Framework as F;
 use Magento\Framework\Setup\Declaration\Schema as S;
 
-// Nothing that the cache has of other modules or of earlier tables may count.
-putenv('MAGENTO_DC_CACHE__FRONTEND__DEFAULT__ID_PREFIX=q' . bin2hex(random_bytes(4)) . '_');
 require 'app/bootstrap.php';
 $objects = F\App\Bootstrap::create(BP, $_SERVER)->getObjectManager();
+$connection = $objects->get(F\App\ResourceConnection::class)->getConnection();
+// The cache does not know of a column that was added a moment ago.
+$connection->disallowDdlCache();
 $answer = ['reasons' => [], 'statements' => [], 'triggers' => []];
 """
 SCHEMA = r"""
@@ -77,7 +78,7 @@ foreach ($writer->banks as $bank) {
 }
 """
 TRIGGERS = r"""
-$present = $objects->get(F\App\ResourceConnection::class)->getConnection()->fetchPairs(
+$present = $connection->fetchPairs(
     'SELECT TRIGGER_NAME, ACTION_STATEMENT FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = DATABASE()'
 );
 $lines = fn ($text) => array_filter(array_map('trim', explode("\n", $text)));
