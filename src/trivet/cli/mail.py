@@ -6,7 +6,6 @@ from __future__ import annotations
 from typing import Annotated
 
 import typer
-from rich.markup import escape
 
 from trivet.api import load_environment
 from trivet.api.mail import send_test
@@ -39,6 +38,6 @@ def test(
     else:
         for item in found:
             by = f" by {item.relay}" if item.relay else ""
-            output.print(escape(f"{item.node}: {item.state}{by}: {item.said}"))
+            output.print(f"{item.node}: {item.state}{by}: {item.said}")
     if not all(item.ok for item in found):
         raise typer.Exit(FAILED)
