@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import threading
+import zlib
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from typing import IO
@@ -53,12 +54,13 @@ class _Counted(io.RawIOBase):
 
 
 @contextmanager
-def plain(stream: IO[bytes], tell: Callable[[int], None]) -> Iterator[IO[bytes]]:
+def plain(stream: IO[bytes], tell: Callable[[int], None], name: str = "the dump") -> Iterator[IO[bytes]]:
     """The SQL of a dump, whichever way it is compressed: by gzip, by zstd or not at all.
 
     Args:
         stream: the dump.
         tell: takes how many bytes of it were read so far.
+        name: of its file, for messages.
 
     Raises:
         InputError: it is compressed by zstd, and this machine has no such program; or it is damaged.
@@ -69,19 +71,19 @@ def plain(stream: IO[bytes], tell: Callable[[int], None]) -> Iterator[IO[bytes]]
         with gzip.GzipFile(fileobj=counted) as unpacked:
             try:
                 yield unpacked  # type: ignore[misc]
-            except (EOFError, gzip.BadGzipFile) as problem:
-                raise InputError(f"the dump is damaged: {problem}") from problem
+            except (EOFError, gzip.BadGzipFile, zlib.error) as problem:
+                raise InputError(f"{name} is damaged: {problem}", "dump or copy it again") from problem
     elif begin == ZSTD:
-        with _unpacked_by_zstd(counted) as unpacked_too:
+        with _unpacked_by_zstd(counted, name) as unpacked_too:
             yield unpacked_too
     else:
         yield counted
 
 
 @contextmanager
-def _unpacked_by_zstd(stream: IO[bytes]) -> Iterator[IO[bytes]]:
+def _unpacked_by_zstd(stream: IO[bytes], name: str) -> Iterator[IO[bytes]]:
     if shutil.which("zstd") is None:
-        raise InputError("the dump is compressed by zstd, which this machine does not have", "apt-get install zstd")
+        raise InputError(f"{name} is compressed by zstd, which this machine does not have", "apt-get install zstd")
     with subprocess.Popen(
         ["zstd", "--decompress", "--stdout", "--quiet"],
         stdin=subprocess.PIPE,
@@ -98,7 +100,7 @@ def _unpacked_by_zstd(stream: IO[bytes]) -> Iterator[IO[bytes]]:
             raise
         problem = process.stderr.read().decode(errors="replace").strip()
         if process.wait() != 0:
-            raise InputError(f"the dump is damaged: {problem}")
+            raise InputError(f"{name} is damaged: {problem}", "dump or copy it again")
 
 
 def _feed(source: IO[bytes], target: IO[bytes]) -> None:

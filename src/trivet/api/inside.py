@@ -189,6 +189,23 @@ class Inside:
             for line in lines_of(stream):
                 say(line)
 
+    def read(self, words: Sequence[str]) -> bytes:
+        """What a command of the application writes.
+
+        Raises:
+            RemoteError: its exit code is not 0.
+        """
+        with _output_of(self.shell(words, terminal=False), f"`{' '.join(words)}` on {self.node.name}") as stream:
+            return stream.read()
+
+    def feed(self, words: Sequence[str], content: bytes, what: str) -> None:
+        """Run a command of the application with an input, which may be a secret.
+
+        Raises:
+            RemoteError: its exit code is not 0; the message begins with ``what``.
+        """
+        _fed(self.shell(words, terminal=False), [content], what)
+
     def copy_mount(self, path: str, to: Inside, exclude: Sequence[str], wanted: Callable[[str], bool]) -> int:
         """Copy the files of a mount into that of another environment; what is there of the same name is replaced.
 
@@ -497,7 +514,10 @@ def _fed(command: NodeCommand, blocks: Iterable[bytes], what: str) -> None:
         RemoteError: it ends with another exit code than 0, in its own words.
     """
     with _Words() as said:
-        with command.running(stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=said.stream) as process:
+        # Ctrl-C is for this program, which may have to finish first. The command ends with its input.
+        with command.running(
+            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=said.stream, own_session=True
+        ) as process:
             assert process.stdin is not None
             # What the command says is why it does not take more.
             with suppress(BrokenPipeError):
@@ -532,6 +552,8 @@ class _Words:
             return ""
         self.stream.seek(0)
         lines = [line.strip() for line in self.stream.read().decode(errors="replace").splitlines() if line.strip()]
+        # The database quotes what it refuses, over several lines.
+        lines = [line for line in lines if line.startswith("ERROR ")] or lines
         return lines[-1] if lines else f"exit code {code}"
 
     def need(self, code: int, what: str, ended_well: Sequence[int] = (0,)) -> None:

@@ -194,7 +194,7 @@ def sync(plan: SyncPlan, tell: Tell) -> dict[str, Any]:
             run.result["files"] = run.result.get("files", 0) + _copy_files(plan, mount, tell)
             run.lease.check()
         if plan.database:
-            _Sync(plan, run, TargetDatabase(OnNode(nodes, _writer(nodes)), _name(plan.target, plan)), tell).do()
+            _Sync(plan, run, TargetDatabase(OnNode(nodes, writer_of(nodes)), _name(plan.target, plan)), tell).do()
         return {**run.result, "seconds": round(time.monotonic() - began, 1)}
 
 
@@ -209,7 +209,7 @@ def _copy_files(plan: SyncPlan, mount: str, tell: Tell) -> int:
     return number
 
 
-def _writer(nodes: Nodes) -> Node:
+def writer_of(nodes: Nodes) -> Node:
     """The node that takes the writes; any that answers where the proxies do not agree on one."""
     name = writer(observe(nodes).facts)
     return nodes.environment.node(name) if name else first(nodes)

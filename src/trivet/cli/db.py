@@ -14,9 +14,10 @@ from typing import IO, Annotated
 
 import typer
 
-from trivet.api.dumps import is_production, plain, without_definers
+from trivet.api.dumps import is_production
 from trivet.api.inside import DumpChoice, enter
 from trivet.api.integration import located
+from trivet.api.load import Load
 from trivet.cli.arguments import Inner, Json, Yes
 from trivet.cli.inside import ApplicationName, NodeName
 from trivet.cli.output import Output, output_for
@@ -104,6 +105,10 @@ def load(
     file: Annotated[
         Path, typer.Argument(metavar="[FILE]", help="A dump, also by gzip or zstd; `-` is standard input.")
     ] = Path("-"),
+    replace: Annotated[
+        bool, typer.Option("--replace", help="Replace the whole database, in one moment or not at all.")
+    ] = False,
+    partial: Annotated[bool, typer.Option("--partial", help="Take a dump that lacks its last lines.")] = False,
     relationship: Relationship = "database",
     node: NodeName = "",
     application: ApplicationName = "",
@@ -112,10 +117,14 @@ def load(
 ) -> None:
     """Run a dump in the database: each table that it has takes the place of the one of that name.
 
-    Other tables stay. Broken off, the tables up to there are replaced: dump first what you may want back.
+    Other tables stay. Broken off, the tables up to there are replaced. With --replace other tables go, and a load
+    that is broken off changes nothing. Dump first what you may want back.
+
+    A file is read to its end first, and refused if it is cut off. A dump of another server is made to fit: its
+    definers, database name, MySQL 8 collations and MyISAM tables.
     Production is never asked about: it needs --yes.
 
-    Example: trivet db load staging shop.sql.gz
+    Example: trivet db load staging shop.sql.gz --replace
     """
     environment = located(env)
     output = output_for(json)
@@ -123,27 +132,31 @@ def load(
     if from_file and not file.is_file():
         raise InputError(f"{file} is no file")
     inside = enter(environment, node, application=application)
-    inside.client(relationship, terminal=False)
-    name = f"the database {inside.relationships[relationship]['path']} of {environment.name}"
+    loading = Load(inside, relationship, str(file) if from_file else "standard input", replace, partial)
+    name = f"the database {loading.database} of {environment.name}"
+    what = f"{'all ' if replace else ''}tables in {name}"
     if not yes:
         if is_production(environment):
-            raise InputError(f"this would replace tables in {name}, which is production", "add --yes if you mean it")
+            raise InputError(f"this would replace {what}, which is production", "add --yes if you mean it")
         if json or not from_file or not sys.stdin.isatty():
-            raise InputError(f"nobody can be asked whether to replace tables in {name}", "add --yes")
-        typer.confirm(f"Replace the tables in {name} by those of {file}?", abort=True)
-    size = file.stat().st_size if from_file else 0
-    tell = _Progress(output, f"of {size / MIB:.0f} MiB" if size else "MiB")
+            raise InputError(f"nobody can be asked whether to replace {what}", "add --yes")
+        typer.confirm(f"Replace {what} by those of {file}?", abort=True)
+    unit = f"of {file.stat().st_size / MIB:.0f} MiB" if from_file else "MiB"
     began = time.monotonic()
-    with (
-        file.open("rb") if from_file else contextlib.nullcontext(sys.stdin.buffer) as given,
-        plain(given, tell) as sql_of,
-    ):
-        inside.load(relationship, without_definers(sql_of))
+    with file.open("rb") if from_file else contextlib.nullcontext(sys.stdin.buffer) as given:
+        if from_file:
+            loading.examine(given, _Progress(output, f"{unit} checked"))
+            given.seek(0)
+        tell = _Progress(output, unit)
+        found = loading.run(given, tell)
     seconds = time.monotonic() - began
     if json:
-        output.data({"database": name, "bytes": tell.count, "seconds": round(seconds, 1)})
-    else:
-        output.print(f"{name}: loaded {tell.count / MIB:.1f} MiB in {seconds:.0f} s")
+        told = {"tables": found.tables, "changes": found.changes}
+        output.data({"database": name, "bytes": tell.count, "seconds": round(seconds, 1), **told})
+        return
+    for change, number in found.changes.items():
+        output.print(f"{change}: {number}")
+    output.print(f"{name}: loaded {tell.count / MIB:.1f} MiB in {seconds:.0f} s, {found.tables} tables")
 
 
 class _Progress:

@@ -17,7 +17,7 @@ from trivet.remote import Nodes, node_command
 from trivet.services.application.shell import IN_FRAGMENTS
 from trivet.services.database.contract import SOCKET
 from trivet.sync.exchange import END, Contents, contents_question, drop, exchange, make_empty, names_beside
-from trivet.sync.schema import broken_views, quoted
+from trivet.sync.schema import broken_views, literal, quoted
 
 ROOT = ("--defaults-file=/dev/null", "--user=root", f"--socket={SOCKET.default}", "--default-character-set=utf8mb4")
 CLIENT = ("mariadb", *ROOT, "--batch", "--skip-column-names", "--binary-mode", "--max-allowed-packet=1G")
@@ -113,6 +113,27 @@ class TargetDatabase:
             with suppress(BrokenPipeError):
                 _write(process.stdin, blocks)
 
+    @contextmanager
+    def beside_for(self, user: str) -> Iterator[str]:
+        """The name of an empty database beside this one, which an account may fill within the context."""
+        hosts = self._sql(f"SELECT Host FROM mysql.user WHERE User = {literal(user)}").splitlines()
+        accounts = ", ".join(f"{literal(user)}@{literal(host)}" for host in hosts)
+        rights = f"ALL PRIVILEGES ON {quoted(self._next)}.*"
+        collation = self._sql(f"USE {quoted(self._name)}; SELECT @@collation_database").strip()
+        alike = f"ALTER DATABASE {quoted(self._next)} COLLATE {collation}"
+        self._sql(f"{make_empty(self._next)}; {alike}; GRANT {rights} TO {accounts}")
+        try:
+            yield self._next
+        finally:
+            self._sql(f"REVOKE {rights} FROM {accounts}")
+
+    def take_extras(self) -> str:
+        """SQL of all but the tables of what is beside the database. Its triggers go: they would hold their tables."""
+        found = self._contents(self._next)
+        extras = self._extras(self._next, found.views, "--routines", "--events")
+        self._script("".join(f"DROP TRIGGER {quoted(name)};\n" for name in found.triggers), self._next)
+        return extras.replace(f"{quoted(self._next)}.", "")
+
     def exchange(self, extras: str) -> None:
         """Have the database be what was loaded; the old one is kept. When that fails, the old one is back.
 
@@ -120,7 +141,7 @@ class TargetDatabase:
             extras: SQL of its triggers and views.
         """
         self._old = self._contents(self._name)
-        self._old_extras = self._extras_of_old()
+        self._old_extras = self._extras(self._name, self._sound_views())
         self._sql(make_empty(self._before))
         self.kept = self._before
         try:
@@ -153,13 +174,15 @@ class TargetDatabase:
     def _contents(self, database: str) -> Contents:
         return Contents.read(self._sql(contents_question(database)))
 
-    def _extras_of_old(self) -> str:
-        """SQL that makes its triggers and views as they are."""
-        dump = ["mariadb-dump", *ROOT, "--no-data", "--skip-lock-tables"]
-        triggers = self._machine.run([*dump, "--no-create-info", "--triggers", self._name])
+    def _sound_views(self) -> list[str]:
         broken = self._sql(broken_views(self._name)).splitlines()
-        views = [name for name in self._old.views if name not in broken]
-        return triggers + (self._machine.run([*dump, "--skip-triggers", self._name, *views]) if views else "")
+        return [name for name in self._old.views if name not in broken]
+
+    def _extras(self, database: str, views: Sequence[str], *options: str) -> str:
+        """SQL that makes the triggers of a database and some views as they are."""
+        dump = ["mariadb-dump", *ROOT, "--no-data", "--skip-lock-tables"]
+        triggers = self._machine.run([*dump, "--no-create-info", "--triggers", *options, database])
+        return triggers + (self._machine.run([*dump, "--skip-triggers", database, *views]) if views else "")
 
     def _sql(self, statement: str) -> str:
         return self._machine.run(CLIENT, stdin=f"{statement};\n")

@@ -57,3 +57,14 @@ def test_a_dump_comes_by_a_pipe(loaded: list[bytes]) -> None:
     result = CliRunner().invoke(db.app, ["load", "staging", "--yes"], input=packed)
     assert result.exit_code == 0 and loaded == [b"SELECT 1;\n", b"SELECT 2;\n"]
     assert "the database shop of staging: loaded" in result.output
+
+
+def test_nothing_is_loaded_of_a_file_whose_end_is_faulty(loaded: list[bytes], tmp_path: Path) -> None:
+    dump, begun = tmp_path / "dump.sql", b"-- MySQL dump 10.13\nDROP TABLE a;\n"
+    packed = gzip.compress(begun)
+    for content, why in {packed: "cut off", packed[:-5]: "damaged", packed[:10] + b"\xff" * 9: "damaged"}.items():
+        dump.write_bytes(content)
+        assert f"{dump} is {why}" in refused("staging", str(dump), "--yes").message
+    dump.write_text("SELECT 1;")
+    assert "makes no table" in refused("staging", str(dump), "--yes", "--replace").message
+    assert loaded == []
