@@ -12,6 +12,7 @@ from rich.table import Table
 
 from trivet.api.inside import enter
 from trivet.api.integration import located
+from trivet.api.upload import upload as upload_folder
 from trivet.cli.arguments import Inner, Json, OnlyInner
 from trivet.cli.inside import ApplicationName, NodeName
 from trivet.cli.output import Output, output_for
@@ -61,7 +62,10 @@ def download(
     output = output_for(json)
     inside = enter(environment, node, mount=mount, application=application)
     number = inside.download(mount, target, exclude or (), _Progress(output))
-    _done(output, mount, str(target), number)
+    if json:
+        output.data({"from": mount, "to": str(target), "files": number})
+    else:
+        output.print(f"{number} files: {mount} to {target}")
 
 
 @app.command("upload")
@@ -69,26 +73,31 @@ def upload(
     env: Inner,
     mount: MountName,
     source: Annotated[Path, typer.Argument(metavar="DIR", help="Its contents go into the mount.")],
+    exclude: Annotated[
+        list[str] | None,
+        typer.Option(metavar="PATTERN", help="Leave these out, as rsync does: /NAME is at the top. Repeatable."),
+    ] = None,
     node: NodeName = "",
     application: ApplicationName = "",
     json: Json = False,
 ) -> None:
     """Bring files into a mount. What is there of the same name is replaced; nothing is removed.
 
-    Example: trivet mount upload production pub/media media
+    Only files of another size or time are sent: run it again after Ctrl-C, or to catch up. That needs rsync on this
+    machine; without it all are sent.
+
+    Example: trivet mount upload production pub/media media --exclude /catalog/product/cache
     """
     environment = located(env)
     output = output_for(json)
     inside = enter(environment, node, mount=mount, application=application)
-    number = inside.upload(mount, source, _Progress(output))
-    _done(output, str(source), mount, number)
-
-
-def _done(output: Output, source: str, target: str, number: int) -> None:
-    if output.json:
-        output.data({"from": source, "to": target, "files": number})
+    began = time.monotonic()
+    done = upload_folder(inside, mount, source, exclude or (), _Progress(output))
+    seconds = round(time.monotonic() - began, 1)
+    if json:
+        output.data({"from": str(source), "to": mount, "files": done.files, "sent": done.sent, "seconds": seconds})
     else:
-        output.print(f"{number} files: {source} to {target}")
+        output.print(f"{done.files} files: {source} to {mount}; {done.sent} sent in {seconds:.0f} s")
 
 
 class _Progress:

@@ -14,6 +14,7 @@ import pytest
 from tests.unit.environments import environment
 from trivet.api import inside
 from trivet.api.inside import Inside
+from trivet.api.upload import Uploaded, upload
 from trivet.errors import InputError, RemoteError
 from trivet.remote import NodeCommand
 from trivet.sync.addresses import in_name
@@ -125,3 +126,12 @@ def test_a_dump_is_read_where_nothing_is_written(here: Inside, monkeypatch: pyte
     target = io.BytesIO()
     here.dump("database", target, lambda _count: None)
     assert target.getvalue() == b"dumped\n" and asked[0][2:5] == ["database", "dump", "database-slave"]
+
+
+def test_without_rsync_all_files_are_sent(here: Inside, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("trivet.api.upload.SERVER", "no-such-rsync")
+    (tmp_path / "up").mkdir()
+    (tmp_path / "up" / "a").touch()
+    assert upload(here, "media", tmp_path / "up", (), str) == Uploaded(1, 1)
+    with pytest.raises(InputError, match="--exclude needs rsync"):
+        upload(here, "media", tmp_path / "up", ["a"], str)
