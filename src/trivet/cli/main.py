@@ -37,6 +37,7 @@ from trivet.cli import (
     init,
     inside,
     lab,
+    magento,
     mail,
     mount,
     probe,
@@ -96,6 +97,7 @@ app.add_typer(cron.app, name="cron")
 app.add_typer(mail.app, name="mail")
 app.add_typer(db.app, name="db")
 app.add_typer(mount.app, name="mount")
+app.add_typer(magento.app, name="magento")
 app.command(name="sync")(sync.synchronize)
 app.add_typer(backup.app, name="backup")
 app.command(name="restore")(restore.restore)
@@ -121,7 +123,7 @@ PANELS = {
         "grid",
         *("ssh", "logs", "relationships", "variable", "cron", "mail"),
     ),
-    "Data and backups": ("backup", "restore", "sync", "db", "mount"),
+    "Data and backups": ("backup", "restore", "sync", "db", "mount", "magento"),
     "Repair": ("recover", "agent", "clean", "exclusive"),
     "Measure": ("probe", "chaos"),
 }

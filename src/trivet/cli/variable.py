@@ -9,6 +9,7 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
+from trivet.api.magento import VARIABLE as CRYPT_KEY
 from trivet.api.variables import Variables, variables_for
 from trivet.cli.arguments import Inner, Json, OnlyInner
 from trivet.cli.output import Output, output_for
@@ -103,6 +104,8 @@ def set_one(
     given = value if value is not None else _asked(name, hidden=sensitive)
     changed = variables.set(name, given, sensitive=sensitive)
     _show(output_for(json), variables, {"name": name, "changed": changed}, "set" if changed else "set already")
+    if name == CRYPT_KEY and not json:
+        output_for(json).print(f"A Magento that was deployed before keeps its key: trivet magento key {env} FILE")
 
 
 @app.command("delete")

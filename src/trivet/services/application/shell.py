@@ -38,6 +38,7 @@ CLIENTS: Mapping[str, Sequence[str]] = {
 }
 RELATIONSHIPS = "MAGENTO_CLOUD_RELATIONSHIPS"
 SCHEME = "mysql"
+NO_RELEASE = "no release serves on this node"
 READ_BY_ALL = 0o444
 """The client passes over a file that others may write; this one is in memory, and only its heirs have it."""
 
@@ -70,7 +71,7 @@ def serving(application: str) -> Instance:
     """
     name = instance.current()
     if name is None:
-        raise AgentError("no release serves on this node")
+        raise AgentError(NO_RELEASE)
     together = instance.load(name).together
     found = next((one for one in together if application in ("", one.application)), None)
     if found is None:

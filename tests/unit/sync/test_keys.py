@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Magento's keys, in the files that people have."""
+
+from __future__ import annotations
+
+import base64
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from trivet.errors import InputError
+from trivet.sync.keys import given_keys, keys_of, opens, with_keys
+
+FIRST, SECOND = "a" * 32, "base64" + base64.b64encode(b"\xfe" * 32).decode()
+SEALED = (
+    "0:3:nJa1n6PG6tvaDjrfntdEBoVh9/wiRyWr8LRY/p80dSF9GQ==",
+    "1:3:CuJYidnr/QtFm+nDBb2D2Oj6xb9W7RX4iagtjsL0i/1/FA==",
+)
+"""A value for each, made by PHP's sodium."""
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"{FIRST}\r\n{SECOND}\r\n",
+        f"<?php return ['s3' => ['key' => 'x', 'crypt' => ['key' => 'y']], 'crypt' => ['key' => '{FIRST}\n{SECOND}']];",
+        f"<?php\nreturn array (\n 'crypt' => \n array (\n // it's 'key' => 'x',\n 'key' => '{FIRST} {SECOND}',\n));",
+        f'<?php return ["url" => "//a#]", /* "crypt" */ "crypt" => ["key" => "{FIRST}\\n{SECOND}"]];',
+    ],
+)
+def test_rotated_keys_are_found_in_their_order(text: str) -> None:
+    keys = given_keys(text, "env.php")
+    assert all(opens(keys, value) and not opens(keys[::-1], value) for value in SEALED)
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["", f"'{FIRST}'", f"{FIRST}\\n{FIRST}", SECOND[:-3], f"<?php return ['crypt' => ['key' => '{FIRST}' . $more]];"],
+)
+def test_what_is_no_key_is_refused_and_not_shown(text: str) -> None:
+    with pytest.raises(InputError, match=r"env\.php") as caught:
+        given_keys(text, "env.php")
+    assert FIRST not in caught.value.message
+
+
+@given(st.text("aän\\'\"$#/*]=> \n").map(str.split))
+def test_any_keys_are_written_and_nothing_else(keys: list[str]) -> None:
+    php = "<?php return ['crypt' => ['key' => 'x'], 'db' => getenv('DB')];"
+    written = with_keys(php, "env.php", keys)
+    assert list(keys_of(written, "env.php")) == keys and with_keys(written, "env.php", ["x"]) == php
