@@ -5,11 +5,14 @@ from __future__ import annotations
 
 import subprocess
 import tempfile
+from contextlib import suppress
 from pathlib import Path
 
 from trivet.build import Release
 from trivet.runtime.magento import FILES, check_built
 from trivet.services.contract import Terms
+from trivet.services.debian import RELEASES
+from trivet.services.host.contract import DEBIAN_RELEASE
 
 ROOT = "app"
 """Folder of an archive that has the application."""
@@ -25,6 +28,10 @@ def check_database(release: Release, terms: Terms, where: str) -> None:
     Raises:
         InputError: it does not; names both ways out.
     """
+    # To read the archive of a shop takes seconds, at every redeploy.
+    taken = release.directory / f"takes-mariadb-{RELEASES[terms[DEBIAN_RELEASE]].mariadb}"
+    if taken.exists():
+        return
     with tempfile.TemporaryDirectory(prefix="trivet-") as folder:
         words = ["tar", "--extract", "--zstd", "--file", str(release.archive), "--directory", folder, "--no-same-owner"]
         # A package that composer found in the repository is a link to its folder there.
@@ -33,3 +40,5 @@ def check_database(release: Release, terms: Terms, where: str) -> None:
         # It ends with an error where a pattern fits nothing, as in every release of something else than Magento.
         subprocess.run([*words, *links, *files], capture_output=True, check=False, timeout=SECONDS)
         check_built(Path(folder) / ROOT, terms, where)
+    with suppress(OSError):
+        taken.touch()
