@@ -11,3 +11,4 @@ bugfixes:
     ``--partial`` takes one that was shortened on purpose.
   - trivet db load - MyISAM and Aria tables become InnoDB. Their rows reached one node alone.
   - trivet mail test - shows the relay's answer without a backslash before its brackets.
+  - base - the first converge of a machine failed when the inventory named a mail relay.

@@ -1039,3 +1039,7 @@ def test_a_relay_on_the_node_itself_gets_messages_at_once(host: str, production:
     written = production.written("base", base_mail_relay_host=host, base_mail_relay_tls=False)
     assert MAIL_FILES & written.keys() == {"/etc/msmtprc"}
     assert f"\nhost {host}\nport 587\n" in written["/etc/msmtprc"].content
+
+
+def test_a_new_machine_gets_its_mail_settings_before_it_has_the_applications_group(production: Environment) -> None:
+    assert production.value("base", NODES[0], "__base_msmtp_file")["group"].isdecimal()

@@ -153,8 +153,8 @@ __base_mail_packages: >-
 # Postfix's own program gains the rights of a group, which no process of the application may: it would wait for ever. This one speaks SMTP.
 __base_sendmail: {src: sendmail.j2, dest: /usr/sbin/sendmail, mode: "0755"}
 __base_sendmail_of_postfix: /usr/sbin/sendmail.postfix
-# The application's processes send, so its group reads how.
-__base_msmtp_file: {src: msmtprc.j2, dest: /etc/msmtprc, mode: "0640", group: "{{ trivet_application.user }}"}
+# The application's processes send, so its group reads how. By number: on a new machine the group is made after this file.
+__base_msmtp_file: {src: msmtprc.j2, dest: /etc/msmtprc, mode: "0640", group: "{{ trivet_application.gid | string }}"}
 __base_postfix_files:
   - "{{ __base_sendmail }}"
   - {src: postfix-master.cf.j2, dest: /etc/postfix/master.cf}
