@@ -12,3 +12,4 @@ bugfixes:
   - trivet db load - MyISAM and Aria tables become InnoDB. Their rows reached one node alone.
   - trivet mail test - shows the relay's answer without a backslash before its brackets.
   - base - the first converge of a machine failed when the inventory named a mail relay.
+  - mail - a message with unencoded UTF-8 in a header was lost where the relay does not offer SMTPUTF8.

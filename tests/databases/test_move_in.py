@@ -131,7 +131,7 @@ def test_keys_and_domains_follow(shop: Shop, tmp_path: Path, monkeypatch: pytest
           ('stores', 2, 'web/secure/base_url', 'https://de.old.test/')""")
     before = shop.state()
     for pair, why in {
-        "olt.test=de.new.test": "did you mean `old.test`",
+        "oldx.test=de.new.test": "did you mean `old.test`",
         "old.test=other.test": "does not answer to other.test",
         "https://old.test/=new.test": "is not OLD=NEW",
         "de.old.test=de.new.test": "two new names",

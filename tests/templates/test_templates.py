@@ -1031,6 +1031,7 @@ def test_messages_wait_on_the_node_and_go_to_the_relay_by_tls(production: Enviro
     assert "\nrelayhost = [2001:db8::25]:587\n" in by_address
     listening = [line.split()[0] for line in written["/etc/postfix/master.cf"].lines if " inet " in line]
     assert listening == ["127.0.0.1:25"]
+    assert "\nsmtputf8_enable = no\n" in by_address
     assert "\nhost 127.0.0.1\n" in written["/etc/msmtprc"].content
 
 
