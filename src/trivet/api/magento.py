@@ -20,7 +20,7 @@ from trivet.remote import Nodes
 from trivet.run.recorded import recorded
 from trivet.services.application import magento
 from trivet.services.application.shell import NO_RELEASE
-from trivet.signals import shielded
+from trivet.signals import ended_by_signals, shielded
 from trivet.sync.domains import PATHS, Setting, moved, moves_of
 from trivet.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
 from trivet.sync.own import SETTINGS
@@ -84,7 +84,11 @@ def set_keys(environment: Environment, keys: Sequence[str], *, application: str 
         InputError: they do not fit the database; nothing is changed.
     """
     # A deploy would copy the file before it is written.
-    with Nodes(environment) as nodes, recorded(nodes, "key", "set the encryption key", mode=LeaseMode.NO_CHANGE):
+    with (
+        ended_by_signals(),
+        Nodes(environment) as nodes,
+        recorded(nodes, "key", "set the encryption key", mode=LeaseMode.NO_CHANGE),
+    ):
         try:
             inside = enter(environment, application=application)
         except RemoteError as error:
