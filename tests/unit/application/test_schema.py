@@ -71,6 +71,7 @@ def test_what_recurring_scripts_may_read_needs_an_upgrade(tmp_path: Path, name: 
     after = write(tmp_path / "after", {name: "", "vendor/shop/README": ""})
     (after / "vendor/shop/linked").symlink_to("../../packages/linked")
     assert schema.set_up_otherwise(tmp_path / "before", after) == changed
+    assert (schema.setup_checksum(tmp_path / "before") != schema.setup_checksum(after)) == bool(changed)
 
 
 def test_so_does_a_module_with_an_indexer_that_is_turned_on(tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ from trivet.services.application import generated, hooks, instance, scenario, se
 from trivet.services.application.contract import HOOKS, OWN
 from trivet.services.application.instance import Instance
 from trivet.services.application.releases import KEPT, Store
-from trivet.services.application.upgrade import forecast
+from trivet.services.application.upgrade import forecast, stamp
 
 DEPLOY = HOOKS[0]
 
@@ -41,8 +41,10 @@ def run_deploy_hook(found: Instance, store: Store, seconds: float) -> None:
         if not (has_static := static.is_made(one)):
             generated.begin(one, before)
         seen = _apart(one) if before is not None and DEPLOY in one.hooks else {}
-        shorter = scenario.shortened(one, upgrade=not forecast.is_upgraded(one), static=not has_static)
-        hooks.run_hook(one, DEPLOY, seconds, {**seen, **shorter})
+        upgrades = scenario.of(one) is not None and not forecast.is_upgraded(one)
+        shorter = scenario.shortened(one, upgrade=upgrades, static=not has_static)
+        with stamp.renewed(one) if upgrades else contextlib.nullcontext():
+            hooks.run_hook(one, DEPLOY, seconds, {**seen, **shorter})
         if static.applies(one):
             static.settle(one, seconds, seen)
 

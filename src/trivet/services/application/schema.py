@@ -7,10 +7,11 @@ modules in ``Setup/``, and the modules that are on in ``config.php``. Recurring 
 
 from __future__ import annotations
 
+import functools
 import hashlib
 import os
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 from trivet.services.application.contract import BUILT
@@ -42,9 +43,22 @@ def set_up_otherwise(before: Path, after: Path) -> list[str]:
     """Names of the modules and themes for which ``setup:upgrade`` may do something else than tables, in order."""
     if before == after:
         return []
-    was, now = (set(_checksums(code, _sets_up)) for code in (before, after))
+    was, now = _setup(before), _setup(after)
     switched = modules(before) ^ modules(after)
     return sorted(_named(was ^ now, before, after) | (switched and switched & _named(now, before, after)))
+
+
+def setup_checksum(code: Path) -> str:
+    """Equal for two releases of which no module is set up otherwise."""
+    files = _setup(code)
+    return hashlib.sha256(
+        ascii([sorted(files), sorted(modules(code) & _named(files, code, code))]).encode()
+    ).hexdigest()
+
+
+@functools.cache
+def _setup(code: Path) -> frozenset[tuple[str, str]]:
+    return frozenset(_checksums(code, _sets_up))
 
 
 def _declares(path: str) -> bool:
@@ -55,7 +69,7 @@ def _sets_up(path: str) -> bool:
     return REGISTERED.search(path) is not None and READ_WHEN_NEEDED.search(path) is None
 
 
-def _named(files: set[tuple[str, str]], before: Path, after: Path) -> set[str]:
+def _named(files: Iterable[tuple[str, str]], before: Path, after: Path) -> set[str]:
     folders = {_folder(path) for path, _ in files}
     return {_name(after / folder) or _name(before / folder) or folder for folder in folders}
 

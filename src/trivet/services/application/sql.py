@@ -25,11 +25,17 @@ class Database:
     Attributes:
         user: account of the node that its clients run as.
         options: their option file.
+        prefix: that the names of its tables begin with.
     """
 
     name: str
     user: str
     options: str = field(repr=False)
+    prefix: str = ""
+
+    def table(self, name: str) -> str:
+        """A table of Magento as SQL names it here."""
+        return identifier(self.prefix + name)
 
     def ask(self, statements: str) -> str:
         """The rows that statements give: a line each, with tabs between columns, nothing escaped.
@@ -87,7 +93,8 @@ def database_in(settings: Mapping[str, Any], user: str) -> Database:
     try:
         access = settings["db"]["connection"]["default"]
         host, _, port = access["host"].partition(":")
-        return Database(access["dbname"], user, client_options({**access, "host": host, "port": port or PORT}))
+        options = client_options({**access, "host": host, "port": port or PORT})
+        return Database(access["dbname"], user, options, settings["db"].get("table_prefix") or "")
     except (KeyError, TypeError) as problem:
         raise AgentError(f"{magento.SETTINGS} names no database") from problem
 

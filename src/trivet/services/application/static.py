@@ -126,8 +126,8 @@ def of_files(code: Path) -> str:
 
 def _of_stores(found: Instance) -> str:
     said = sql.settings_of(found)
-    database, prefix = sql.database_in(said, found.user), said["db"].get("table_prefix") or ""
-    rows = database.ask(";".join(text.format(sql.identifier(prefix + name)) for name, text in QUESTIONS.items()))
+    database = sql.database_in(said, found.user)
+    rows = database.ask(";".join(text.format(database.table(name)) for name, text in QUESTIONS.items()))
     given = {**found.environment, **hooks.variables_of(found)}
     parts = [rows, said.get("system"), {name: value for name, value in given.items() if VARIABLE.search(name)}]
     return hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()

@@ -8,7 +8,7 @@ declare(strict_types=1);
 require __DIR__ . '/database.php';
 
 echo "\ntrivet-answer:", json_encode([
-    'reasons' => database()->query("SHOW TABLES LIKE 'theme'")->fetch() ? [] : ['a schema patch is to be applied'],
+    'reasons' => [],
     'statements' => [['store_order', statement()]],
     'triggers' => [],
 ]), "\n";

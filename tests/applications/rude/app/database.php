@@ -22,6 +22,7 @@ function statement(): string
 function upgrade(): void
 {
     $tables = [
+        'flag' => 'flag_code TEXT, flag_data TEXT',
         'store' => 'store_id INT, code TEXT, website_id INT',
         'theme' => 'theme_id INT, parent_id INT, area TEXT, theme_path TEXT',
         'admin_user' => 'interface_locale TEXT',

@@ -13,7 +13,7 @@ from trivet.services.application.contract import LOCAL
 from trivet.services.application.instance import Instance
 from trivet.services.application.releases import replaced
 from trivet.services.application.shell import relationships
-from trivet.services.application.upgrade import pending
+from trivet.services.application.upgrade import pending, stamp
 from trivet.services.application.upgrade.pending import Pending, Statement
 from trivet.services.application.upgrade.rehearsal import Rehearsed, rehearse
 
@@ -52,12 +52,15 @@ def judge(reasons: Sequence[str], lacks: Pending, changes: Sequence[Rehearsed]) 
 def foresee(found: Instance, serving: Instance) -> Forecast:
     """Find out what a release needs. Whatever is not known for sure is a reason for ``setup:upgrade``."""
     forget(found)
-    reasons = [f"{name} has another setup" for name in schema.set_up_otherwise(serving.code, found.code)]
+    reasons = []
     if relationships(found).keys() != relationships(serving).keys() or _queues(found) != _queues(serving):
         reasons.append("the application has other services")
     try:
-        lacks = pending.ask(found, pending.SCHEMA, *([] if reasons else [pending.TRIGGERS]))
         live = sql.database_in(sql.settings_of(found), found.user)
+        if not stamp.fits(found, live):
+            named = [f"{name} has another setup" for name in schema.set_up_otherwise(serving.code, found.code)]
+            reasons += named or ["the database was last set up elsewhere, or for another release"]
+        lacks = pending.ask(found, pending.SCHEMA, *([] if reasons else [pending.TRIGGERS]))
         changes = rehearse(lacks.statements, live, REHEARSAL)
     except AgentError as problem:
         return Forecast((*reasons, f"what it changes could not be found out ({problem})"))
