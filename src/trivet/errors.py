@@ -68,3 +68,9 @@ class ChaosStopped(TrivetError):
     """The failure suite was stopped; what it had broken is undone."""
 
     exit_code = 130
+
+
+# Former names, which programs may still catch.
+LabError = GridError
+RotationHalted = ScalingHalted = ChangeHalted
+RotationStopped = ScalingStopped = ChangeStopped

@@ -36,7 +36,7 @@ from ansible_collections.trivet.commerce.plugins.action.files import ActionModul
 ROOT = Path(__file__).resolve().parents[2]
 INVENTORIES = ROOT / "inventories"
 # The role of the grid machine is played on no node; tests/push tries it on a machine.
-ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir() and path.name != "grid")
+ROLES = sorted(path.parent.name for path in (ROOT / "roles").glob("*/defaults") if path.parent.name != "grid")
 
 # As long as generated ones, and told apart by their names.
 DEMO = yaml.safe_load((ROOT / "demo" / "store" / "application.yml").read_text(encoding="utf-8"))["trivet_application"]

@@ -247,4 +247,4 @@ __base_checks:
       {{ (['user'] + __base_application_ids) | join(' ') in __base_look.stdout_lines
          or __base_look.stdout is not search('(?m)^user ') }}
     message: "the user of trivet_application has other numbers on this node; files of the shared volume carry them"
-__base_problems: "{{ __base_checks | rejectattr('passes') | map(attribute='message') | list }}"
+__base_problems: "{{ (query('trivet.commerce.former_names') + __base_checks | rejectattr('passes')) | map(attribute='message') | list }}"

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from trivet.health.config import NODE_FILE
+from trivet.services import former
 
 MODULES = {
     "serve": "agent.serve",
@@ -47,6 +48,11 @@ MODULES = {
 """Which module of Trivet has a command. Only that one is loaded: a hand-over waits for every import."""
 
 
+def named(command: str) -> str:
+    """What a command is called today."""
+    return former.WORDS.get(command, command)
+
+
 def build_parser(command: str | None = None) -> argparse.ArgumentParser:
     """The command line, of one command or (with an unknown one) of all; each sets ``run(args, config)``."""
     parser = argparse.ArgumentParser(
@@ -66,6 +72,7 @@ def answer(words: Sequence[str]) -> tuple[int, dict[str, Any]]:
     Raises:
         SystemExit: the words are no command, or ask for help (:mod:`argparse`).
     """
+    words = [*map(named, words[:1]), *words[1:]]
     args = build_parser(next(iter(words), None)).parse_args(words)
     try:
         config = json.loads(NODE_FILE.read_text(encoding="utf-8"))

@@ -19,7 +19,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, TextIO
 
-from trivet.agent.commands import MODULES, answer
+from trivet.agent.commands import MODULES, answer, named
 from trivet.agent.priority import unhurried
 
 READY = {"session": "ready"}
@@ -28,7 +28,7 @@ READY = {"session": "ready"}
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
     """Add ``session`` to the agent's command line."""
     session = subparsers.add_parser("session", help="answer commands from standard input, a JSON list a line")
-    session.add_argument("load", nargs="*", choices=tuple(MODULES), help="commands to be ready for")
+    session.add_argument("load", nargs="*", type=named, choices=tuple(MODULES), help="commands to be ready for")
     session.set_defaults(run=run_session)
 
 

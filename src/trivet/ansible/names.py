@@ -6,10 +6,12 @@ from __future__ import annotations
 import difflib
 from collections.abc import Iterable
 from functools import cache
+from pathlib import Path
 
 import yaml
 
 from trivet.paths import collection_root
+from trivet.services import former
 from trivet.services.registry import SETTINGS
 
 TOPOLOGY = frozenset(
@@ -28,10 +30,14 @@ SLIP = 0.9
 """How alike two names are, of 1, when one is a slip: `backup_enable` and `backup_enabled`, not `trivet_color`."""
 
 
+def _specifications() -> list[Path]:
+    return sorted((collection_root() / "roles").glob("*/meta/argument_specs.yml"))
+
+
 @cache
 def _of_roles() -> frozenset[str]:
     found: set[str] = set()
-    for path in (collection_root() / "roles").glob("*/meta/argument_specs.yml"):
+    for path in _specifications():
         entries = yaml.load(path.read_bytes(), Loader=yaml.CSafeLoader)["argument_specs"]
         found.update(*(entry.get("options") or () for entry in entries.values()))
     return frozenset(found)
@@ -39,16 +45,20 @@ def _of_roles() -> frozenset[str]:
 
 @cache
 def _prefixes() -> tuple[str, ...]:
-    return ("trivet_", *(f"{path.name}_" for path in (collection_root() / "roles").iterdir() if path.is_dir()))
+    return ("trivet_", *(f"{path.parents[1].name}_" for path in _specifications()))
 
 
 def unread(names: Iterable[str]) -> dict[str, str]:
     """The names that begin as Trivet's do and are read by nobody, each with the one that is meant, else nothing.
 
+    A former name is no slip.
+
     Args:
         names: of an inventory's variables.
     """
-    candidates = sorted({name for name in names if name.startswith(_prefixes())} - TOPOLOGY - set(SETTINGS))
+    candidates = sorted(
+        {name for name in names if name.startswith(_prefixes())} - TOPOLOGY - set(SETTINGS) - former.VARIABLES
+    )
     if not candidates:
         return {}
     known = TOPOLOGY | set(SETTINGS) | _of_roles()

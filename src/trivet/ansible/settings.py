@@ -80,6 +80,7 @@ def ansible_environment() -> dict[str, str]:
     """Settings of every Ansible process that Trivet starts."""
     cache = cache_directory()
     configuration = configuration_file()
+    vars_plugins = _operators("ANSIBLE_VARS_ENABLED", configuration, "defaults", "vars_plugins_enabled")
     return {
         "ANSIBLE_CONFIG": str(configuration),
         # ansible-runner looks ansible-playbook up here.
@@ -93,6 +94,7 @@ def ansible_environment() -> dict[str, str]:
         "ANSIBLE_CACHE_PLUGIN_CONNECTION": str(cache / "facts"),
         "ANSIBLE_CACHE_PLUGIN_TIMEOUT": "86400",
         "ANSIBLE_INVENTORY_ENABLED": ",".join(INVENTORY_PLUGINS),
+        "ANSIBLE_VARS_ENABLED": f"{vars_plugins or 'host_group_vars'},trivet.commerce.former_names",
         "ANSIBLE_RETRY_FILES_ENABLED": "False",
         "ANSIBLE_DEPRECATION_WARNINGS": "False",
         # Ansible would look for the newest one and remember its version, which an upgrade of the node takes away.

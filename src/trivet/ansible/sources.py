@@ -9,7 +9,7 @@ from __future__ import annotations
 import codecs
 import logging
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence, Set
 from dataclasses import dataclass
 from functools import cache
 from itertools import pairwise
@@ -19,6 +19,7 @@ from trivet.ansible.names import unread
 from trivet.errors import InputError
 from trivet.project.findings import Report
 from trivet.project.reader import Leaf, Listing, Pair, Table, Value, read_any
+from trivet.services import former
 from trivet.user_input import NoTextError, decoded
 
 YAML_SUFFIXES = (".yml", ".yaml")
@@ -29,6 +30,8 @@ ADDRESSES = ("ansible_host", "trivet_address", "trivet_node_id")
 """What says which machine a host is."""
 _LEFT_OUT = re.compile(r"\..*|.*(?:~|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|cfg|retry))")
 """Names that Ansible leaves out."""
+_TEMPLATE = re.compile(r"\{[{%][^}]*")
+_INI_NAME = re.compile(r"\b(\w+)\s*=")
 _INI_HOST = re.compile(r"(?P<name>[^\s#;\[=]+)(?P<values>(?:\s+[\w.]+=\S+)*)\s*(?:#.*)?")
 
 
@@ -67,7 +70,7 @@ def check(inventory: Path, variables: Iterable[str]) -> None:
     report = Report()
     sources = list(_read(inventory, report))
     _check_hosts(sources, report)
-    _check_names(sources, variables, inventory, report)
+    _check_names(sources, set(variables), inventory, report)
     if report.errors:
         raise InputError("\n".join(_told(report)))
     _warn_of_copies(sources)
@@ -75,7 +78,7 @@ def check(inventory: Path, variables: Iterable[str]) -> None:
 
 def _told(report: Report) -> list[str]:
     found = sorted(report.errors)
-    return [f"{item.file}{f', line {item.line}' if item.line else ''}: {item.message}" for item in found]
+    return [f"{_place(item.file, item.line)}: {item.message}" for item in found]
 
 
 def _files(inventory: Path) -> Iterator[Path]:
@@ -155,18 +158,34 @@ def _check_hosts(sources: Iterable[Source], report: Report) -> None:
                 report.error(str(source.path), line, "", f"{what}; remove one, or let its name end in .bak")
 
 
-def _check_names(sources: Iterable[Source], variables: Iterable[str], inventory: Path, report: Report) -> None:
-    sources = list(sources)
-    for name, meant in unread(variables).items():
-        # A template of the operator's own may read it.
-        if any(re.search(rf"\{{[{{%][^}}]*\b{name}\b", source.text) for source in sources):
-            continue
-        places = ((source.path, pair.line) for source in sources for pair in _pairs(source.value) if pair.key == name)
-        path, line = next(places, (inventory, 0))
+def _check_names(sources: Sequence[Source], variables: Set[str], inventory: Path, report: Report) -> None:
+    places: dict[str, tuple[Path, int]] = {}
+    for source in sources:
+        for name, line in _names(source):
+            places.setdefault(name, (source.path, line))
+    # A template of the operator's own may read one.
+    templates = (template for source in sources for template in _TEMPLATE.findall(source.text))
+    others = variables - {word for template in templates for word in re.findall(r"\w+", template)}
+    for name in sorted((variables & former.RENAMED.keys()) | (others & former.VARIABLES)):
+        wins = "; that one is set too, and wins" if former.RENAMED.get(name) in places else ""
+        _warn(f"{_place(*places.get(name, (inventory, 0)))}: {former.fate(name)}{wins}")
+    for name, meant in unread(others).items():
+        path, line = places.get(name, (inventory, 0))
         if meant:
             report.error(str(path), line, name, f"{name}: nobody reads this variable; did you mean `{meant}`?")
         elif name.startswith("trivet_"):
-            _warn(f"{path}{f', line {line}' if line else ''}: {name}: nobody reads this variable")
+            _warn(f"{_place(path, line)}: {name}: nobody reads this variable")
+
+
+def _names(source: Source) -> Iterator[tuple[str, int]]:
+    """What may be the name of a variable, with its line."""
+    yield from ((pair.key, pair.line) for pair in _pairs(source.value))
+    for number, row in enumerate(source.text.splitlines() if source.value is None else (), 1):
+        yield from ((name, number) for name in _INI_NAME.findall(row.partition("#")[0]))
+
+
+def _place(file: Path | str, line: int) -> str:
+    return f"{file}, line {line}" if line else str(file)
 
 
 def _is_of_variables(source: Source) -> bool:

@@ -23,11 +23,11 @@ from trivet.model import Environment, Node
 from trivet.node.symptom import Remedy, Symptom, View
 from trivet.remote import Nodes, observe
 from trivet.run.recorded import Recorded, recorded
+from trivet.services import former
 from trivet.services.database.election import MemberReport, elect
 
 SERVICES = ("database", "redis", "search", "files")
 """What can be named: the words of a verdict."""
-FORMER_WORDS = {"galera": "database", "elasticsearch": "search", "glusterfs": "files"}
 REPORT_SECONDS = 20.0
 ACT_SECONDS = 960.0
 """MariaDB may take a quarter of an hour to stop, and to start."""
@@ -136,10 +136,7 @@ def services(service: str | None) -> frozenset[str]:
     """
     if service is None:
         return frozenset({*SERVICES, "web", "gateway"})
-    if service in FORMER_WORDS:
-        raise InputError(
-            f"{service!r} is called {FORMER_WORDS[service]} now", f"trivet recover ENV {FORMER_WORDS[service]}"
-        )
+    service = former.WORDS.get(service, service)
     if service not in SERVICES:
         raise InputError(f"{service!r} cannot be recovered by name: one of {', '.join(SERVICES)}, or none for all")
     return frozenset({service})

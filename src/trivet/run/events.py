@@ -3,14 +3,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, fields
 from typing import Any, ClassVar
 
 
 @dataclass(frozen=True, slots=True)
-class Event:
-    """Something happened."""
+class Event(Mapping[str, Any]):
+    """Something happened. It can also be read as its JSON data: ``event["event"]``, ``event.get("node")``."""
 
     kind: ClassVar[str]
     """Its name in JSON."""
@@ -19,6 +19,15 @@ class Event:
         """As JSON data: ``event`` is the kind; a field that is None does not apply and is left out."""
         values = {item.name: getattr(self, item.name) for item in fields(self)}
         return {"event": self.kind, **{name: value for name, value in values.items() if value is not None}}
+
+    def __getitem__(self, key: str) -> Any:
+        return self.to_dict()[key]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self.to_dict())
+
+    def __len__(self) -> int:
+        return len(self.to_dict())
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,6 +21,7 @@ from trivet.agent.journal import summary
 from trivet.api import events as events_module
 from trivet.api import recover as recover_call
 from trivet.api.events import event_text
+from trivet.api.recover import services
 from trivet.cli import heal as command
 from trivet.cli.main import app
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
@@ -290,11 +291,8 @@ def test_an_unknown_service_is_refused(world: World) -> None:
 @pytest.mark.parametrize(
     ("former", "word"), [("galera", "database"), ("elasticsearch", "search"), ("glusterfs", "files")]
 )
-def test_a_former_word_is_refused_with_the_one_of_today(world: World, former: str, word: str) -> None:
-    del world
-    with pytest.raises(InputError, match=word) as refusal:
-        recover_call(ENVIRONMENT, former)
-    assert refusal.value.next_command == f"trivet recover ENV {word}"
+def test_a_former_word_means_the_one_of_today(former: str, word: str) -> None:
+    assert services(former) == {word}
 
 
 # ---------------------------------------------------------------- events

@@ -14,7 +14,7 @@ from trivet.services.contract import Terms
 from trivet.services.registry import SETTINGS, settings_of
 
 ROOT = Path(__file__).resolve().parents[3]
-ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir())
+ROLES = sorted(path.parent.name for path in (ROOT / "roles").glob("*/defaults"))
 
 
 LOOKUP = re.compile(r"\{\{ lookup\('trivet\.commerce\.contract', '(\w+)'\) \}\}")

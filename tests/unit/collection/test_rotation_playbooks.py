@@ -8,6 +8,8 @@ from typing import Any
 
 import yaml
 
+from trivet.services import former
+
 ROOT = Path(__file__).resolve().parents[3]
 
 
@@ -26,7 +28,7 @@ def roles(task: dict[str, Any]) -> list[str]:
 
 def with_verb(verb: str) -> set[str]:
     """Roles of a service that have a verb."""
-    return {path.parents[1].name for path in (ROOT / "roles").glob(f"*/tasks/{verb}.yml")}
+    return {path.parents[1].name for path in (ROOT / "roles").glob(f"*/tasks/{verb}.yml")} - former.ROLES.keys()
 
 
 def test_a_rotation_configures_every_service() -> None:

@@ -21,7 +21,7 @@ def test_what_bin_docs_writes_is_up_to_date() -> None:
 
 
 def test_every_role_has_a_page() -> None:
-    roles = {path.name for path in (ROOT / "roles").iterdir() if path.is_dir()}
+    roles = {path.parent.name for path in (ROOT / "roles").glob("*/defaults")}
     assert {path.stem for path in (ROOT / "docs" / "roles").glob("*.md")} - {"README"} == roles
 
 

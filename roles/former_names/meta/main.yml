@@ -1,0 +1,9 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+galaxy_info:
+  role_name: former_names
+  author: Trivet
+  description: What plays need that were written for an earlier Trivet
+  license: GPL-3.0-or-later
+  min_ansible_version: "2.19"
+dependencies: []

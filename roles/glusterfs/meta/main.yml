@@ -1,0 +1,9 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+galaxy_info:
+  role_name: glusterfs
+  author: Trivet
+  description: The former name of the role files
+  license: GPL-3.0-or-later
+  min_ansible_version: "2.19"
+dependencies: [{role: trivet.commerce.former_names}]

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An inventory, a play and a program that were written for 7ef5897 work, or are told the new name."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+from trivet import errors
+from trivet.agent import commands
+from trivet.ansible import load_environment, names, sources
+from trivet.ansible.settings import ansible_environment, program
+from trivet.chaos.scenarios import chosen
+from trivet.paths import collection_root
+from trivet.run.events import RunBegan, StepBegan
+from trivet.services import former
+from trivet.services.files.contract import MOUNT
+
+EARLIER = Path(__file__).parents[2] / "stored" / "7ef5897"
+ROLES = collection_root() / "roles"
+PLAY = """
+- hosts: production-1
+  vars: {mariadb_galera_max_connections: 700, glusterfs_cache_mib: 64}
+  tasks:
+    - debug: {msg: "{{ query('trivet.commerce.former_names') | map(attribute='message') | join('; ') }}."}
+    - set_fact: {ansible_facts: {processor_nproc: 2, memtotal_mb: 4096}}
+    - include_role: {name: trivet.commerce.mariadb_galera, tasks_from: validate}
+    - debug: {msg: "got {{ database_max_connections }} {{ lookup('trivet.commerce.contract', 'database_port') }}"}
+    - include_role: {name: trivet.commerce.nginx, tasks_from: drain}
+"""
+
+
+@pytest.fixture
+def inventory(tmp_path: Path) -> Path:
+    folder = Path(shutil.copytree(EARLIER / "inventory", tmp_path / "production"))
+    (folder / "group_vars" / "all" / "own.yml").write_text(
+        "mariadb_galera_port: 3310\nglusterfs_mount: /srv/elsewhere\nelasticsearch_cpus: 1\nfiles_cache_mib: 16\n"
+    )
+    (folder / "host_vars").mkdir()
+    (folder / "host_vars" / "production-2.yml").write_text("elasticsearch_cpus: 2\nglusterfs_cache_mib: 8\n")
+    return folder
+
+
+def test_the_table_has_every_variable_that_roles_have_lost() -> None:
+    today = {name for path in ROLES.glob("*/defaults/main.yml") for name in yaml.safe_load(path.read_text())}
+    lost = set((EARLIER / "role-variables.txt").read_text().split()) - today
+    assert lost <= former.VARIABLES
+    assert not today & former.VARIABLES
+    successors = {name.partition(".")[0] for name in (former.RENAMED | former.MERGED).values()}
+    assert successors <= today | names.TOPOLOGY
+
+
+def test_an_inventory_keeps_its_values(inventory: Path, caplog: pytest.LogCaptureFixture) -> None:
+    environment = load_environment(str(inventory))
+    assert environment.domains == ("shop.example",)
+    assert environment.terms[MOUNT] == Path("/srv/elsewhere")
+    assert [node.variables["search_cpus"] for node in environment.nodes] == [1, 2, 1]
+    assert [node.variables["files_cache_mib"] for node in environment.nodes] == [16, 16, 16]
+    assert "own.yml, line 1: mariadb_galera_port is called `database_port` now\n" in caplog.text
+    assert "`files_cache_mib` now; that one is set too, and wins" in caplog.text
+
+
+@pytest.mark.parametrize(("file", "head", "row"), [("all.yml", "---", "{}: 1"), ("hosts", "[all:vars]", "{}=1")])
+def test_every_former_name_is_told_and_none_is_refused_as_a_slip(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, file: str, head: str, row: str
+) -> None:
+    given = sorted(former.VARIABLES)
+    (tmp_path / file).write_text("\n".join([head, *map(row.format, given)]))
+    sources.check(tmp_path, given)
+    told = [f"warning: {tmp_path / file}, line {line}: {former.fate(name)}" for line, name in enumerate(given, 2)]
+    assert caplog.messages == told
+
+
+def test_the_operators_own_vars_plugins_stay(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("ANSIBLE_VARS_ENABLED", "host_group_vars,community.sops.sops")
+    assert ansible_environment()["ANSIBLE_VARS_ENABLED"].startswith("host_group_vars,community.sops.sops,")
+
+
+def test_a_play_has_its_roles_and_values(inventory: Path, tmp_path: Path) -> None:
+    (tmp_path / "play.yml").write_text(PLAY)
+    said = subprocess.run(
+        [program("ansible-playbook"), "--connection", "local", "-i", inventory, tmp_path / "play.yml"],
+        env=os.environ | ansible_environment(),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+    ).stdout
+    assert '"mariadb_galera_max_connections is called `database_max_connections` now."' in said
+    assert "got 700 3310" in said, said
+    assert "`trivet-agent drain`" in said
+    assert "failed=1" in said
+
+
+@pytest.mark.parametrize("role", former.ROLES)
+def test_every_verb_of_a_former_role_leads_to_one_of_today(role: str) -> None:
+    verbs = [yaml.safe_load(path.read_text())[0] for path in (ROLES / role / "tasks").iterdir()]
+    for target in (verb["ansible.builtin.import_role"] for verb in verbs):
+        name = target["name"].removeprefix("trivet.commerce.")
+        assert name in (former.ROLES[role], "former_names")
+        assert (ROLES / name / "tasks" / f"{target.get('tasks_from', 'main')}.yml").is_file()
+
+
+def test_a_listener_reads_events_as_dictionaries() -> None:
+    began = RunBegan("j", "restart", {"nodes": []})
+    assert (began["event"], began.get("node"), "nodes" in began) == ("plan", None, True)
+    assert json.dumps({**StepBegan("drain", "a")}) == '{"event": "step begins", "step": "drain", "node": "a"}'
+
+
+def test_errors_are_caught_by_their_former_names() -> None:
+    assert errors.RotationHalted is errors.ScalingHalted is errors.ChangeHalted
+    assert errors.RotationStopped is errors.ScalingStopped is errors.ChangeStopped
+    assert errors.LabError is errors.GridError
+
+
+@pytest.mark.parametrize(("word", "command"), [("galera", "database"), ("gluster", "files")])
+def test_the_agent_takes_former_commands(word: str, command: str, capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit, match="0"):
+        commands.answer([word, "--help"])
+    assert f"trivet-agent {command}" in capsys.readouterr().out
+    assert commands.build_parser("session").parse_args(["session", word]).load == [command]
+
+
+def test_the_failure_suite_takes_a_former_scenario() -> None:
+    assert [item.name for item in chosen(["glusterfs-split-brain"])] == ["files-split-brain"]
