@@ -40,6 +40,7 @@ from typing import Any
 from ansible.errors import AnsibleParserError
 from ansible.plugins.inventory import BaseInventoryPlugin
 from ansible.template import trust_as_template
+from ansible_collections.trivet.commerce.plugins.plugin_utils.source import module
 
 WRITTEN_BY_LAB = ("common.yml", "secrets.yml")
 """Of the lab's group_vars: what ``trivet lab up`` and the first converge write, and nobody edits."""
@@ -72,9 +73,12 @@ class InventoryModule(BaseInventoryPlugin):
         self._read_config_data(path)
         directory = os.path.join(self.get_option("directory"), self.get_option("lab"))
         state_file = os.path.join(directory, "lab.json")
+        formats = module("trivet.health.formats")
         try:
             with open(state_file, encoding="utf-8") as stream:
-                state = json.load(stream)
+                state = formats.LAB.checked(json.load(stream))
+        except formats.LaterFormat as error:
+            raise AnsibleParserError(f"{state_file} cannot be read: {error}") from error
         except (OSError, ValueError) as error:
             name = self.get_option("lab")
             raise AnsibleParserError(f"no lab {name!r}: {error}. Bring it up with: trivet lab up {name}") from error
@@ -128,11 +132,11 @@ class InventoryModule(BaseInventoryPlugin):
         known = os.path.join(directory, "ssh", "known_hosts")
         # A lab with a machine beside its nodes has a place for backups.
         copied = {"backup_enabled": bool(state.get("builder")), **state["variables"]}
-        # The machine beside the nodes has a Debian of its own.
-        has_release = "release" in state and "trivet_grid" not in groups
+        # The machine beside the nodes has a Debian of its own. Labs had no other than 12 before they named theirs.
+        release = {} if "trivet_grid" in groups else {"base_debian_release": state.get("release", "bookworm")}
         return {
             **{name: value for name, value in copied.items() if name not in own},
-            **({"base_debian_release": state["release"]} if has_release else {}),
+            **release,
             "ansible_user": "root",
             "ansible_ssh_private_key_file": key,
             "ansible_ssh_common_args": f"-o UserKnownHostsFile={known} -o StrictHostKeyChecking=yes",

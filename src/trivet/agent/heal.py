@@ -44,6 +44,7 @@ from trivet.agent.repair import (
     memory_to_dict,
 )
 from trivet.agent.systemd import notify, watchdog_seconds
+from trivet.health import formats
 from trivet.health.config import LEASE_FILE, PAUSE_DIRECTORY, PAUSE_FLAG, Member, NodeConfig
 from trivet.health.external import NoAnswer
 from trivet.health.facts import LeaseMode, NodeFacts
@@ -462,7 +463,7 @@ class Healer:
 def load_memory(path: Path) -> Memory:
     """What an earlier life of this process remembered; nothing when it cannot be read."""
     try:
-        return memory_from_dict(json.loads(path.read_text(encoding="utf-8")))
+        return memory_from_dict(formats.HEALER_MEMORY.checked(json.loads(path.read_text(encoding="utf-8"))))
     except (OSError, ValueError, TypeError, KeyError, AttributeError):
         return {}
 
@@ -491,6 +492,8 @@ def run_heal(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     node = NodeConfig.from_mapping(config)
     if node.web_only:
         raise AgentError(f"{node.name} is no member of the environment's clusters")
-    settings = Settings.from_mapping(json.loads(SETTINGS_FILE.read_text(encoding="utf-8")))
+    settings = Settings.from_mapping(
+        formats.NODE_SETTINGS.checked(json.loads(SETTINGS_FILE.read_text(encoding="utf-8")))
+    )
     Healer(node, config, settings).run()
     return {}

@@ -18,6 +18,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from trivet.health import formats
 from trivet.node.errors import AgentError
 from trivet.services.host import contract as host
 
@@ -74,7 +75,7 @@ def run_append(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str
     path = _path(args.id)
     fresh = not path.exists()
     path.parent.mkdir(parents=True, exist_ok=True)
-    with path.open("a+", encoding="utf-8") as stream:
+    with path.open("a+", encoding="utf-8", errors="replace") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)
         stream.seek(0)
         text = stream.read()
@@ -114,6 +115,11 @@ def run_stop(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
 def run_list(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """What each journal is about, and how it stands."""
     return {"journals": [summary(name, _lines(name)) for name in _names()]}
+
+
+def read(path: Path) -> list[dict[str, Any]]:
+    """The whole lines of a journal's file; none where there is no file."""
+    return parse(path.read_text(encoding="utf-8", errors="replace")) if path.exists() else []
 
 
 def parse(text: str) -> list[dict[str, Any]]:
@@ -164,7 +170,30 @@ def state_of(lines: Sequence[Line]) -> str:
 
 
 def summary(name: str, lines: Sequence[Line]) -> dict[str, Any]:
-    """A journal in a few words, and the median seconds of its steps (a plan's expectations come from these)."""
+    """A journal in a few words, and the median seconds of its steps (a plan's expectations come from these).
+
+    One that cannot be read says why, and hides no other.
+    """
+    found = {**_summary(name, ()), "state": state_of(lines)}
+    try:
+        found = _summary(name, lines)
+        check_format(lines)
+    except (ValueError, TypeError, AttributeError) as problem:
+        found["error"] = f"its journal cannot be read: {problem}"
+    return found
+
+
+def check_format(lines: Sequence[Line]) -> None:
+    """Any line may name a format: a later Trivet may have gone on with the run.
+
+    Raises:
+        ValueError: this Trivet does not read it.
+    """
+    for line in lines:
+        formats.JOURNAL.checked(line)
+
+
+def _summary(name: str, lines: Sequence[Line]) -> dict[str, Any]:
     plan = next((line for line in lines if line.get("kind") == "plan"), {})
     owners = [line["owner"] for line in lines if "owner" in line]
     seconds: dict[str, list[float]] = {}
@@ -205,8 +234,7 @@ def _names() -> list[str]:
 
 
 def _lines(name: str) -> list[dict[str, Any]]:
-    path = _path(name)
-    return parse(path.read_text(encoding="utf-8")) if path.exists() else []
+    return read(_path(name))
 
 
 def _forget_old() -> None:

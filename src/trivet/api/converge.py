@@ -13,6 +13,7 @@ from trivet.ansible.playbook import Listener, PlaybookResult
 from trivet.ansible.secrets import check_secrets, secrets_file
 from trivet.doctor import examine, refuse
 from trivet.errors import InputError
+from trivet.health import formats
 from trivet.health.config import NODE_FILE, given_terms
 from trivet.model import Environment
 from trivet.remote import Nodes
@@ -88,6 +89,10 @@ def _check_identity(nodes: Nodes) -> None:
             "bring that file, and the vault password, from the machine that has them",
         )
     for name, identity in present.items():
+        try:
+            formats.NODE_SETTINGS.checked(identity)
+        except ValueError as error:
+            raise InputError(f"{NODE_FILE} of {name} cannot be read: {error}; nothing was touched") from error
         wanted = {
             "trivet_environment": (environment.name, identity.get("environment")),
             "trivet_node_id": (environment.node(name).node_id, identity.get("id")),

@@ -17,13 +17,18 @@ from typing import Any
 from trivet.build.archive import sha256_of
 from trivet.errors import BuildError
 from trivet.grid.locks import locked, taken_folder
+from trivet.health import formats
 
-FORMAT = 1
+FORMAT = formats.RELEASE.number
 ARCHIVE, MANIFEST, PARTS, LOG = "archive.tar.zst", "release.json", "sbom.cdx.json", "build.log"
 SUPERSEDED = "superseded"
 ID_DIGITS = 12
 """Of a release's id, in its name."""
 STAGED, FAILED, REPLACED, LOCK = ".building-", "failed", ".replaced-", ".lock"
+
+
+class LaterRelease(BuildError):
+    """A release that a later Trivet built."""
 
 
 @dataclass(frozen=True)
@@ -78,7 +83,7 @@ class Store:
         for path in self.directory.glob(f"[!.]*/{MANIFEST}"):
             with suppress(BuildError):
                 found.append(self._read(path.parent.name))
-        found.sort(key=lambda release: (release.manifest["created"], release.name), reverse=True)
+        found.sort(key=lambda release: (str(release.manifest.get("created", "")), release.name), reverse=True)
         return tuple(found)
 
     def has(self, name: str) -> bool:
@@ -101,11 +106,12 @@ class Store:
 
         A node that has a release of a name does not take it again.
         """
-        with suppress(BuildError):
-            if self._read(name).sha256 != sha256:
-                digest = hashlib.sha256(f"{name} {sha256}".encode()).hexdigest()
-                return f"{name.rpartition('-')[0]}-{digest[:ID_DIGITS]}"
-        return name
+        try:
+            taken = self._read(name).sha256 != sha256
+        except BuildError as error:
+            taken = isinstance(error, LaterRelease)
+        digest = hashlib.sha256(f"{name} {sha256}".encode()).hexdigest()
+        return f"{name.rpartition('-')[0]}-{digest[:ID_DIGITS]}" if taken else name
 
     def supersede(self, name: str, by: str) -> None:
         """Have :meth:`newest` lead from a release to what it was built again as."""
@@ -211,8 +217,7 @@ class Store:
             raise BuildError(f"there is no release {name} in {self.directory}", "trivet build DIR")
         try:
             manifest = json.loads((folder / MANIFEST).read_text(encoding="utf-8"))
-            if manifest["format"] != FORMAT:
-                raise self._damaged(name, f"{MANIFEST} has format {manifest['format']}, this Trivet reads {FORMAT}")
+            formats.RELEASE.checked(manifest)
             return Release(
                 name=name,
                 application=str(manifest["application"]),
@@ -224,6 +229,8 @@ class Store:
                 sha256=str(manifest["archive"]["sha256"]),
                 size_bytes=int(manifest["archive"]["bytes"]),
             )
+        except formats.LaterFormat as error:
+            raise LaterRelease(f"the release {name} in {self.directory} cannot be read: {error}") from error
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise self._damaged(name, f"{MANIFEST} cannot be read: {error}") from error
 

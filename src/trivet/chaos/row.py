@@ -4,12 +4,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, fields
+from dataclasses import asdict, dataclass
 from itertools import pairwise
 from typing import Any, Self
 
 from trivet.chaos.scenario import Goal, Scenario
 from trivet.chaos.timeline import Detected, Recovered
+from trivet.health import formats
 from trivet.probe import FailureKind, ProbeReport
 
 ORDER_FAILURES = frozenset({FailureKind.ORDER_LOST, FailureKind.ORDER_DUPLICATE})
@@ -100,11 +101,11 @@ class Row:
         Raises:
             TypeError: it is another thing.
         """
-        values = {field.name: data[field.name] for field in fields(cls) if field.name in data}
+        values = formats.known_keys(cls, data)
         for name in ("struck", "said", "missed"):
             values[name] = tuple(values.get(name, ()))
         if values.get("customers") is not None:
-            values["customers"] = Customers(**values["customers"])
+            values["customers"] = Customers(**formats.known_keys(Customers, values["customers"]))
         return cls(**values)
 
 

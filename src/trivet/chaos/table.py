@@ -9,6 +9,7 @@ from pathlib import Path
 
 from trivet.chaos.row import Customers, Row
 from trivet.errors import InputError
+from trivet.health import formats
 
 COLUMNS = (
     "scenario",
@@ -83,7 +84,10 @@ def read_rows(path: Path) -> list[Row]:
         InputError: the file is something else, and must not be written over.
     """
     try:
-        return [Row.from_dict(row) for row in json.loads(path.read_text(encoding="utf-8"))["rows"]]
+        table = formats.FAILURE_TABLE.checked(json.loads(path.read_text(encoding="utf-8")))
+        return [Row.from_dict(row) for row in table["rows"]]
+    except formats.LaterFormat as error:
+        raise InputError(f"{path} cannot be read: {error}, or give another --output") from error
     except FileNotFoundError:
         return []
     except (ValueError, TypeError, KeyError) as error:

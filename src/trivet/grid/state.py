@@ -7,9 +7,10 @@ import json
 import os
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
-from typing import Self
+from typing import Any, Self
 
 from trivet.errors import GridError, InputError
+from trivet.health import formats
 from trivet.paths import labs_directory
 from trivet.services import debian
 
@@ -148,16 +149,23 @@ class GridState:
         """
         path = labs_directory() / name / FILE
         try:
-            raw = json.loads(path.read_text(encoding="utf-8"))
-            raw["nodes"] = [GridNode(**node) for node in raw["nodes"]]
-            raw["web"] = [GridNode(**node) for node in raw.get("web", [])]
-            raw["builder"] = GridNode(**raw["builder"]) if raw.get("builder") else None
-            raw["members"] = [GridNode(**node) for node in raw.get("members", [])]
+            raw = formats.known_keys(cls, formats.LAB.checked(json.loads(path.read_text(encoding="utf-8"))))
+            for kind in raw.keys() & {"nodes", "web", "members"}:
+                raw[kind] = [_node(node) for node in raw[kind]]
+            raw["builder"] = _node(raw["builder"]) if raw.get("builder") else None
+            # Labs had no other Debian before they named theirs.
+            raw.setdefault("release", debian.BOOKWORM.name)
             return cls(**raw)
+        except formats.LaterFormat as error:
+            raise GridError(f"{path} cannot be read: {error}") from error
         except FileNotFoundError as error:
             raise GridError(f"there is no lab {name!r} ({path} does not exist)", f"trivet lab up {name}") from error
         except (ValueError, TypeError, KeyError) as error:
             raise GridError(f"{path} cannot be read: {error}", f"incus list; then rm -r {path.parent}") from error
+
+
+def _node(data: dict[str, Any]) -> GridNode:
+    return GridNode(**formats.known_keys(GridNode, data))
 
 
 def check_name(name: str, what: str = "a lab", longest: int = LONGEST_GRID_NAME) -> None:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from trivet.health import formats
 from trivet.services.contract import Machines, Terms
 from trivet.services.database import contract as database
 from trivet.services.files import contract as files
@@ -108,6 +109,7 @@ class NodeConfig:
         Raises:
             ValueError: a key is missing or does not fit.
         """
+        formats.NODE_SETTINGS.checked(data)
         try:
             application = dict(data.get("application") or {})
             return cls(

@@ -16,6 +16,7 @@ from typing import IO
 from trivet.errors import ChangeHalted, GridError
 from trivet.grid import forwarding
 from trivet.grid.shell import attempt, run
+from trivet.health import formats
 from trivet.integration import host
 from trivet.integration.disks import ensure_counted
 from trivet.integration.state import BranchEnvironment
@@ -165,9 +166,11 @@ class Members:
     def evacuated(self) -> list[str]:
         """The machines that are to have no environments."""
         try:
-            found: list[str] = json.loads(self._file.read_text(encoding="utf-8"))
+            found: list[str] = formats.EVACUATED.checked(json.loads(self._file.read_text(encoding="utf-8")))
         except FileNotFoundError:
             return []
+        except formats.LaterFormat as error:
+            raise GridError(f"{self._file} cannot be read: {error}") from error
         except ValueError as error:
             raise GridError(
                 f"{self._file} cannot be read, which names the machines that are to have no environments: {error}",

@@ -10,12 +10,13 @@ import secrets
 import time
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, suppress
-from dataclasses import asdict, dataclass, field, fields
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError, LeaseHeld
 from trivet.grid.locks import in_turn
+from trivet.health import formats
 from trivet.integration.names import environment_id, host_name
 from trivet.model.grid import FIRST
 from trivet.services.debian import BOOKWORM, RELEASES, Release
@@ -136,7 +137,7 @@ class BranchEnvironment:
     @classmethod
     def told(cls, said: Mapping[str, Any]) -> BranchEnvironment:
         """One of another machine, of what that one tells of it."""
-        return cls(**{name: said[name] for name in _FIELDS & said.keys()}, secrets={})
+        return cls(**formats.known_keys(cls, said), secrets={})
 
 
 def bridge(index: object) -> str:
@@ -149,7 +150,6 @@ def new_secrets() -> dict[str, str]:
     return {name: secrets.token_urlsafe(SECRET_BYTES) for name in ("application_key", "redis_password")}
 
 
-_FIELDS = {item.name for item in fields(BranchEnvironment)}
 _INDEX = re.compile(r'"index": (\d+)')
 
 
@@ -300,9 +300,10 @@ def _index_in(damaged: Path) -> int:
 def _read(path: Path) -> BranchEnvironment | None:
     """What a file has; None when there is none, or none any more."""
     try:
-        said = json.loads(path.read_text(encoding="utf-8"))
-        # A later Trivet may have written more.
-        return BranchEnvironment(**{name: said[name] for name in _FIELDS & said.keys()})
+        said = formats.BRANCH.checked(json.loads(path.read_text(encoding="utf-8")))
+        return BranchEnvironment(**formats.known_keys(BranchEnvironment, said))
+    except formats.LaterFormat as error:
+        raise InputError(f"{path} cannot be read: {error}") from error
     except FileNotFoundError:
         return None
     except (OSError, ValueError, TypeError, AttributeError) as error:

@@ -9,11 +9,12 @@ import os
 import secrets
 import time
 from collections.abc import Callable
-from dataclasses import asdict, dataclass, fields
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
+from trivet.health import formats
 from trivet.push.refs import Push
 
 RUNNING, DONE, REFUSED, FAILED = "running", "done", "refused", "failed"
@@ -122,9 +123,8 @@ def activities(directory: Path, environment: str = "") -> list[Record]:
 def _read(path: Path) -> Record:
     """What is kept of an activity; one that cannot be read is told as such."""
     try:
-        said = json.loads(path.read_text(encoding="utf-8"))
-        # A later Trivet may have written more.
-        return Record(**{item.name: said[item.name] for item in fields(Record) if item.name in said})
+        said = formats.ACTIVITY.checked(json.loads(path.read_text(encoding="utf-8")))
+        return Record(**formats.known_keys(Record, said))
     except (OSError, ValueError, TypeError) as error:
         began = path.stat().st_mtime if path.exists() else 0.0
         verdict = f"{path} cannot be read: {error}"

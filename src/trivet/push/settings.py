@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
+from trivet.health import formats
 from trivet.model.grid import ALONE, Machines
 from trivet.model.people import Administrator, Roles, role_of, suffices
 
@@ -95,7 +96,7 @@ def read_settings(file: Path = FILE) -> Settings:
         InputError: it is missing or cannot be read.
     """
     try:
-        raw = json.loads(file.read_text(encoding="utf-8"))
+        raw = formats.GRID_SETTINGS.checked(json.loads(file.read_text(encoding="utf-8")))
         projects = {
             str(name): Project(
                 str(name),

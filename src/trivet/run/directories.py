@@ -22,6 +22,22 @@ def journals_directory(label: str) -> Path:
     return environment_directory(label) / "journals"
 
 
+def journal_file(label: str, id: str) -> Path:
+    """This machine's copy of a journal: where it is, else where it is to be."""
+    places = [folder / f"{id}.jsonl" for folder in _journal_folders(label)]
+    return next((path for path in places if path.exists()), places[0])
+
+
+def journal_ids(label: str) -> set[str]:
+    """The journals that this machine has a copy of."""
+    return {path.stem for folder in _journal_folders(label) for path in folder.glob("*.jsonl")}
+
+
+def _journal_folders(label: str) -> tuple[Path, Path]:
+    """That of today, and that of an earlier Trivet."""
+    return journals_directory(label), environment_directory(label) / "rotations"
+
+
 def reports_directory(label: str) -> Path:
     """The reports of an environment's changes on this machine."""
     return environment_directory(label) / "reports"

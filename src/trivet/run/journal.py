@@ -17,10 +17,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from trivet.agent.journal import KEPT_JOURNALS, OPEN_STATES, is_change, merge, parse
+from trivet.agent.journal import KEPT_JOURNALS, OPEN_STATES, check_format, is_change, merge, read
 from trivet.errors import ChangeHalted
 from trivet.run.copies import JournalCopies, Line
-from trivet.run.directories import journals_directory
+from trivet.run.directories import journal_file, journals_directory
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,10 +67,24 @@ class Journal:
         Lines that only this machine has (its network was lost while it halted) are added to the nodes' copies.
 
         Raises:
+            ChangeHalted: when no majority of the nodes answers, or a later Trivet wrote it.
+        """
+        journal = cls.gathered(label, id, copies)
+        try:
+            check_format(journal.lines)
+        except ValueError as error:
+            raise ChangeHalted(f"the journal {id} cannot be read: {error}") from error
+        return journal
+
+    @classmethod
+    def gathered(cls, label: str, id: str, copies: JournalCopies) -> Journal:
+        """The lines of all copies, whatever they say.
+
+        Raises:
             ChangeHalted: when no majority of the nodes answers.
         """
-        path = journals_directory(label) / f"{id}.jsonl"
-        local = parse(path.read_text(encoding="utf-8")) if path.exists() else []
+        path = journal_file(label, id)
+        local = read(path)
         found = copies.read(id)
         _need_majority(len(found), copies, "read")
         lines = merge([*found.values(), local])
@@ -133,7 +147,7 @@ def bring_together(label: str, copies: JournalCopies) -> None:
         ChangeHalted: when no majority of the nodes answers.
     """
     for name in _differing(copies.summaries()):
-        Journal.reopened(label, name, copies).spread()
+        Journal.gathered(label, name, copies).spread()
 
 
 def _differing(listed: Mapping[str, list[dict[str, Any]]]) -> list[str]:

@@ -9,7 +9,7 @@ from trivet.agent.journal import parse
 from trivet.errors import TrivetError
 from trivet.probe.report import ProbeReport
 from trivet.report import ReportFiles, write_report
-from trivet.run.directories import journals_directory, reports_directory
+from trivet.run.directories import journal_file, reports_directory
 from trivet.run.events import Event, Listener, Noted, Reported, RunBegan
 
 
@@ -24,8 +24,10 @@ def write_report_of(label: str, journal: str, probe: ProbeReport | None = None) 
     Raises:
         TrivetError: when the files cannot be written.
     """
-    path = journals_directory(label) / f"{journal}.jsonl"
-    return write_report(parse(path.read_text(encoding="utf-8")), reports_directory(label), probe=probe)
+    path = journal_file(label, journal)
+    return write_report(
+        parse(path.read_text(encoding="utf-8", errors="replace")), reports_directory(label), probe=probe
+    )
 
 
 class ReportWriter:

@@ -14,11 +14,11 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from trivet.agent.journal import merge, parse, summary
+from trivet.agent.journal import merge, read, summary
 from trivet.errors import InputError
 from trivet.remote import Nodes
 from trivet.run.copies import Line, NodeJournals
-from trivet.run.directories import journals_directory
+from trivet.run.directories import journal_file, journal_ids
 from trivet.run.journal import newest_first
 from trivet.run.lease import asked_votes
 
@@ -146,13 +146,12 @@ def _summary(item: Mapping[str, Any], state: str) -> RunSummary:
 
 def _own_summaries(label: str, limit: int) -> list[dict[str, Any]]:
     """Summaries of the newest journals that this machine has a copy of. Their names begin with the time."""
-    names = sorted((path.stem for path in journals_directory(label).glob("*.jsonl")), reverse=True)
+    names = sorted(journal_ids(label), reverse=True)
     return [summary(name, _own_lines(label, name)) for name in names[:limit]]
 
 
 def _own_lines(label: str, id: str) -> list[Line]:
-    path = journals_directory(label) / f"{id}.jsonl"
-    return parse(path.read_text(encoding="utf-8")) if path.exists() else []
+    return read(journal_file(label, id))
 
 
 def _runs_here(process: Mapping[str, Any]) -> bool:

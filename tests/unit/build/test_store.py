@@ -56,7 +56,7 @@ def test_a_damaged_release_is_not_handed_out(tmp_path: Path) -> None:
         store.get("shop-1")
     manifest = release.directory / "release.json"
     manifest.write_text(json.dumps({**release.manifest, "format": 2}))
-    with pytest.raises(BuildError, match="has format 2, this Trivet reads 1"):
+    with pytest.raises(BuildError, match="a later Trivet made it"):
         store.get("shop-1")
     manifest.write_text("{")
     with pytest.raises(BuildError, match=r"release.json cannot be read"):

@@ -8,10 +8,11 @@ import os
 import re
 import shutil
 from collections.abc import Iterable, Mapping
-from dataclasses import asdict, dataclass, field, fields
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
+from trivet.health import formats
 from trivet.node.command import run_command
 from trivet.node.errors import AgentError
 from trivet.services.application.contract import BUILT, HOME, INSTANCES, RELEASES, UNIT
@@ -122,22 +123,25 @@ class Instance:
             AgentError: it does not fit.
         """
         try:
-            mounts = tuple(Mount(**_known(Mount, item)) for item in data["mounts"])
+            formats.INSTANCE.checked(data)
+            mounts = tuple(Mount(**formats.known_keys(Mount, item)) for item in data["mounts"])
             crons = tuple(
-                Cron(**{**_known(Cron, item), "times": tuple(map(tuple, item["times"]))})
+                Cron(**{**formats.known_keys(Cron, item), "times": tuple(map(tuple, item["times"]))})
                 for item in data.get("crons", ())
             )
             beside = tuple(map(cls.from_dict, data.get("beside", ())))
             found = cls(
                 **{
-                    **_known(cls, data),
+                    **formats.known_keys(cls, data),
                     "mounts": mounts,
                     "warm_up": tuple(data["warm_up"]),
                     "crons": crons,
                     "beside": beside,
                 }
             )
-        except (KeyError, TypeError) as problem:
+        except formats.LaterFormat as problem:
+            raise AgentError(f"the description of an instance cannot be read: {problem}") from problem
+        except (KeyError, TypeError, ValueError) as problem:
             raise AgentError(f"the description of an instance does not fit: {problem!r}") from problem
         found.check()
         return found
@@ -164,12 +168,6 @@ class Instance:
                 raise AgentError(f"the mount {mount.target} leads out of the application")
             if re.search(r"[\x00-\x1f\x7f]", mount.source + mount.target):
                 raise AgentError(f"the mount {mount.target!r} has a control character in its name")
-
-
-def _known(kind: type, data: Mapping[str, Any]) -> dict[str, Any]:
-    """Without the keys of a later Trivet: a node that is not converged yet serves all the same."""
-    names = {field.name for field in fields(kind)}
-    return {name: value for name, value in data.items() if name in names}
 
 
 def known() -> list[str]:

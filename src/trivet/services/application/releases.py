@@ -16,6 +16,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, BinaryIO
 
+from trivet.health import formats
 from trivet.health.config import NodeConfig
 from trivet.node.command import run_command
 from trivet.node.errors import AgentError
@@ -116,10 +117,10 @@ class Store:
         if not path.exists():
             return None
         try:
-            name = json.loads(path.read_text(encoding="utf-8"))["instance"]
+            name = formats.SERVED_INSTANCE.checked(json.loads(path.read_text(encoding="utf-8")))["instance"]
             text = (self.directory / "instances" / f"{name}.json").read_text(encoding="utf-8")
             return Instance.from_dict(json.loads(text))
-        except (OSError, ValueError, KeyError) as problem:
+        except (OSError, ValueError, KeyError, TypeError) as problem:
             raise AgentError(f"{path} cannot be read: {problem}") from problem
 
     def described(self, name: str) -> Instance:

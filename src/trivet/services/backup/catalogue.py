@@ -7,10 +7,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from trivet.health import formats
 from trivet.health.decode import decode
 
-FORMAT = 1
-"""Of manifests. One that names none has this: to an earlier Trivet, a key that it does not know is damage."""
 DAY = 86400.0
 LATEST = float("inf")
 """Stands for the moment of the last change that the store has."""
@@ -125,21 +124,15 @@ class Backup:
         return asdict(self)
 
 
-class NewerBackup(ValueError):
-    """A backup that a later Trivet made."""
-
-
 def backup_of(data: Mapping[str, Any], manifest: str = "", proof: Proof | None = None) -> Backup:
     """Read what :meth:`Backup.to_dict` gave; keys that nobody knows here are passed over.
 
     Raises:
-        NewerBackup: a later Trivet wrote it in another format.
+        LaterFormat: a later Trivet wrote it in another format.
         ValueError: it is no backup.
     """
     try:
-        if (written := data.get("format", FORMAT)) > FORMAT:
-            raise NewerBackup(f"a later Trivet made it (format {written}, this one reads {FORMAT}): use that one")
-        found: Backup = decode(Backup, dict(data))
+        found: Backup = decode(Backup, formats.BACKUP_MANIFEST.checked(dict(data)))
     except (TypeError, AttributeError) as problem:
         raise ValueError(f"no manifest of a backup: {problem}") from problem
     return replace(found, manifest=manifest or found.manifest, proof=proof or found.proof)
@@ -152,7 +145,7 @@ def proof_of(data: Mapping[str, Any]) -> Proof:
         ValueError: it is none.
     """
     try:
-        found: Proof = decode(Proof, dict(data))
+        found: Proof = decode(Proof, formats.BACKUP_PROOF.checked(dict(data)))
     except TypeError as problem:
         raise ValueError(f"no proof of a backup: {problem}") from problem
     return found

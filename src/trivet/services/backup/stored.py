@@ -12,8 +12,9 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from trivet.health import formats
 from trivet.node.errors import AgentError
-from trivet.services.backup.catalogue import Backup, NewerBackup, Proof, backup_of, proof_of, with_proofs
+from trivet.services.backup.catalogue import Backup, Proof, backup_of, proof_of, with_proofs
 from trivet.services.backup.contract import DIRECTORY
 from trivet.services.backup.store import Snapshot, Store
 
@@ -73,7 +74,7 @@ def read_all(store: Store) -> Stored:
         name = item.tags["backup"]
         try:
             found = backup_of(_known(store, item.id, MANIFEST), item.id)
-        except NewerBackup as problem:
+        except formats.LaterFormat as problem:
             damaged[name] = str(problem)
         except (AgentError, ValueError) as problem:
             damaged[name] = f"its manifest cannot be read: {problem}"
