@@ -33,6 +33,9 @@ _DOCUMENT = re.compile(r"(?<!<)<<-?\s*[\"'\\]?(?P<end>[A-Za-z_]\w*)")
 _HOST = re.compile(
     r"(?=.{1,253}\Z)[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?(?:\.[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?)*"
 )
+LARGEST_MIB = 4
+"""Of a file or a value. What people bring fits into a hundredth of it."""
+LARGEST_BYTES = LARGEST_MIB * 2**20
 
 
 class NoTextError(ValueError):
@@ -61,6 +64,11 @@ def decoded(content: bytes) -> str:
         return content.decode("utf-8").lstrip(BYTE_ORDER_MARK)
     except UnicodeDecodeError as problem:
         raise NoTextError(content, problem.start) from problem
+
+
+def too_large(size: int) -> str:
+    """What is wrong with a file of so many bytes; empty when nothing is."""
+    return f"has {size / 2**20:.1f} MiB; a file has {LARGEST_MIB} at most" if size > LARGEST_BYTES else ""
 
 
 def value_of(content: bytes) -> str:

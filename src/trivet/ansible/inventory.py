@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.ansible.settings import QUIET, ansible_environment
-from trivet.ansible.sources import broken, check
+from trivet.ansible.sources import check, check_readable
 from trivet.errors import InputError
 from trivet.model.environment import Environment
 from trivet.paths import inventories_directory, labs_directory, machine_inventories_directory
@@ -91,6 +91,7 @@ def inventory_listing(path: Path) -> dict[str, Any]:
     Raises:
         InputError: when it cannot be read, with the file and the line, or with Ansible's own words.
     """
+    check_readable(path)
     completed = subprocess.run(
         # -P: the modules beside the program are no modules of the standard library.
         [sys.executable, "-P", str(Path(__file__).with_name("listing.py")), "-i", str(path), "--list"],
@@ -102,7 +103,7 @@ def inventory_listing(path: Path) -> dict[str, Any]:
         timeout=120,
     )
     if completed.returncode != 0:
-        raise InputError(broken(path) or f"{path} cannot be read: {_reason(completed.stderr)}")
+        raise InputError(f"{path} cannot be read: {_reason(completed.stderr)}")
     listing: dict[str, Any] = json.loads(completed.stdout, object_hook=_plain)
     return listing
 

@@ -101,13 +101,13 @@ def write_vault(path: Path, content: Mapping[str, Any]) -> None:
     Raises:
         InputError: it could not be read again.
     """
-    text = yaml_of(content, path)
+    text = yaml_of(content, path, "---\n")
     path.parent.mkdir(parents=True, exist_ok=True)
     staged = path.with_name(path.name + ".new")
     handle = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
     try:
         with os.fdopen(handle, "w", encoding="utf-8") as stream:
-            stream.write("---\n" + text)
+            stream.write(text)
         _vault("encrypt", staged)
         staged.replace(path)
     finally:

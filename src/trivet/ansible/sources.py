@@ -18,9 +18,9 @@ from pathlib import Path
 from trivet.ansible.names import unread
 from trivet.errors import InputError
 from trivet.project.findings import Report
-from trivet.project.reader import Leaf, Listing, Pair, Table, Value, read_any
+from trivet.project.reader import TWICE, Leaf, Listing, Pair, Table, Value, read_any
 from trivet.services import former
-from trivet.user_input import NoTextError, decoded
+from trivet.user_input import LARGEST_BYTES, NoTextError, decoded, too_large
 
 YAML_SUFFIXES = (".yml", ".yaml")
 TAGS = ("!vault", "!unsafe", "!vault-encrypted")
@@ -49,11 +49,17 @@ class Source:
     value: Value | None
 
 
-def broken(inventory: Path) -> str | None:
-    """The first mistake that keeps a file from being read, with its line; None when there is none."""
+def check_readable(inventory: Path) -> None:
+    """Refuse what Ansible must not get: it has no limits, and ten lines of aliases take all memory.
+
+    Raises:
+        InputError: a file cannot be read, is too large or too deep.
+    """
     report = Report()
     list(_read(inventory, report))
-    return next(iter(_told(report)), None)
+    # Such a file can be read, and its other mistakes are told along with that one.
+    if any(TWICE not in error.message for error in report.errors):
+        raise InputError("\n".join(_told(report)))
 
 
 def check(inventory: Path, variables: Iterable[str]) -> None:
@@ -103,22 +109,30 @@ def _below(folder: Path) -> Iterator[Path]:
 
 def _read(inventory: Path, report: Report) -> Iterator[Source]:
     for path in _files(inventory):
-        is_yaml = path.suffix in YAML_SUFFIXES or (not path.suffix and any(name in path.parts for name in VARIABLES))
-        try:
-            content = path.read_bytes()
-            if content.startswith(VAULT) or (not is_yaml and content.startswith(b"#!")):
-                continue
-            if not is_yaml and content.startswith(codecs.BOM_UTF8):
-                report.error(str(path), 1, "", "begins with a byte order mark, which Ansible cannot read; remove it")
-                continue
-            text = decoded(content)
-        except NoTextError as problem:
-            report.error(str(path), problem.line, "", problem.what)
-            continue
-        except OSError as problem:
-            report.error(str(path), 0, "", f"cannot be read: {problem.strerror}")
-            continue
-        yield Source(path, text, read_any(content, str(path), report, tags=TAGS) if is_yaml else None)
+        # Keys and archives lie beside hosts, too: what is wrong with those as an inventory is no mistake.
+        is_meant = path == inventory or path.suffix in (*YAML_SUFFIXES, ".ini", ".json", "")
+        if (source := _source(path, report if is_meant else Report())) is not None:
+            yield source
+
+
+def _source(path: Path, report: Report) -> Source | None:
+    is_yaml = path.suffix in YAML_SUFFIXES or (not path.suffix and any(name in path.parts for name in VARIABLES))
+    try:
+        with path.open("rb") as stream:
+            content = stream.read(LARGEST_BYTES)
+        if content.startswith(VAULT) or (not is_yaml and content.startswith(b"#!")):
+            return None
+        if why := too_large(path.stat().st_size):
+            report.error(str(path), 0, "", why)
+        elif not is_yaml and content.startswith(codecs.BOM_UTF8):
+            report.error(str(path), 1, "", "begins with a byte order mark, which Ansible cannot read; remove it")
+        else:
+            return Source(path, decoded(content), read_any(content, str(path), report, tags=TAGS) if is_yaml else None)
+    except NoTextError as problem:
+        report.error(str(path), problem.line, "", problem.what)
+    except OSError as problem:
+        report.error(str(path), 0, "", f"cannot be read: {problem.strerror}")
+    return None
 
 
 def _pairs(value: Value | None) -> Iterator[Pair]:

@@ -14,6 +14,7 @@ from trivet.ansible.written import yaml_of
 from trivet.errors import InputError
 from trivet.model.environment import Environment
 from trivet.project.variables import NAME
+from trivet.user_input import LARGEST_BYTES, LARGEST_MIB
 
 PLAIN, SENSITIVE = "trivet_variables", "trivet_sensitive_variables"
 HEAD = "# Variables of the application, for `trivet variable`; edit them by hand as you like.\n---\n"
@@ -85,14 +86,16 @@ def check_value(name: str, value: str) -> None:
     """Refuse what no process can get as a variable.
 
     Raises:
-        InputError: it is no text, such as a file in another encoding.
+        InputError: it is no text, such as a file in another encoding, or is too large.
     """
     try:
-        value.encode("utf-8")
+        size = len(value.encode("utf-8"))
     except UnicodeEncodeError as error:
         before = value[: error.start]
         place = f"line {before.count(chr(10)) + 1}, column {error.start - before.rfind(chr(10))}"
         raise InputError(f"the value of {name} is not UTF-8 ({place}); save the file as UTF-8") from error
+    if size > LARGEST_BYTES:
+        raise InputError(f"the value of {name} has more than {LARGEST_MIB} MiB")
     if "\0" in value:
         raise InputError(f"the value of {name} has a character NUL, which no variable can have")
 
@@ -105,10 +108,10 @@ def set_variable(environment: Environment, name: str, value: str, *, sensitive: 
     """
     check_name(name)
     check_value(name, value)
-    changed = _store(environment, PLAIN, _changed(environment, PLAIN, name, None if sensitive else value))
-    return (
-        _store(environment, SENSITIVE, _changed(environment, SENSITIVE, name, value if sensitive else None)) or changed
-    )
+    own, other = (SENSITIVE, PLAIN) if sensitive else (PLAIN, SENSITIVE)
+    # In this order a value that is refused leaves the one before it.
+    changed = _store(environment, own, _changed(environment, own, name, value))
+    return _store(environment, other, _changed(environment, other, name, None)) or changed
 
 
 def delete_variable(environment: Environment, name: str) -> None:
@@ -158,7 +161,7 @@ def _content(path: Path, key: str) -> dict[str, Any]:
     if not path.exists():
         return {}
     try:
-        found = yaml.safe_load(path.read_text(encoding="utf-8")) or {}
+        found = yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader) or {}
     except yaml.YAMLError as error:
         raise InputError(f"{path} cannot be read: {error}") from error
     if not isinstance(found, dict):
@@ -167,7 +170,7 @@ def _content(path: Path, key: str) -> dict[str, Any]:
 
 
 def _write(path: Path, content: Mapping[str, Any]) -> None:
-    text = HEAD + yaml_of(content, path)
+    text = yaml_of(content, path, HEAD)
     path.parent.mkdir(parents=True, exist_ok=True)
     staged = path.with_name(f".{path.name}.new")
     staged.write_text(text, encoding="utf-8")

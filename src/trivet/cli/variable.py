@@ -15,7 +15,7 @@ from trivet.cli.arguments import Inner, Json, OnlyInner
 from trivet.cli.output import Output, output_for
 from trivet.cli.there import done_there
 from trivet.errors import InputError
-from trivet.user_input import NoTextError, value_of
+from trivet.user_input import LARGEST_BYTES, LARGEST_MIB, NoTextError, value_of
 
 HIDDEN = "(sensitive)"
 KINDS = (
@@ -123,8 +123,11 @@ def delete(env: Inner, name: Name, json: Json = False) -> None:
 def _asked(name: str, *, hidden: bool) -> str:
     if sys.stdin.isatty():
         return str(typer.prompt(name, hide_input=hidden))
+    content = sys.stdin.buffer.read(LARGEST_BYTES + 1)
+    if len(content) > LARGEST_BYTES:
+        raise InputError(f"standard input has more than {LARGEST_MIB} MiB, which no variable can have")
     try:
-        return value_of(sys.stdin.buffer.read())
+        return value_of(content)
     except NoTextError as error:
         raise InputError(f"standard input, {error}") from error
 

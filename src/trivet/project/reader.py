@@ -20,11 +20,10 @@ from yaml.reader import ReaderError
 from trivet.project.composer import CONSTANT_TAG, DEEPEST, Loader, Misplaced, respaced
 from trivet.project.findings import Report
 from trivet.project.syntax import explained
-from trivet.user_input import QUOTES, NoTextError, called, decoded, unseen
+from trivet.user_input import QUOTES, NoTextError, called, decoded, too_large, unseen
 
 KNOWN_TAGS = (CONSTANT_TAG, "!include", "!archive")
-LARGEST_MIB = 4
-"""Of a file. What a project has fits into a hundredth of it."""
+TWICE = "is given a second time"
 MOST_VALUES = 100_000
 """That aliases repeat. A file has hundreds; ten lines of aliases of aliases have billions."""
 CONFLICT = re.compile(r"^(<{7} |>{7} )")
@@ -169,8 +168,8 @@ def read_any(content: bytes, file: str, report: Report, *, tags: Collection[str]
         report: takes what is wrong.
         tags: those that mean something in it.
     """
-    if len(content) > LARGEST_MIB * 2**20:
-        report.error(file, 0, "", f"has {len(content) / 2**20:.1f} MiB; a file of a project has {LARGEST_MIB} at most")
+    if why := too_large(len(content)):
+        report.error(file, 0, "", why)
         return None
     try:
         text = decoded(content)
@@ -287,7 +286,7 @@ class _Converter:
             key = self._key(key_node, path)
             where = (*path, key)
             if (first := own.get(key)) is not None:
-                message = f"key `{key}` is given a second time (first at line {first.line}); put both under the first"
+                message = f"key `{key}` {TWICE} (first at line {first.line}); put both under the first"
                 self._report.error(self._file, line, ".".join(where), message)
                 continue
             own[key] = Pair(key, line, self.value(value_node, where))

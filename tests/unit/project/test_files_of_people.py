@@ -16,9 +16,9 @@ from tests.unit.project.test_cloud_files import SETS, read, told
 from trivet.errors import InputError
 from trivet.project import Project, check
 from trivet.project.check import cleaning_rules
-from trivet.project.reader import LARGEST_MIB
 from trivet.runtime.nginx import server
 from trivet.runtime.places import Places
+from trivet.user_input import LARGEST_MIB
 
 PLACES = Places("/r", "/s", "/l", "/t", "/run/x.sock")
 
@@ -157,7 +157,7 @@ def test_ten_times_the_input_takes_about_ten_times_the_time(tmp_path: Path, kind
 
 def test_a_file_above_the_limit_is_refused_before_it_is_read(tmp_path: Path) -> None:
     project, seconds = large(tmp_path / "x", "variables", 80_000)
-    assert messages(project) == [f"has 4.9 MiB; a file of a project has {LARGEST_MIB} at most"] and seconds < 1
+    assert messages(project) == [f"has 4.9 MiB; a file has {LARGEST_MIB} at most"] and seconds < 1
 
 
 def test_nesting_has_a_limit_that_is_told_with_its_line(tmp_path: Path) -> None:
