@@ -100,6 +100,7 @@ class Settings:
         Raises:
             ValueError: a value is missing or does not fit.
         """
+        formats.NODE_SETTINGS.checked(data)
         try:
             return cls(
                 secret=str(data["secret"]),
@@ -463,7 +464,7 @@ class Healer:
 def load_memory(path: Path) -> Memory:
     """What an earlier life of this process remembered; nothing when it cannot be read."""
     try:
-        return memory_from_dict(formats.HEALER_MEMORY.checked(json.loads(path.read_text(encoding="utf-8"))))
+        return memory_from_dict(json.loads(path.read_text(encoding="utf-8")))
     except (OSError, ValueError, TypeError, KeyError, AttributeError):
         return {}
 
@@ -492,8 +493,6 @@ def run_heal(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     node = NodeConfig.from_mapping(config)
     if node.web_only:
         raise AgentError(f"{node.name} is no member of the environment's clusters")
-    settings = Settings.from_mapping(
-        formats.NODE_SETTINGS.checked(json.loads(SETTINGS_FILE.read_text(encoding="utf-8")))
-    )
+    settings = Settings.from_mapping(json.loads(SETTINGS_FILE.read_text(encoding="utf-8")))
     Healer(node, config, settings).run()
     return {}
