@@ -11,6 +11,8 @@ ROOT = Path(__file__).parents[3]
 PAGES = sorted(
     [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("roles/*/README.md"), *ROOT.glob("demo/**/*.md")]
 )
+STORED = ROOT / "tests" / "stored"
+"""What earlier versions wrote names the pages of their time."""
 CODE = ("src", "roles", "playbooks", "plugins", "inventories", "molecule", "benchmarks", "tests", "bin")
 NAMED_PAGE = re.compile(r"\bdocs/[\w./-]+?\.md(?:#[\w-]+)?")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
@@ -60,7 +62,7 @@ def test_every_link_of_a_page_leads_somewhere(page: Path) -> None:
 def test_every_page_that_code_names_is_there(folder: str) -> None:
     wrong = []
     for path in sorted((ROOT / folder).rglob("*")):
-        if not path.is_file() or path.is_symlink() or path.suffix == ".pyc":
+        if not path.is_file() or path.is_symlink() or path.suffix == ".pyc" or path.is_relative_to(STORED):
             continue
         for named in NAMED_PAGE.findall(path.read_text(encoding="utf-8", errors="replace")):
             if broken(ROOT / "README.md", named):

@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What 0ffdd6b stored opens whole; so does a file with further keys, and one of a later format is called so."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import runpy
+import shutil
+import time
+from collections.abc import Callable
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.unit.rotation.simulation import Handle, World
+from trivet.agent import heal, journal
+from trivet.agent.events import EventJournal
+from trivet.agent.lease import VoteFile
+from trivet.ansible import load_environment
+from trivet.ansible.variables import variables_of
+from trivet.build.store import Store
+from trivet.chaos import record, table
+from trivet.errors import ChangeHalted, TrivetError
+from trivet.health.config import NodeConfig
+from trivet.integration.members import Members
+from trivet.integration.state import Registry
+from trivet.lab.state import LabState
+from trivet.model.grid import ALONE
+from trivet.node.errors import AgentError
+from trivet.node.flag_files import FlagFiles
+from trivet.paths import collection_root
+from trivet.push.activity import activities
+from trivet.push.settings import CONVERGE, read_settings
+from trivet.rotation.progress import Progress
+from trivet.run.directories import environment_directory, journal_ids
+from trivet.run.journal import Journal
+from trivet.run.report import write_report_of
+from trivet.scaling.record import Record
+from trivet.services.application import releases
+from trivet.services.application.instance import Instance
+from trivet.services.backup import settings
+from trivet.services.backup.catalogue import backup_of, proof_of
+from trivet.services.backup.notes import Notes
+
+STORED = Path(__file__).parents[2] / "stored" / "0ffdd6b"
+LATER = r"a later Trivet made it \(format 2, this one reads 1\)"
+RELEASE, LAB, ACTIVITY = "lab/releases/*/release.json", "lab/old/lab.json", "lab/activities/*.json"
+
+
+def data(path: Path) -> Any:
+    return json.loads(path.read_text())
+
+
+def node_with(volume: Path) -> NodeConfig:
+    return NodeConfig.from_mapping(data(STORED / "lab" / "node.json") | {"settings": {"files_mount": str(volume)}})
+
+
+WHOLE: dict[str, Callable[[Path], Any]] = {
+    LAB: lambda path: LabState.load("old"),
+    RELEASE: lambda path: Store(path.parents[1])._read(path.parent.name).manifest,
+    "environments/*.json": lambda path: Registry(path.parent).get("shop", "main"),
+    "lab/.trivet/instances/*.json": lambda path: Instance.from_dict(data(path)),
+    "lab/.trivet/backup/last.json": lambda path: Notes(node_with(path.parents[2])).read("last"),
+    "lab/manifest.json": lambda path: backup_of(data(path)),
+    "lab/backup.json": settings.load,
+    "proof.json": lambda path: proof_of(data(path)),
+    "failures.json": lambda path: {"lab": "lab", "rows": [row.to_dict() for row in table.read_rows(path)]},
+    "lease.json": lambda path: VoteFile(path).vote(),
+    "drain/web": lambda path: FlagFiles(path.parent).read("web"),
+    "members/evacuated.json": lambda path: Members(ALONE, path.parents[1]).evacuated(),
+}
+"""Readers that give all that a file has, by its own keys."""
+MEANT: dict[str, Callable[[Path], bool]] = {
+    ACTIVITY: lambda path: [(item.branch, item.state) for item in activities(path.parent)] == [("main", "failed")],
+    "lab/node.json": lambda path: [member.name for member in NodeConfig.load(path).members] == ["old-1"],
+    "lab/heal.json": lambda path: heal.Settings.from_mapping(data(path)).secret.startswith("not-a-secret"),
+    "lab/projects.json": lambda path: read_settings(path).projects["shop"].branches == {"production": "old"},
+    "lab/.trivet/current.json": lambda path: releases.Store(node_with(path.parents[1])).recorded() is not None,
+    "lab/events.jsonl": lambda path: list(EventJournal(path.parent).read()) == lines(path),
+    "lab/converge.jsonl": lambda path: journal.summary("", journal.read(path))["state"] == "done",
+    "lab/deploy.jsonl": lambda path: journal.summary("", journal.read(path))["change"]["kind"] == "deploy",
+    "resize.jsonl": lambda path: Progress.of(journal.read(path)).touched == ("node-2", "node-3"),
+    "chaos.json": lambda path: record.Record(path.parent).found() is not None,
+}
+"""Whether each of the others means what it meant."""
+READERS = WHOLE | MEANT
+UNNUMBERED = {"lab/.trivet/backup/last.json", "lab/backup.json", "lease.json", "drain/web", "chaos.json"}
+
+
+def lines(path: Path) -> list[Any]:
+    return [json.loads(row) for row in path.read_text().splitlines()]
+
+
+def has(read: Any, written: Any) -> bool:
+    """Whether all that was written is there; what a later version adds to it does not count."""
+    if isinstance(written, dict):
+        return all(has(read[key], value) for key, value in written.items())
+    if isinstance(written, list):
+        return all(has(*pair) for pair in zip(read, written, strict=True))
+    return bool(read == written)
+
+
+def add(path: Path, **keys: Any) -> None:
+    records = lines(path) if path.suffix == ".jsonl" else [data(path)]
+    path.write_text("".join(json.dumps(item | keys if isinstance(item, dict) else item) + "\n" for item in records))
+
+
+@pytest.fixture
+def stored(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    folder = Path(shutil.copytree(STORED, tmp_path / "stored"))
+    monkeypatch.setenv("TRIVET_LABS", str(folder / "lab"))
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    monkeypatch.setattr(releases, "is_mounted", lambda path: True)
+    return folder
+
+
+def test_every_file_has_a_reader() -> None:
+    files = {path for path in STORED.rglob("*") if path.is_file() and not path.is_relative_to(STORED / "inventory")}
+    assert files - {path for kind in READERS for path in STORED.glob(kind)} == {STORED / "vault-password"}
+
+
+@pytest.mark.parametrize("more", [{}, {"format": 1, "of_a_later_trivet": [1]}], ids=["as written", "with more keys"])
+@pytest.mark.parametrize("kind", READERS)
+def test_it_opens(stored: Path, monkeypatch: pytest.MonkeyPatch, kind: str, more: dict[str, Any]) -> None:
+    (path,) = stored.glob(kind)
+    then = data(STORED / "lease.json")["since"]
+    monkeypatch.setattr(time, "time", lambda: then)
+    written = data(path) if kind in WHOLE else True
+    if more:
+        add(path, **more)
+    assert has(json.loads(json.dumps(READERS[kind](path), default=asdict)), written)
+
+
+@pytest.mark.parametrize("kind", sorted({kind for kind in READERS if kind.endswith(".json")} - UNNUMBERED - {ACTIVITY}))
+def test_a_later_format_is_no_damage(stored: Path, kind: str) -> None:
+    (path,) = stored.glob(kind)
+    path.write_text('{"format": 2}')
+    with pytest.raises((TrivetError, AgentError, ValueError), match=LATER) as raised:
+        READERS[kind](path)
+    assert "damaged" not in str(raised.value)
+    assert getattr(raised.value, "next_command", None) in (None, CONVERGE)
+
+
+def test_a_later_activity_is_listed_as_such(stored: Path) -> None:
+    (path,) = stored.glob(ACTIVITY)
+    path.with_stem("9").write_text('{"format": 2}')
+    later, earlier = activities(path.parent)
+    assert "a later Trivet" in later.verdict and earlier.project == "shop"
+
+
+def test_a_later_release_is_neither_removed_nor_replaced(stored: Path) -> None:
+    (path,) = stored.glob(RELEASE)
+    add(path, format=2)
+    store = Store(path.parents[1])
+    assert store.keep(0, ()) == ()
+    assert store.name_for(path.parent.name, "0" * 64) != path.parent.name
+
+
+def test_a_release_without_its_time_hides_no_other(stored: Path) -> None:
+    (path,) = stored.glob(RELEASE)
+    shutil.copytree(path.parent, path.parent.with_name("other"))
+    add(path, created=None)
+    assert len(Store(path.parents[1]).list()) == 2
+
+
+def test_a_damaged_journal_hides_no_other(stored: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(journal, "JOURNAL_DIRECTORY", stored)
+    (stored / "damaged.jsonl").write_bytes(b'\xff\n{"seq": 1, "kind": "plan", "plan": null}\n')
+    damaged, whole = journal.run_list(argparse.Namespace(), {})["journals"]
+    assert "cannot be read" in damaged["error"] and whole["state"] == "halted"
+
+
+def kept(path: Path, folder: str) -> None:
+    (environment_directory("shop") / folder).mkdir(parents=True)
+    shutil.copy(path, environment_directory("shop") / folder)
+
+
+def test_a_later_journal_is_listed_and_not_gone_on_with(stored: Path) -> None:
+    path = stored / "resize.jsonl"
+    add(path, format=2)
+    kept(path, "journals")
+    assert "a later Trivet" in journal.summary("resize", journal.read(path))["error"]
+    with pytest.raises(ChangeHalted, match=LATER):
+        Journal.reopened("shop", "resize", Handle(World()))
+
+
+@pytest.mark.parametrize(("file", "folder"), [("resize.jsonl", "rotations"), ("lab/deploy.jsonl", "journals")])
+def test_a_journal_makes_a_report_also_from_its_former_folder(stored: Path, file: str, folder: str) -> None:
+    kept(stored / file, folder)
+    (name,) = journal_ids("shop")
+    assert write_report_of("shop", name).html.is_file()
+
+
+def test_a_lab_that_names_no_debian_has_the_only_one_of_its_time(stored: Path) -> None:
+    path = stored / LAB
+    path.write_text(json.dumps({key: value for key, value in data(path).items() if key != "release"}))
+    assert LabState.load("old").release == "bookworm"
+
+
+def test_an_inventory_opens_without_a_word(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
+    monkeypatch.setenv("TRIVET_VAULT_PASSWORD_FILE", str(STORED / "vault-password"))
+    environment = load_environment(str(STORED / "inventory"))
+    assert variables_of(environment) == {"env:PHONE": "0612345670", "env:KEY": "not-a-secret"}
+    assert [host.name for host in Record(environment).hosts] == [environment.web_nodes[0].name] == ["shop-web-1"]
+    assert caplog.messages == []
+
+
+def test_a_node_keeps_the_key_by_which_its_peers_know_it() -> None:
+    keys = runpy.run_path(str(collection_root() / "plugins" / "filter" / "mesh_keys.py"))["mesh_keys"]
+    assert keys("shop-1", "not-a-secret-at-all")["public"] == "SHC7S5DksIyEGHzzQyhSuO80Z0nGHXwlGitslilAwnA="
