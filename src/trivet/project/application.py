@@ -7,6 +7,7 @@ import posixpath
 import re
 import zoneinfo
 from dataclasses import asdict, dataclass
+from functools import cached_property
 from typing import Any
 
 from trivet.project import cron, keys, patterns
@@ -96,6 +97,11 @@ class Application:
     environment: dict[str, str]
     ini: dict[str, str]
     timezone: str = ""
+
+    @cached_property
+    def mounts_by_path(self) -> dict[str, Mount]:
+        """Its mounts by their paths."""
+        return {mount.path: mount for mount in self.mounts}
 
     def to_dict(self) -> dict[str, Any]:
         """Plain data, ready for JSON."""

@@ -14,6 +14,7 @@ that PHP sees. How the text is built, and why:
 from __future__ import annotations
 
 import re
+from functools import cache, partial
 
 from trivet.project.application import Application
 from trivet.runtime.directives import block, literal, word
@@ -67,6 +68,7 @@ class _Server:
         self._home = places.home
         self._socket = places.socket
         self._areas = areas(application, places)
+        self._target = cache(partial(target, self._areas))
         self._named: dict[tuple[str, ...], str] = {}
 
     def lines(self) -> list[str]:
@@ -204,7 +206,7 @@ class _Server:
         path = f"{area.prefix}/index.php" if passthru is True else str(passthru)
         if "$" in path or "?" in path or not path.endswith(".php"):
             return [f"rewrite ^ {word(path)} last;"]
-        own = target(self._areas, path) or area
+        own = self._target(path) or area
         return self._run(own.document_root, path, own.path + path.removeprefix(own.prefix), "", answers)
 
     def _run(self, root: str, name: str, file: str, info: str, answers: Answers) -> list[str]:

@@ -92,8 +92,9 @@ def mounts(application: Application, places: Places) -> tuple[BindMount, ...]:
 
 def mount_of(application: Application, path: str) -> Mount | None:
     """The innermost mount that a path of the application lies in; None when it is part of the release."""
-    around = [mount for mount in application.mounts if path == mount.path or path.startswith(f"{mount.path}/")]
-    return max(around, key=lambda mount: len(mount.path), default=None)
+    while path and path not in application.mounts_by_path:
+        path = path.rpartition("/")[0]
+    return application.mounts_by_path.get(path)
 
 
 def _below(folder: str, path: str) -> str:
