@@ -14,6 +14,8 @@ from dataclasses import asdict, dataclass, field, replace
 from enum import StrEnum
 from typing import Any, ClassVar, TypeVar
 
+NOT_COLLECTED = "not collected"
+
 
 @dataclass(frozen=True, kw_only=True)
 class Flag:
@@ -167,8 +169,8 @@ class NodeFacts:
     """How long the collection took."""
     services: Mapping[str, ServiceFacts] = field(default_factory=dict)
     """By their names; :meth:`of` asks for those of one service."""
-    host: HostFacts = HostFacts(error="not collected")
-    identity: IdentityFacts = IdentityFacts(error="not collected")
+    host: HostFacts = HostFacts(error=NOT_COLLECTED)
+    identity: IdentityFacts = IdentityFacts(error=NOT_COLLECTED)
     asked_at: float | None = None
     answered_at: float | None = None
     """The asker's clock around the question, epoch seconds; they bound how far the node's is off."""
@@ -176,7 +178,7 @@ class NodeFacts:
     def of(self, kind: type[Facts]) -> Facts:
         """The facts of one service; where nobody collected them, facts that say so."""
         facts = self.services.get(kind.NAME)
-        return facts if isinstance(facts, kind) else kind(error="not collected")
+        return facts if isinstance(facts, kind) else kind(error=NOT_COLLECTED)
 
     def having(self, *facts: ServiceFacts) -> NodeFacts:
         """The same with other facts of some services."""

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.health.cluster import Cluster, Rules
-from trivet.health.facts import LeaseMode
+from trivet.health.facts import NOT_COLLECTED, LeaseMode
 from trivet.health.findings import Finding, State
 from trivet.services.application.facts import ApplicationFacts
 
@@ -21,6 +21,9 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
 
 def _of_node(cluster: Cluster, node: str, facts: ApplicationFacts) -> Iterator[Finding]:
     command = cluster.on(node, "trivet-agent release sync")
+    if facts.error == NOT_COLLECTED:
+        # An earlier agent knows nothing of releases.
+        command = f"trivet converge {cluster.expectation.argument}"
     if facts.error is not None or not facts.asked:
         reason = f"no answer: {facts.error or 'it does not say which release it should serve'}"
         yield Finding(SERVICE, node, State.UNKNOWN, reason, command)
