@@ -23,5 +23,6 @@ haproxy_keep_alive_timeout_seconds: 30
 haproxy_tcp_timeout_seconds: 28800
 haproxy_tcp_fin_timeout_seconds: 5
 haproxy_hard_stop_after_seconds: 45
+haproxy_reload_grace_seconds: 86400
 
 haproxy_redis_primary_needs_replica: "{{ groups['trivet_nodes'] | length > 1 }}"

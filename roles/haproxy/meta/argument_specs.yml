@@ -102,9 +102,15 @@ argument_specs:
         type: int
         default: 5
       haproxy_hard_stop_after_seconds:
-        description: A worker that was told to stop, or that a reload replaced, ends after so long with whatever it still has.
+        description: A worker that was told to stop ends after so long with whatever it still has.
         type: int
         default: 45
+      haproxy_reload_grace_seconds:
+        description:
+          - How long the connections that are open at a reload may go on, such as those of an import; O(haproxy_hard_stop_after_seconds) at least.
+          - The process of before stays for them. The agent ends those whose server is lost or is no longer the writer.
+        type: int
+        default: 86400
       haproxy_redis_primary_needs_replica:
         description:
           - Whether an instance is only taken for the primary when it has a replica. A primary that comes back from a crash and does not know yet

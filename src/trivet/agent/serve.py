@@ -32,6 +32,7 @@ from trivet.agent.systemd import notify, watchdog_seconds
 from trivet.health.config import DRAIN_DIRECTORY, LEASE_FILE, NodeConfig
 from trivet.node.errors import AgentError
 from trivet.node.flag_files import FlagFiles
+from trivet.services.proxy.former_sessions import end_lost
 from trivet.services.proxy.haproxy import (
     CHECK_PORT,
     DRAINED_ANSWER,
@@ -51,6 +52,8 @@ from trivet.services.proxy.hold import AsyncRuntime, HoldPort
 KEEP_SECONDS = 2.0
 """How often overdue flags and holds are looked for; a hold lasts so much longer than its limit at most."""
 PEER_SECONDS = 0.5
+FORMER_SECONDS = 0.5
+"""How often the sessions from before a reload are looked at: as often as HAProxy checks the writer."""
 
 log = logging.getLogger(__name__)
 
@@ -133,6 +136,15 @@ class Keeper:
         return backend in HELD_BY_RUN and is_given(self._lease)
 
 
+async def watch_former_sessions() -> None:
+    """End, for ever, the sessions from before a reload of HAProxy whose server is lost."""
+    while True:
+        with contextlib.suppress(AgentError):
+            for server in await asyncio.to_thread(end_lost):
+                log.warning("%s is no longer used: a session from before a reload was ended", server)
+        await asyncio.sleep(FORMER_SECONDS)
+
+
 async def watchdog() -> None:
     """Show systemd that the event loop still turns, at half of its patience."""
     while seconds := watchdog_seconds():
@@ -157,6 +169,7 @@ async def serve(config: NodeConfig) -> None:
         for port in ports:
             group.create_task(port.serve())
         group.create_task(Keeper(flags, runtime).keep())
+        group.create_task(watch_former_sessions())
         group.create_task(watchdog())
         notify("READY=1")
 

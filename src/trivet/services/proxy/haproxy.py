@@ -126,7 +126,7 @@ class FormerWorker(Runtime):
 
 
 def former_workers(master: Path = gateway.HAPROXY_MASTER_SOCKET.default) -> list[FormerWorker]:
-    """The processes that reloads have replaced and that still run, for ``haproxy_hard_stop_after_seconds`` at most.
+    """The processes that reloads have replaced and that still run, for ``haproxy_reload_grace_seconds`` at most.
 
     Raises:
         AgentError: the master does not answer.

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run beside HAProxy and the agent: what becomes of sessions with the database that a reload has left behind.
+
+One MariaDB answers at the addresses of all nodes. Nothing here is a test; ``test_proxy_reload.py`` runs it in a root
+of each release, and reads what it prints.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from trivet.health.config import NodeConfig
+from trivet.node.errors import AgentError
+from trivet.services.proxy import command
+from trivet.services.proxy.haproxy import Runtime, former_workers
+
+FIRST, SECOND, THIRD = NodeConfig.load().members
+WRITER, READER = 3306, 3304
+
+
+def soon(condition: Callable[[], object]) -> bool:
+    end = time.monotonic() + 30
+    while time.monotonic() < end:
+        with contextlib.suppress(AgentError):
+            if condition():
+                return True
+        time.sleep(0.1)
+    return False
+
+
+def session(port: int) -> subprocess.Popen[bytes]:
+    """A client in a long statement."""
+    words = ["mariadb", "--no-defaults", "--skip-ssl", "--host=127.0.0.1", f"--port={port}", "--unbuffered", "-Ne"]
+    client = subprocess.Popen([*words, "SELECT 1; DO SLEEP(600)"], stdout=subprocess.PIPE)
+    assert client.stdout and client.stdout.readline()
+    return client
+
+
+def reload() -> None:
+    """What the unit does."""
+    before = Runtime().ask("show info").split("\nPid: ")[1].split()[0]
+    command.run_save(argparse.Namespace(), {})
+    os.kill(int(Path("/run/haproxy.pid").read_text()), signal.SIGUSR2)
+    assert soon(lambda: f"\nPid: {before}\n" not in Runtime().ask("show info") and former_workers())
+
+
+def write_to(name: str) -> None:
+    assert soon(lambda: command.release(Runtime(), "db_writer", [name], [])["writer"] == name)
+
+
+def main() -> None:
+    write_to(FIRST.name)
+    writes, reads = session(WRITER), session(READER)
+    reload()
+    time.sleep(3)
+    print("outlive the reload:", writes.poll() is None and reads.poll() is None)
+    print("in flight:", command.in_flight(Runtime(), "db_writer"))
+    write_to(THIRD.name)
+    print("ends with a hand-over:", soon(writes.poll))
+    writes = session(WRITER)
+    reload()
+    subprocess.run(["ip", "address", "delete", f"{THIRD.address}/24", "dev", "eth0"], check=True)
+    print("ends with its node:", soon(writes.poll))
+    print("others go on:", reads.poll() is None)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""HAProxy of both releases with the role's configuration, and the agent: a reload cuts no session with the database."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from tests.templates.conftest import ROOT, Environment
+from trivet.health.config import NODE_FILE
+from trivet.services.gateway.contract import HAPROXY_FILE, HAPROXY_MASTER_SOCKET
+from trivet.services.proxy.former_sessions import OF_REQUESTS
+from trivet.services.registry import BACKENDS
+
+FOLDER = "/tmp/reloading"
+COMMAND = f"""set -e
+mount -t proc proc /proc
+for folder in /run /etc/haproxy /etc/trivet /var/lib/haproxy; do mkdir -p $folder; mount -t tmpfs tmpfs $folder; done
+mkdir /run/haproxy /run/mysqld /run/data
+cd {FOLDER}
+cp haproxy.cfg /etc/haproxy && cp node.json /etc/trivet
+for address in {{others}}; do ip address add $address/24 dev eth0; done
+mariadbd --no-defaults --user=root --datadir=/run/data --port=3307 --skip-grant-tables --skip-name-resolve --skip-ssl \
+  --innodb-log-file-size=4M >log 2>&1 &
+until mariadb --no-defaults --skip-ssl --execute 'DO 0' 2>/dev/null; do kill -0 $!; sleep 0.1; done
+python3 -m trivet.agent serve &
+haproxy -W -f {HAPROXY_FILE.default} -p /run/haproxy.pid -S {HAPROXY_MASTER_SOCKET.default} >>log 2>&1 &
+python3 reloading.py || tail -n 30 log >&2"""
+pytestmark = pytest.mark.xdist_group("daemons")
+
+
+@pytest.mark.parametrize("release", ["daemons", "daemons_of_trixie"])
+def test_sessions_outlive_a_reload_and_not_their_server(
+    release: str, request: pytest.FixtureRequest, production: Environment
+) -> None:
+    root = request.getfixturevalue(release)
+    own, *others = map(production.address, production.nodes)
+    proxy = production.written("haproxy", haproxy_hard_stop_after_seconds=1)[str(HAPROXY_FILE.default)].lines
+    files = {
+        f"{FOLDER}/haproxy.cfg": "".join(f"{line}\n" for line in proxy if " ssl crt " not in line),
+        f"{FOLDER}/node.json": production.written("agent")[str(NODE_FILE)].content,
+    }
+    with root.locked():
+        folder = root.root / FOLDER.lstrip("/")
+        shutil.rmtree(folder, ignore_errors=True)
+        shutil.copytree(ROOT / "src/trivet", folder / "trivet")
+        shutil.copy(Path(__file__).with_name("reloading.py"), folder)
+        root.write(files)
+        ended = root.check(COMMAND.format(others=" ".join(others)), own, 180)
+        shutil.rmtree(folder)
+    assert ended.stdout.splitlines() == [
+        "outlive the reload: True",
+        "in flight: 1",
+        "ends with a hand-over: True",
+        "ends with its node: True",
+        "others go on: True",
+    ], ended.stdout + ended.stderr[-3000:]
+
+
+def test_the_agent_ends_sessions_where_haproxy_would(production: Environment) -> None:
+    sections = production.written("haproxy")[str(HAPROXY_FILE.default)].content.split("\nbackend ")[1:]
+    spared = {section.split()[0] for section in sections if "on-marked-down shutdown-sessions" not in section}
+    assert spared & set(BACKENDS) == set(OF_REQUESTS)
