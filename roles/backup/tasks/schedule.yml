@@ -14,6 +14,7 @@
       test -e /etc/systemd/system/trivet-backup.timer || exit 0
       systemctl disable --quiet --now trivet-backup.timer trivet-binlog.timer
       systemctl stop trivet-backup.service trivet-binlog.service
+      systemctl reset-failed trivet-backup.service trivet-binlog.service 2>/dev/null || true
       rm /etc/systemd/system/trivet-backup.* /etc/systemd/system/trivet-binlog.* {{ __backup_contract.backup_settings_file }}
       systemctl daemon-reload
       echo ended

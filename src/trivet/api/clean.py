@@ -243,7 +243,7 @@ def _answer(result: RemoteResult, environment: Environment) -> tuple[dict[str, A
         answer = None
     if result.code != 0 or not isinstance(answer, dict):
         words = answer.get("error") if isinstance(answer, dict) else result.error or result.output.strip()
-        return None, f"its agent failed: {words or f'exit code {result.code}'}"
+        return None, f"its agent failed: {words or result.reason}"
     return answer, ""
 
 

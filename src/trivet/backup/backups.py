@@ -89,7 +89,7 @@ def named(environment: Environment, there: Listing, name: str) -> Backup:
     if why := there.damaged.get(name):
         raise InputError(f"backup {name} cannot be restored: {why}", f"trivet backup list {label}")
     if not there.backups:
-        raise InputError(f"{environment.name} has no backup yet", f"trivet backup create {label}")
+        raise InputError(f"{label} has no backup yet", f"trivet backup create {label}")
     backups = there.backups
     found = next((item for item in backups if name in (item.id, item.keep)), None) if name else backups[-1]
     if found is None:

@@ -193,7 +193,12 @@ def show_report(output: Output, report: ProbeReport) -> None:
             f"{phase}: {figures.requests} requests, {figures.failures} failed, "
             f"p50 {latency.p50:.0f} ms, p99 {latency.p99:.0f} ms, longest {latency.maximum:.0f} ms"
         )
-    if (orders := report.orders) is not None:
+    if (orders := report.orders) is not None and not orders.verified:
+        output.print(f"{report.contract.orders} acknowledged {orders.acknowledged}   not looked for on every node")
+        for node in orders.nodes:
+            counted = f"found {node.found}   missing {len(node.missing)}   duplicates {len(node.duplicates)}"
+            output.print(f"  {node.url}: {node.error or counted}")
+    elif orders is not None:
         output.print(
             f"{report.contract.orders} acknowledged {orders.acknowledged}   "
             f"found exactly once on every node {orders.found}   "

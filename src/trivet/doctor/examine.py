@@ -13,6 +13,7 @@ from typing import Any
 from trivet.doctor.facts import Machine
 from trivet.doctor.rules import RULES, Problem, Rule, Site, problems_of
 from trivet.errors import InputError
+from trivet.health.external import silent_end
 from trivet.model.environment import Node
 from trivet.remote import Nodes
 from trivet.runtime.mail import relay_of
@@ -78,7 +79,7 @@ def look_at(nodes: Nodes, node: Node, *, fetch: bool = False) -> Machine | str:
     asked_at = time.time()
     answer = nodes.send(node, words, LOOK.read_text(encoding="utf-8"), LOOK_SECONDS)
     if answer.code != 0:
-        return (answer.error or answer.output or f"exit code {answer.code}").strip()
+        return (answer.error or answer.output or silent_end(answer.code)).strip()
     return Machine.of(json.loads(answer.output), asked_at, time.time())
 
 

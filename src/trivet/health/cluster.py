@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
 from trivet.health.expectation import Expectation, NodeExpectation
-from trivet.health.facts import ClusterFacts, Drain, Flag, NodeFacts, ServiceFacts, Unreachable, Vote
+from trivet.health.facts import ClusterFacts, Drain, Flag, LeaseMode, NodeFacts, ServiceFacts, Unreachable, Vote
 from trivet.health.findings import Finding, State
 from trivet.services.contract import Terms
 
@@ -79,6 +79,10 @@ class Cluster:
             return f"{words}, whose run holds the lease for: {lease.purpose}", None
         if flag.expires is not None:
             words += f", until {utc(flag.expires)}"
+        votes = (facts.host.vote for _, facts in self.members() if facts.host.vote)
+        if other := next((vote for vote in votes if vote.mode == LeaseMode.HANDS_OFF), None):
+            # A run that resumes a change goes on with the flags of the one before it.
+            return f"{words}; {other.owner} holds the lease now, for: {other.purpose}", None
         return f"{words}; no run of that owner holds the lease", self.clean_command
 
     @property

@@ -77,6 +77,13 @@ class NodeConfig:
     """Where the application writes its log, on the node's own disk."""
     heals: bool = False
     """Whether ``trivet-heal`` should run here; a ``node.json`` of an earlier release does not say, so nobody asks."""
+    lab: str = ""
+    """The name of the lab that the node is part of; empty elsewhere."""
+
+    @property
+    def label(self) -> str:
+        """What an operator types for ENV: a lab has the ``environment`` of the one that it is like."""
+        return self.lab or self.environment
 
     @property
     def web_only(self) -> bool:
@@ -128,6 +135,7 @@ class NodeConfig:
                 health_page=str(application.get("health_page") or "/"),
                 log_directory=Path(application["log_directory"]) if application.get("log_directory") else None,
                 heals=data.get("heals") is True,
+                lab=str(data.get("lab") or ""),
             )
         except (KeyError, TypeError, ValueError) as problem:
             raise ValueError(f"node configuration does not fit: {problem!r}") from problem

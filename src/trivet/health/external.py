@@ -76,7 +76,21 @@ class Output:
     def complaint(self) -> str:
         """The first line that says what went wrong."""
         lines = [line.strip() for line in (self.stderr + "\n" + self.stdout).splitlines() if line.strip()]
-        return lines[0] if lines else f"exit code {self.code}"
+        return lines[0] if lines else silent_end(self.code)
+
+
+def silent_end(code: int) -> str:
+    """What can be told of a program that failed without a word.
+
+    Args:
+        code: its exit code; that of a signal is negative, or above 128 where a shell tells it.
+    """
+    number = -code if code < 0 else code - 128
+    if number == signal.SIGKILL:
+        return f"it was killed, as by the kernel when memory runs out (exit code {code})"
+    if 0 < number < 32:
+        return f"it was ended by {signal.Signals(number).name} (exit code {code})"
+    return f"it gave no reason (exit code {code})"
 
 
 def run(arguments: Sequence[str], deadline: Deadline) -> Output:

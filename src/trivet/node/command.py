@@ -6,12 +6,16 @@ from __future__ import annotations
 import subprocess
 from collections.abc import Sequence
 
+from trivet.health.external import silent_end
 from trivet.node.errors import AgentError
 from trivet.services.host.contract import AGENT_PROGRAM
 
 PROGRAM = str(AGENT_PROGRAM.default)
 LONGEST_ARGUMENT = 128 * 1024 - 1
 """Bytes that the kernel takes of one argument, without the zero at its end (``MAX_ARG_STRLEN``)."""
+
+LAST_WORDS = ("[ERROR] Aborting", "due to previous errors", "is not recoverable: exiting now")
+"""What MariaDB and tar say after the line that has the reason."""
 
 
 class ProgramFailed(AgentError):
@@ -33,9 +37,10 @@ def run_command(words: list[str], seconds: float) -> subprocess.CompletedProcess
     except (OSError, subprocess.TimeoutExpired) as problem:
         raise AgentError(f"{' '.join(words)}: {problem}") from problem
     if done.returncode != 0:
-        last = (done.stderr.strip() or done.stdout.strip()).splitlines()
+        said = (done.stderr.strip() or done.stdout.strip()).splitlines()
+        last = [line for line in said if not line.endswith(LAST_WORDS)] or said
         kind = ProgramFailed if done.returncode > 0 else AgentError
-        raise kind(f"{' '.join(words)}: {last[-1] if last else f'exit code {done.returncode}'}")
+        raise kind(f"{' '.join(words)}: {last[-1] if last else silent_end(done.returncode)}")
     return done
 
 

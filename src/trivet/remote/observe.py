@@ -79,7 +79,7 @@ def _facts(result: RemoteResult, asked_at: float, answered_at: float) -> NodeFac
             raise TypeError("facts are an object")
         return facts_from_dict(answer, asked_at=asked_at, answered_at=answered_at)
     except (ValueError, TypeError, KeyError):
-        words = result.error.splitlines()[-1] if result.error else f"exit code {result.code}"
+        words = result.reason.splitlines()[-1]
         if re.search(r"trivet-agent: (command )?not found", words):
             return Unreachable("it has no agent, so it is not set up yet", is_set_up=False)
         return Unreachable(f"the agent did not answer: {words}")

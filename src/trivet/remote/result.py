@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from trivet.health.external import silent_end
+
 UNREACHABLE_EXIT_CODE = 255
 
 
@@ -21,6 +23,11 @@ class RemoteResult:
     def reached(self) -> bool:
         """Whether the command ran at all."""
         return self.code != UNREACHABLE_EXIT_CODE
+
+    @property
+    def reason(self) -> str:
+        """Why it failed; never empty. SSH says nothing when a connection that it shares is lost."""
+        return self.error or (silent_end(self.code) if self.reached else "the connection was lost")
 
     @classmethod
     def unreached(cls, node: str, why: str) -> RemoteResult:

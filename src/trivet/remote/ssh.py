@@ -18,7 +18,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import IO, Any, TypeVar
 
-from trivet.errors import RemoteError
+from trivet.errors import ChangeHalted, RemoteError
 from trivet.model.environment import Environment, Node
 from trivet.remote.login import answer_in, as_root, marked_command, preface, ssh_command
 from trivet.remote.result import RemoteResult
@@ -54,6 +54,9 @@ class Nodes:
     ) -> None:
         if not self._own:
             return
+        if isinstance(error, RemoteError | ChangeHalted) and not error.next_command:
+            # Only here: whoever knew a better one has given it by now.
+            error.next_command = f"trivet status {self.environment.label}"
         self._pool.shutdown(wait=False, cancel_futures=True)
         for socket in Path(self._folder.name).iterdir():
             _end(socket)
@@ -213,7 +216,7 @@ class Nodes:
             RemoteError: when the node was not reached or the agent says that it failed.
         """
         if not result.reached:
-            raise RemoteError(f"{result.node} was not reached: {result.error}")
+            raise RemoteError(f"{result.node} was not reached: {result.reason}")
         command = f"{result.node}: trivet-agent {' '.join(arguments)}"
         try:
             said = json.loads(result.output)
@@ -221,7 +224,8 @@ class Nodes:
             said = None
         answer = said if isinstance(said, dict) else {}
         if result.code != 0:
-            raise RemoteError(f"{command}: {answer.get('error') or result.error or result.output.strip()}")
+            reason = answer.get("error") or result.error or result.output.strip() or result.reason
+            raise RemoteError(f"{command}: {reason}")
         if not isinstance(said, dict):
             raise RemoteError(f"{command}: the answer is no JSON object: {result.output.strip()[:200]!r}")
         return answer

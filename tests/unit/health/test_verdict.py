@@ -603,6 +603,13 @@ def test_what_the_holder_of_the_lease_set_is_its_own_business() -> None:
     assert {item.next_command for item in told} == {None}
 
 
+def test_nobody_is_told_to_clean_under_a_run_that_resumes() -> None:
+    vote = Vote(owner="another", since=NOW, expires=NOW + 180, purpose="resume")
+    verdict = judged(healthy(), {**drained_node(), "node-1.host.vote": vote})
+    told = [item for item in verdict.problems if item.reason.endswith("another holds the lease now, for: resume")]
+    assert {item.next_command for item in told} == {None}
+
+
 LEFT = Flag(owner="gone@laptop:1", since=NOW, expires=NOW + 600)
 
 

@@ -17,6 +17,8 @@ from typing import Any
 import pytest
 
 from tests.unit.probe.shop_server import Fault, Request, ShopServer
+from trivet.cli.output import output_for
+from trivet.cli.probe import show_report
 from trivet.errors import InputError
 from trivet.probe import FailureKind, Probe, ProbeError, ProbeReport, ProbeSettings
 from trivet.probe.contract import Exchange, Session
@@ -275,7 +277,7 @@ def test_replication_may_lag_but_not_for_ever() -> None:
     assert report.orders.missing == report.total.failures_by_kind[FailureKind.ORDER_LOST] > 0
 
 
-def test_a_node_that_cannot_be_asked_is_not_a_lost_order_and_not_a_success() -> None:
+def test_a_node_that_cannot_be_asked_is_not_a_lost_order_and_not_a_success(capsys: pytest.CaptureFixture[str]) -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         url = f"http://127.0.0.1:{unused.getsockname()[1]}"
@@ -283,6 +285,8 @@ def test_a_node_that_cannot_be_asked_is_not_a_lost_order_and_not_a_success() -> 
     assert report.total.failures == report.orders.missing == report.orders.found == 0
     assert not report.orders.verified
     assert report.orders.nodes[0].error is not None
+    show_report(output_for(False), report)
+    assert "not looked for on every node" in capsys.readouterr().out
     assert not report.ok
 
 

@@ -410,3 +410,14 @@ def test_a_tunnel_is_open_when_the_web_server_answers(
     ):
         pass
     assert "AllowTcpForwarding" in (raised.value.next_command or "")
+
+
+@pytest.mark.parametrize(
+    ("code", "told"),
+    [(255, "not reached: the connection was lost"), (137, "memory runs out"), (143, "SIGTERM"), (3, "gave no reason")],
+)
+def test_a_failure_without_a_word_is_told_with_what_to_do(ssh: Callable[[str], Path], code: int, told: str) -> None:
+    ssh(f"exit {code}")
+    with pytest.raises(RemoteError, match=told) as raised, Nodes(ENVIRONMENT) as nodes:
+        nodes.agent(ENVIRONMENT.nodes[0], "proxy", "states")
+    assert raised.value.next_command == "trivet status test"

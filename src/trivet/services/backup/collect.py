@@ -20,14 +20,21 @@ from trivet.services.backup.settings import load
 from trivet.services.files.contract import MOUNT
 
 NOTES = (LAST, FAILED, PROVEN, UNPROVEN, SHIPPED, RUNNING)
-READ = f'for name in {" ".join(NOTES)}; do cat "$1/$name.json" 2>/dev/null || echo null; echo; done'
+READ = f"""
+test -d "$1" || mountpoint -q "$2" || exit
+for name in {" ".join(NOTES)}; do cat "$1/$name.json" 2>/dev/null || echo null; echo; done
+"""
+"""Fails while the volume is away: that there are no notes says nothing then."""
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> BackupFacts:
     """Gather what is known of the backups."""
     folder = config.terms[MOUNT] / STORE / FOLDER
     # A program of its own: a volume that hangs must not hang the collector with it.
-    lines = run(["sh", "-c", READ, "sh", str(folder)], deadline).stdout.split("\n")
+    read = run(["sh", "-c", READ, "sh", str(folder), str(config.terms[MOUNT])], deadline)
+    if read.code != 0:
+        raise NoAnswer(f"{config.terms[MOUNT]} is not mounted")
+    lines = read.stdout.split("\n")
     flag = flags().get(FLAG)
     try:
         settings = load()

@@ -29,7 +29,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
                 reason=trouble.reason,
                 looks=DISTURBED_LOOKS,
                 cluster_wide=True,
-                next_command=trouble.command.format(environment=view.config.environment),
+                next_command=trouble.command.format(environment=view.config.label),
             )
 
 

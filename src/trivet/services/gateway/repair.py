@@ -46,7 +46,7 @@ def _certificate(view: View) -> Iterator[Symptom]:
             reason=found.reason,
             looks=DISTURBED_LOOKS,
             cluster_wide=True,
-            next_command=found.command.format(environment=view.config.environment),
+            next_command=found.command.format(environment=view.config.label),
         )
 
 

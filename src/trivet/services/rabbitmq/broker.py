@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.health.external import NoAnswer, NotRunning
+from trivet.health.external import NoAnswer, NotRunning, silent_end
 from trivet.services.rabbitmq.contract import HOME
 
 PROGRAM = "erl_call"
@@ -87,7 +87,7 @@ class Broker:
             process.wait()
             raise NoAnswer(f"no answer in {seconds:.1f} s from {self.node}") from problem
         if process.returncode != 0:
-            raise NotRunning(stderr.strip() or f"{PROGRAM} ended with exit code {process.returncode}")
+            raise NotRunning(stderr.strip() or f"{PROGRAM}: {silent_end(process.returncode)}")
         return stdout
 
 
