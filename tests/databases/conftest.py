@@ -32,7 +32,7 @@ class Server:
     def dumped(self, database: str, *options: str) -> str:
         """A database as SQL."""
         words = ["mariadb-dump", "--no-defaults", "--user=root", f"--socket={self.socket}", "--skip-comments"]
-        words += ["--single-transaction", "--skip-extended-insert", *options, database]
+        words += ["--single-transaction", "--skip-extended-insert", "--hex-blob", *options, database]
         return subprocess.run(words, capture_output=True, text=True, check=True).stdout
 
 

@@ -8,40 +8,10 @@ from pathlib import Path
 import pytest
 
 from tests.databases.conftest import Begin, Server
+from tests.databases.ugly import LARGE_ROW, SHOP, VALUES
 from trivet.node.errors import AgentError
 from trivet.services.backup import exchange as module
 from trivet.services.backup.exchange import exchange, load_beside
-
-SHOP = """
-CREATE DATABASE shop; USE shop;
-CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY, email VARCHAR(99), twice INT AS (id * 2) VIRTUAL);
-INSERT INTO orders (email) VALUES ('a@example.com'), ('b@example.com');
-CREATE TABLE positions (id INT PRIMARY KEY, order_id INT, FOREIGN KEY (order_id) REFERENCES orders (id));
-INSERT INTO positions VALUES (1, 2);
-CREATE TABLE index_tmp (id INT PRIMARY KEY, KEY USING HASH (id)) ENGINE=MEMORY;
-CREATE TABLE search (id INT PRIMARY KEY, words TEXT, FULLTEXT (words)) ENGINE=MyISAM ROW_FORMAT=DYNAMIC;
-INSERT INTO search VALUES (1, 'red shoes');
-CREATE TABLE log (id INT PRIMARY KEY) ENGINE=Aria;
-INSERT INTO log VALUES (7);
-CREATE TABLE counted (a INT, b INT AUTO_INCREMENT, PRIMARY KEY (a, b)) ENGINE=MyISAM;
-INSERT INTO counted (a) VALUES (1), (1), (2);
-CREATE TABLE prices (id INT PRIMARY KEY, price INT) WITH SYSTEM VERSIONING;
-INSERT INTO prices VALUES (1, 10); UPDATE prices SET price = 12; DELETE FROM prices;
-CREATE TABLE stock (id INT PRIMARY KEY, number INT, since TIMESTAMP(6) GENERATED ALWAYS AS ROW START,
- until TIMESTAMP(6) GENERATED ALWAYS AS ROW END, PERIOD FOR SYSTEM_TIME (since, until)) WITH SYSTEM VERSIONING;
-INSERT INTO stock (id, number) VALUES (1, 5); UPDATE stock SET number = 4;
-CREATE SEQUENCE numbers START WITH 100 NOCACHE;
-DO NEXTVAL(numbers);
-CREATE TABLE `odd``table	of ü` (id INT PRIMARY KEY);
-INSERT INTO `odd``table	of ü` VALUES (1);
-CREATE VIEW a_later AS SELECT * FROM shop.orders;
-CREATE VIEW a AS SELECT email FROM shop.a_later;
-CREATE TRIGGER note AFTER INSERT ON orders FOR EACH ROW SET @noted = 1;
-CREATE PROCEDURE count_orders() SELECT COUNT(*) FROM orders;
-CREATE FUNCTION one() RETURNS INT DETERMINISTIC RETURN 1;
-CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO DELETE FROM shop.index_tmp;
-"""
-
 
 EVERYTHING = ("--routines", "--events", "--dump-history")
 
@@ -57,7 +27,7 @@ def live(begin: Begin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Serve
 
 def test_everything_of_a_database_comes_back(begin: Begin, live: Server) -> None:
     backup = begin("backup")
-    backup.ask(SHOP)
+    backup.ask(SHOP + VALUES)
     live.ask("CREATE DATABASE shop; USE shop; CREATE TABLE orders (id INT PRIMARY KEY) ENGINE=Aria")
     live.ask("USE shop; CREATE TABLE prices (id INT) WITH SYSTEM VERSIONING; CREATE SEQUENCE numbers")
     live.ask("USE shop; CREATE TRIGGER old AFTER INSERT ON orders FOR EACH ROW SET @old = 1")
@@ -65,9 +35,18 @@ def test_everything_of_a_database_comes_back(begin: Begin, live: Server) -> None
     rows = load_beside(backup, "shop", [], "restored", told.append)
     assert (rows["search"], rows["prices"], rows["numbers"], rows["orders"]) == (1, 0, 0, 2)
     done = exchange("shop", "restored", "kept")
-    assert done == {"tables": 10, "kept": "database kept"}
+    assert done == {"tables": 11, "kept": "database kept"}
     assert live.dumped("shop", *EVERYTHING) == backup.dumped("shop", *EVERYTHING)
     assert live.ask("SHOW TABLES FROM kept").split() == ["numbers", "orders", "prices"]
+
+
+def test_a_row_as_large_as_the_server_takes_comes_back(begin: Begin, live: Server) -> None:
+    backup = begin("backup", "--max-allowed-packet=1G")
+    backup.ask(f"CREATE DATABASE shop; {LARGE_ROW}")
+    live.ask(f"SET GLOBAL max_allowed_packet = {64 * 2**20}")
+    load_beside(backup, "shop", [], "shop", print)
+    assert live.ask("SELECT MD5(content) FROM shop.large") == backup.ask("SELECT MD5(content) FROM shop.large")
+    assert int(live.ask("SELECT @@global.max_allowed_packet")) == 64 * 2**20
 
 
 def test_one_table_of_any_kind_comes_back(begin: Begin, live: Server) -> None:

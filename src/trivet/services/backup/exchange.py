@@ -9,18 +9,23 @@ from __future__ import annotations
 import json
 import re
 import subprocess
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, Protocol
 
 from trivet.health.config import MARIADB_SOCKET
+from trivet.health.external import silent_end
 from trivet.node.command import run_command
 from trivet.node.errors import AgentError
 from trivet.services.backup.contract import DIRECTORY
-from trivet.services.backup.rows import client, lines
+from trivet.services.backup.rows import LARGEST_PACKET_BYTES, client, lines
 from trivet.services.database.tables import ALL
 
-DUMP = ("mariadb-dump", "--no-defaults", "--user=root", "--single-transaction", "--quick", "--hex-blob")
+DUMP = (
+    *("mariadb-dump", "--no-defaults", "--user=root", "--single-transaction", "--quick", "--hex-blob"),
+    f"--max-allowed-packet={LARGEST_PACKET_BYTES}",
+)
 LOAD_SECONDS = 12 * 3600.0
 LOCK_SECONDS = 30
 """How long the exchange waits for transactions that have one of the tables: requests wait with it."""
@@ -29,8 +34,10 @@ REPLICATED = "InnoDB"
 FOREIGN = ("BLACKHOLE", "CONNECT", "FEDERATED", "MRG_MyISAM", "SPIDER")
 """Engines whose tables have no rows of their own."""
 VIEWS = (
-    "SELECT CONCAT('CREATE OR REPLACE DEFINER=`', REPLACE(DEFINER, '@', '`@`'), '` SQL SECURITY ', SECURITY_TYPE,"
-    " ' VIEW `', REPLACE(TABLE_NAME, '`', '``'), '` AS ', VIEW_DEFINITION, ';')"
+    "SELECT CONCAT('CREATE OR REPLACE ALGORITHM=', ALGORITHM,"
+    " ' DEFINER=`', REPLACE(DEFINER, '@', '`@`'), '` SQL SECURITY ', SECURITY_TYPE,"
+    " ' VIEW `', REPLACE(TABLE_NAME, '`', '``'), '` AS ', VIEW_DEFINITION,"
+    " IF(CHECK_OPTION = 'NONE', '', CONCAT(' WITH ', CHECK_OPTION, ' CHECK OPTION')), ';')"
     " FROM information_schema.VIEWS WHERE TABLE_SCHEMA = {} ORDER BY LENGTH(VIEW_DEFINITION)"
 )
 """Gives a statement for each view, those that rest on others mostly last."""
@@ -147,11 +154,12 @@ def copied(dump: Sequence[str], into: str, *, go_on: bool = False) -> None:
     Raises:
         AgentError: it was not loaded whole.
     """
-    loader = [*client(str(MARIADB_SOCKET)), *(["--force"] if go_on else []), into]
+    loader = [*client(str(MARIADB_SOCKET)), *(["--force"] if go_on else [])]
     with (
+        _for_large_rows() as option,
         subprocess.Popen(dump, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as read,
         subprocess.Popen(
-            loader,
+            [*loader, option, into],
             stdin=read.stdout,
             stderr=subprocess.PIPE,
         ) as written,
@@ -162,6 +170,21 @@ def copied(dump: Sequence[str], into: str, *, go_on: bool = False) -> None:
         complaint = read.communicate()[1].decode(errors="replace").strip()
     if (written.returncode != 0 and not go_on) or read.returncode != 0:
         raise AgentError(f"{into} was not loaded whole: {refused or complaint}")
+
+
+@contextmanager
+def _for_large_rows() -> Iterator[str]:
+    """An option for a client that may send any row: in a dump one is up to twice as long as the server takes.
+
+    A connection keeps the limit that the server had at its begin. So it is raised until this client has begun.
+    """
+    back = f"SET GLOBAL max_allowed_packet = {int(live('SELECT @@global.max_allowed_packet'))}"
+    live(f"SET GLOBAL max_allowed_packet = {LARGEST_PACKET_BYTES}")
+    try:
+        yield f"--init-command={back}"
+    finally:
+        with suppress(AgentError):
+            live(back)
 
 
 def live(statement: str) -> str:
@@ -175,7 +198,7 @@ def live(statement: str) -> str:
     done = subprocess.run(words, input=statement, capture_output=True, text=True, errors="replace", check=False)
     if done.returncode != 0:
         # The client repeats the statement first.
-        raise AgentError(f"mariadb: {(done.stderr.strip() or f'exit code {done.returncode}').splitlines()[-1]}")
+        raise AgentError(f"mariadb: {(done.stderr.strip() or silent_end(done.returncode)).splitlines()[-1]}")
     return done.stdout
 
 

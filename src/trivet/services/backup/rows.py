@@ -12,6 +12,7 @@ from trivet.services.database.tables import WITH_ROWS
 
 END = "trivet: end of answer"
 SYSTEM = ("information_schema", "performance_schema", "mysql", "sys")
+LARGEST_PACKET_BYTES = 2**30
 TABLES = (
     "SELECT CONCAT('SELECT ', QUOTE(CONCAT(TABLE_SCHEMA, '.', TABLE_NAME)), ', COUNT(*) FROM `',"
     " REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`')"
@@ -33,6 +34,7 @@ def client(socket: str) -> list[str]:
         "--raw",
         "--skip-column-names",
         "--unbuffered",
+        f"--max-allowed-packet={LARGEST_PACKET_BYTES}",
     ]
 
 
