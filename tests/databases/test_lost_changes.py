@@ -11,7 +11,7 @@ import pytest
 
 from tests.databases.conftest import Begin
 from trivet.node.errors import AgentError
-from trivet.services.backup.intact import intact
+from trivet.services.backup.intact import intact, lead_on
 
 LATEST = float("inf")
 
@@ -50,3 +50,10 @@ def test_logs_that_begin_after_the_backup_are_refused(logs: list[Path]) -> None:
 
 def test_what_the_backup_has_is_not_missed(logs: list[Path]) -> None:
     assert intact(logs, LATEST, print, "0-1-14") == logs
+
+
+def test_a_node_knows_whether_its_logs_go_on_from_a_backup(logs: list[Path]) -> None:
+    assert lead_on(logs[:2], "0-1-2") and lead_on(logs, "0-1-14")
+    assert not lead_on(logs, "0-1-2")
+    # After a whole copy, also where the cluster counted in another domain at the time of the backup.
+    assert not lead_on(logs[1:2], "0-1-2") and not lead_on(logs[1:2], "1-1-2")

@@ -7,21 +7,25 @@ import argparse
 import dataclasses
 import time
 from contextlib import nullcontext
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from trivet.health.config import Member, NodeConfig
+from trivet.health.external import Deadline, NoAnswer
 from trivet.health.facts import Drain, HostFacts, LeaseMode, Vote
 from trivet.services.backup import binary_logs, command
-from trivet.services.backup.collect import parse
+from trivet.services.backup.collect import collect, parse
 from trivet.services.backup.facts import BackupFacts
 from trivet.services.backup.fitness import WRITER, judged
 from trivet.services.backup.notes import LAST, SHIPPED
 from trivet.services.backup.rules import troubles, under_way
 from trivet.services.database.facts import DatabaseFacts
+from trivet.services.files.contract import MOUNT
 from trivet.services.proxy.facts import WRITER_BACKEND, ProxiesFacts, ProxyServer
+from trivet.services.registry import terms_of
 
 NOW = 1_800_000_000.0
 HOUR = 3600.0
@@ -109,14 +113,20 @@ def test_the_writer_is_no_reason_where_there_is_a_better_one() -> None:
 
 
 @pytest.mark.parametrize(
-    ("why", "silent_seconds", "sent"),
-    [(None, 30, True), (WRITER, 30, False), (WRITER, 200, True), ("is drained by anna", 200, False)],
+    ("why", "silent_seconds", "gap", "sent"),
+    [
+        (None, 30, False, True),
+        (WRITER, 30, False, False),
+        (WRITER, 30, True, True),
+        (WRITER, 200, False, True),
+        ("is drained by anna", 200, True, False),
+    ],
 )
 def test_the_node_with_the_writer_sends_its_logs_when_no_other_does(
-    monkeypatch: pytest.MonkeyPatch, why: str | None, silent_seconds: float, sent: bool
+    monkeypatch: pytest.MonkeyPatch, why: str | None, silent_seconds: float, gap: bool, sent: bool
 ) -> None:
     notes = {LAST: {"id": "a"}, SHIPPED: {"at": time.time() - silent_seconds}}
-    fake = SimpleNamespace(read=notes.get, alone=lambda _what: nullcontext(True))
+    fake = SimpleNamespace(read=notes.get, gap=lambda: gap, alone=lambda _what: nullcontext(True))
     monkeypatch.setattr(command, "Notes", lambda _node: fake)
     monkeypatch.setattr(command, "load", lambda: None)
     monkeypatch.setattr(command, "Store", lambda _settings: SimpleNamespace(tidy=lambda: None))
@@ -129,3 +139,9 @@ def test_the_node_with_the_writer_sends_its_logs_when_no_other_does(
 def test_a_single_node_makes_its_own() -> None:
     alone = NodeConfig("staging", "n1", 1, "10.0.0.1", "eth0", MEMBERS[:1])
     assert judged(alone, HostFacts(), SYNCED, writer("n1")) is None
+
+
+def test_a_volume_that_is_away_says_nothing_of_backups(tmp_path: Path) -> None:
+    node = dataclasses.replace(NODE, terms=terms_of({MOUNT.name: str(tmp_path)}))
+    with pytest.raises(NoAnswer, match="is not mounted"):
+        collect(node, Deadline(10))

@@ -16,7 +16,8 @@ from trivet.health.external import Deadline, NoAnswer
 from trivet.node.errors import AgentError
 from trivet.services.backup.contract import BINARY_LOG
 from trivet.services.backup.database import cluster_uuid
-from trivet.services.backup.notes import LAST, SHIPPED, Notes
+from trivet.services.backup.intact import lead_on
+from trivet.services.backup.notes import GAP, LAST, SHIPPED, Notes
 from trivet.services.backup.settings import Settings
 from trivet.services.backup.store import Store
 from trivet.services.database.server import ask
@@ -49,11 +50,15 @@ def ship(node: str, store: Store, notes: Notes) -> dict[str, object]:
     if reached == before.get("position"):
         # Nothing was written: the store has this moment as well.
         return _noted(notes, {**before, "at": began})
+    last = notes.read(LAST) or {}
+    if last.get("position") and not lead_on(logs(), last["position"]):
+        # As after a whole copy of another member. In the store they would take the place of logs that do go on.
+        notes.write(GAP, {"backup": last["id"], "node": node})
+        return {"why": f"the binary logs of {node} do not go on from {last['id']}: the next backup is due"}
     ask("FLUSH LOCAL BINARY LOGS", Deadline(30))
     closed = logs()[:-1]
     tags = {"part": PART, "node": node, "cluster": cluster_uuid(), UNTIL: str(int(began))}
     saved = store.take([str(path) for path in closed], tags, SHIP_SECONDS)
-    last = notes.read(LAST) or {}
     old = list(before.get("old", ()))
     if before.get("snapshot") and before.get("backup") == last.get("id") and before.get("node") == node:
         old.append(before["snapshot"])

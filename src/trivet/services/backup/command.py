@@ -33,6 +33,8 @@ PATIENCE_HOURS = 1.0
 """After so long any node that can make the backup does, be it the writer: better a slow minute than none."""
 ALONE_SECONDS = 150.0
 """After so long without binary logs of another node, the one with the writer sends its own."""
+GAP_HOURS = 5 / 60
+"""Between two backups while the binary logs of a node do not go on from the last one."""
 STOP_SECONDS = 120.0
 STOPPED_PAUSE_SECONDS = 3600.0
 """Whoever stops a backup wants none for a while."""
@@ -135,7 +137,8 @@ def run_due(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """Make one, unless it is not time or another node is to."""
     node, settings = NodeConfig.from_mapping(config), load()
     last, now = (Notes(node).read(LAST) or {}).get("began"), time.time()
-    if not due(last, settings.hours, now) or Notes(node).waits():
+    hours = min(settings.hours, GAP_HOURS) if Notes(node).gap() else settings.hours
+    if not due(last, hours, now) or Notes(node).waits():
         return {"made": None}
     why = why_not(node)
     late = last is not None and due(last, settings.hours + PATIENCE_HOURS, now)
@@ -178,8 +181,8 @@ def run_log(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
         return {"why": "there is no backup that they could go on from"}
     why = why_not(node, in_changes=True)
     shipped = (notes.read(SHIPPED) or {}).get("at", 0.0)
-    # While the other nodes are away or drained, the one with the writer is the only one that can.
-    if why and not (why == WRITER and time.time() - shipped > ALONE_SECONDS):
+    # While the other nodes are away, drained or without their logs, the one with the writer alone can.
+    if why and not (why == WRITER and (time.time() - shipped > ALONE_SECONDS or notes.gap())):
         return {"why": why}
     with notes.alone(LOG) as free:
         if not free:

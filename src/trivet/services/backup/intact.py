@@ -4,11 +4,12 @@
 ``mariadb-binlog`` passes over a log that is missing, and over what a disk has changed unless it is asked.
 
 A server that lost its power leaves a log whose last change is not whole. The next log, which begins with the
-start of the server, goes on without it. InnoDB may have more changes than such a log: the next backup has them.
+start of the server, goes on without it. Where commits are not synced, InnoDB may have more changes than such a log.
 """
 
 from __future__ import annotations
 
+import itertools
 import os
 import re
 import subprocess
@@ -25,6 +26,8 @@ from trivet.node.errors import AgentError
 READER = ("mariadb-binlog", "--no-defaults", "--verify-binlog-checksum")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "TZ": "UTC"}
 HEAD_BYTES = 4096
+NEWEST = 4
+"""A start of the server begins up to two logs; then one before them, and one after."""
 _EVENT = re.compile(rb"^#(\d{6} +\d+:\d\d:\d\d) server id \d+ +end_log_pos (\d+)")
 _CHANGE = re.compile(rb"\tGTID (\d+)-\d+-(\d+)")
 _ENDS = (b"\tXid = ", b"\tQuery\t")
@@ -86,6 +89,16 @@ def intact(logs: Sequence[Path], until: float, tell: Callable[[str], None], posi
     return good
 
 
+def lead_on(logs: Sequence[Path], position: str) -> bool:
+    """Whether a node's own logs go on from a backup, as far as their begin and the newest ones tell; reads only.
+
+    Args:
+        position: the GTID of the backup.
+    """
+    newest = itertools.pairwise(logs[-NEWEST:])
+    return not _begins_later(logs[0], position) and not any(_lacks(path, former, position) for former, path in newest)
+
+
 def _begins_later(path: Path, position: str) -> bool:
     """Whether changes after a position came before a log."""
     known = _numbers(position.encode())
@@ -101,13 +114,13 @@ def _lacks(path: Path, former: Path, position: str) -> bool:
         first = _CHANGE.search(text.read(HEAD_BYTES))
     if first is None:
         return False
-    number = int(first[2])
-    before = _begin(path)[1].get(first[1])
-    known = _numbers(position.encode()).get(first[1], 0)
+    domain, number = _domain(first[1]), int(first[2])
+    before = _begin(path)[1].get(domain)
+    known = _numbers(position.encode()).get(domain, 0)
     if before is None or number <= max(before, known) + 1:
         return False
     # After a power loss a server may name an earlier change than the last one that it has written.
-    return number > _end(former).changes.get(first[1], 0) + 1
+    return number > _end(former).changes.get(domain, 0) + 1
 
 
 def _last_change(logs: Sequence[Path]) -> float:
@@ -154,7 +167,7 @@ def _end(path: Path) -> _End:
                 found.size = int(event[2]) or found.size
                 begun = _CHANGE.search(line) or begun
                 if begun and any(word in line for word in _ENDS):
-                    found.changes[begun[1]] = int(begun[2])
+                    found.changes[_domain(begun[1])] = int(begun[2])
     if not found.size:
         raise AgentError(f"nothing of the binary log {path.name} can be read")
     return found
@@ -178,5 +191,10 @@ def _numbers(positions: bytes) -> dict[bytes, int]:
     """The number of the last change of each domain."""
     changes: dict[bytes, int] = {}
     for domain, number in _POSITION.findall(positions):
-        changes[domain] = max(int(number), changes.get(domain, 0))
+        changes[_domain(domain)] = max(int(number), changes.get(_domain(domain), 0))
     return changes
+
+
+def _domain(written: bytes) -> bytes:
+    """A cluster that an earlier Trivet formed counts in domain 1, and counts on in 0 once all members were down."""
+    return b"0" if written == b"1" else written

@@ -48,7 +48,7 @@ def make(config: NodeConfig, settings: Settings, keep: str, owner: str, tell: Te
     first = (notes.read(LAST) or {}).get("first") or made.began
     note = {"id": made.id, "began": made.began, "ended": made.ended, "node": made.node, "first": first}
     lacks = [f"{item.path}: {item.reason}" for item in unread[:SHOWN]]
-    notes.write(LAST, {**note, "unread": len(unread), "lacks": lacks})
+    notes.write(LAST, {**note, "position": made.database.position, "unread": len(unread), "lacks": lacks})
     notes.remove(FAILED)
     return made
 

@@ -24,6 +24,8 @@ from trivet.services.backup.contract import FOLDER
 LAST, FAILED, PROVEN, UNPROVEN, SHIPPED = "last", "failed", "proven", "unproven", "shipped"
 """The last backup, why one failed since, the newest one that is proven, the last one that is known to be damaged, and
 the last binary log in the store."""
+GAP = "gap"
+"""The backup that the binary logs of some node do not go on from."""
 RUNNING = "running"
 """The backup that is being made. One that says nothing any more was broken off."""
 TOLD_SECONDS = 15.0
@@ -69,6 +71,11 @@ class Notes:
         """Note that the last backup was not made, and have the next one tried after a pause in seconds."""
         now = time.time()
         self.write(FAILED, {"at": now, "node": self._name, "reason": reason, "again": now + pause})
+
+    def gap(self) -> bool:
+        """Whether the binary logs of some node do not go on from the last backup."""
+        noted = self.read(GAP)
+        return noted is not None and noted.get("backup") == (self.read(LAST) or {}).get("id")
 
     def waits(self) -> bool:
         """Whether the pause after a backup that failed goes on. One that lies ahead is over: the clock was set back."""
