@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from pages import blocks, commands, contracts, former, keys, pictures, results, roles, rooms
+from pages import blocks, commands, contracts, former, keys, pictures, results, roles, rooms, versions
 from pages.places import ROOT
 
 WHOLE_PAGES: tuple[Callable[[], dict[str, str]], ...] = (
@@ -22,6 +22,7 @@ BLOCKS: dict[str, blocks.Block] = {
     **keys.BLOCKS,
     "former-variables": former.variables,
     "rooms": rooms.table,
+    "versions": versions.table,
 }
 """What stands between two marks, by the first word of the mark."""
 FOLDERS_OF_PAGES = ("docs/roles", "docs/internals/rooms")

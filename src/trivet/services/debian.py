@@ -16,6 +16,12 @@ class Release:
         version: as ``/etc/os-release`` has it.
         php: version of its PHP, which is part of package, unit and program names.
         mariadb: version of its MariaDB. Only the same one reads a backup.
+        galera: version of its Galera.
+        haproxy: version of its HAProxy.
+        keepalived: version of its keepalived.
+        nginx: version of its nginx.
+        glusterfs: version of its GlusterFS.
+        restic: version of its restic.
         java: version of its OpenJDK.
         nodejs: version of its Node.js.
         redis_engine: what a cluster of Redis is made of by default.
@@ -29,6 +35,12 @@ class Release:
     version: str
     php: str
     mariadb: str
+    galera: str
+    haproxy: str
+    keepalived: str
+    nginx: str
+    glusterfs: str
+    restic: str
     java: str
     nodejs: str
     redis_engine: str
@@ -43,6 +55,12 @@ BOOKWORM = Release(
     version="12",
     php="8.2",
     mariadb="10.11",
+    galera="26.4",
+    haproxy="2.6",
+    keepalived="2.2",
+    nginx="1.22",
+    glusterfs="10.3",
+    restic="0.14",
     java="17",
     nodejs="18",
     redis_engine="redis",
@@ -56,6 +74,12 @@ TRIXIE = Release(
     version="13",
     php="8.4",
     mariadb="11.8",
+    galera="26.4",
+    haproxy="3.0",
+    keepalived="2.3",
+    nginx="1.26",
+    glusterfs="11.1",
+    restic="0.18",
     java="21",
     nodejs="20",
     redis_engine="valkey",
