@@ -7,6 +7,7 @@ import json
 import re
 import subprocess
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -1044,3 +1045,20 @@ def test_a_relay_on_the_node_itself_gets_messages_at_once(host: str, production:
 
 def test_a_new_machine_gets_its_mail_settings_before_it_has_the_applications_group(production: Environment) -> None:
     assert production.value("base", NODES[0], "__base_msmtp_file")["group"].isdecimal()
+
+
+@pytest.mark.parametrize(("chosen", "synced"), [(None, ("1", "1")), (1, ("1", "1")), (2, ("2", "0")), (0, ("0", "0"))])
+def test_commits_are_synced_unless_an_inventory_chose_otherwise(
+    chosen: int | None, synced: tuple[str, str], tmp_path: Path
+) -> None:
+    environment = Environment("integration", tmp_path)
+    if chosen is not None:
+        environment.hosts[environment.nodes[0]].set_variable("database_flush_log_at_commit", chosen)
+    settings = environment.written("database")["/etc/mysql/mariadb.conf.d/91-trivet-live.cnf"].settings
+    assert (settings["innodb_flush_log_at_trx_commit"], settings["sync_binlog"]) == synced
+
+
+def test_the_agents_of_a_lab_know_what_it_is_called(production: Environment) -> None:
+    for given, label in (({}, "production"), ({"trivet_lab": "demo"}, "demo")):
+        written = production.written("agent", **given)["/etc/trivet/node.json"]
+        assert NodeConfig.from_mapping(json.loads(written.content)).label == label

@@ -10,6 +10,7 @@ database_max_connections: "{{ trivet_sizing.mariadb_max_connections }}"
 database_applier_threads: "{{ [4, trivet_sizing.cpus * 2] | max }}"
 database_max_allowed_packet_mib: 64
 database_max_transaction_mib: 0
+database_sync_commits: "{{ hostvars[inventory_hostname].database_flush_log_at_commit | default(1) | int == 1 }}"
 database_flush_log_at_commit: 2
 
 # A change waits for the next rotation.

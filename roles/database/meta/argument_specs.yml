@@ -45,11 +45,16 @@ argument_specs:
           - A huge transaction holds the writes of all back. The agent tells of it by an event that names the connection.
         type: int
         default: 0
+      database_sync_commits:
+        description:
+          - Whether a commit is on the disk before it is acknowledged, in InnoDB's log and in the binary log. Then a power cut of all nodes loses none.
+          - True unless your inventory sets O(database_flush_log_at_commit) to V(0) or V(2). Set live.
+        type: bool
+        default: "{{ hostvars[inventory_hostname].database_flush_log_at_commit | default(1) | int == 1 }}"
       database_flush_log_at_commit:
         description:
-          - When InnoDB writes its log to disk. C(2) writes at commit and flushes once a second; a member that loses power may lose its last second, and gets
-            it back from the others. Only when all nodes lose power in the same second are acknowledged transactions lost.
-          - C(1) flushes at every commit and is safe there too, for the price of a disk flush a commit. Set live.
+          - When InnoDB writes its log to disk without O(database_sync_commits). C(2) writes at commit and flushes once a second; C(0) does both once a second.
+          - A member that loses power gets its last second back from the others. When all lose it together, acknowledged transactions are lost. Set live.
         type: int
         default: 2
       database_gcache_mib:

@@ -22,7 +22,8 @@ __database_live: >-
      | combine({} if lookup('trivet.commerce.contract', 'base_debian_release') == 'bookworm' else __database_live_of_11) }}
 __database_live_of_all:
   innodb_buffer_pool_size: "{{ database_buffer_pool_mib | int * 1048576 }}"
-  innodb_flush_log_at_trx_commit: "{{ database_flush_log_at_commit | int }}"
+  innodb_flush_log_at_trx_commit: "{{ 1 if database_sync_commits | bool else database_flush_log_at_commit | int }}"
+  sync_binlog: "{{ database_extra_settings.sync_binlog | default(database_sync_commits | bool) | int }}"
   max_allowed_packet: "{{ database_max_allowed_packet_mib | int * 1048576 }}"
   max_connections: "{{ database_max_connections | int }}"
   # Binary logging asks for the privilege SUPER to create a trigger; with rows logged and not statements it protects nothing. Magento's

@@ -27,7 +27,7 @@ READER = ("mariadb-binlog", "--no-defaults", "--verify-binlog-checksum")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "TZ": "UTC"}
 HEAD_BYTES = 4096
 NEWEST = 4
-"""A start of the server begins up to two logs; then one before them, and one after."""
+"""So many are looked at for a gap: it is before the first log with a change since the server started."""
 _EVENT = re.compile(rb"^#(\d{6} +\d+:\d\d:\d\d) server id \d+ +end_log_pos (\d+)")
 _CHANGE = re.compile(rb"\tGTID (\d+)-\d+-(\d+)")
 _ENDS = (b"\tXid = ", b"\tQuery\t")

@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Three members of Galera with the role's settings, on machines whose power can be cut."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import time
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from tests.power.machine import Machine, network, within
+from tests.templates.conftest import Environment
+from trivet.grid.shell import run
+from trivet.health.config import NODE_FILE, Member
+from trivet.services.database.election import MemberReport, Outcome, elect, recovers_itself
+
+SMALL = {"database_buffer_pool_mib": 32, "database_gcache_mib": 16, "database_redo_log_mib": 16}
+SHOP = """
+GRANT BINLOG MONITOR, LOCK TABLES, PROCESS, RELOAD ON *.* TO mysql@localhost;
+CREATE DATABASE shop;
+CREATE TABLE shop.orders (id BIGINT PRIMARY KEY);
+CREATE TABLE shop.items (id BIGINT PRIMARY KEY, text TEXT);
+"""
+ORDERS = "SELECT id FROM shop.orders JOIN shop.items USING (id)"
+CLIENTS, ORDERS_OF_A_CLIENT = 4, 2000
+BY_ITSELF_SECONDS = 60.0
+"""What the healer gives members of a saved view to find each other."""
+START_SECONDS = 400.0
+
+
+@dataclass
+class Cluster:
+    """The members, and the orders that their clients know of."""
+
+    folder: Path
+    members: list[Member]
+    machines: list[Machine]
+
+    def each(self, function: str, *arguments: object, of: Sequence[Machine] = ()) -> list[Any]:
+        """Ask all at once, or some."""
+        with ThreadPoolExecutor() as pool:
+            return list(pool.map(lambda machine: machine.ask(function, *arguments), of or self.machines))
+
+    def power_on(self) -> None:
+        """Have all machines run, and no server yet."""
+        for machine in self.machines:
+            machine.power_on()
+
+    def form(self) -> None:
+        """Make a new cluster with an empty shop."""
+        self.power_on()
+        self.each("install")
+        self.machines[0].ask("start", "--wsrep-new-cluster")
+        self._join(self.machines[:1])
+        self.machines[0].ask("sql", SHOP)
+        self._join(self.machines)
+
+    def recover(self, *, by_election: bool) -> str:
+        """Start all members; in which way the primary component came back.
+
+        Args:
+            by_election: as when the members of the saved view do not find each other.
+        """
+        if not by_election and recovers_itself(self.members, self._reports()):
+            self.each("start")
+            end = time.monotonic() + BY_ITSELF_SECONDS
+            while time.monotonic() < end:
+                if any(report.primary or report.transfer for report in self._reports().values()):
+                    self._join(self.machines)
+                    return "by itself"
+                time.sleep(0.5)
+        self.elect()
+        self._join(self.machines)
+        return "by election"
+
+    def elect(self) -> Machine:
+        """Have the member that the election names form the primary component."""
+        self.each("settle")
+        election = elect(self.members, self._reports())
+        assert election.outcome is Outcome.ELECTED, f"{election.reason}\n{election.evidence}"
+        winner = [machine for machine in self.machines if election.acts(machine.name)]
+        self.each("bootstrap", of=winner)
+        self._join(winner)
+        return winner[0]
+
+    def _reports(self) -> dict[str, MemberReport]:
+        return {said["node"]: MemberReport.from_dict(said) for said in self.each("report")}
+
+    def _join(self, machines: Sequence[Machine]) -> None:
+        """Start who does not run, again and again as systemd does, until all are in step."""
+        end = time.monotonic() + START_SECONDS
+        while True:
+            reports = self.each("report", of=machines)
+            if all(said["synced"] for said in reports):
+                self.each("started", of=machines)
+                return
+            assert time.monotonic() < end, f"see the logs in {self.folder / 'outside'}: {reports}"
+            if down := [machine for machine, said in zip(machines, reports, strict=True) if said["down"]]:
+                self.each("start", of=down)
+            time.sleep(0.5)
+
+    def order(self, writer: Machine) -> None:
+        """Have clients place orders; returns once the first ones are acknowledged."""
+        before, first = len(self.acknowledged()), time.time_ns() // 1000
+        for client in range(CLIENTS):
+            writer.ask("order", first + client * ORDERS_OF_A_CLIENT, ORDERS_OF_A_CLIENT, 0.01)
+        end = time.monotonic() + START_SECONDS
+        while len(self.acknowledged()) < before + CLIENTS:
+            assert time.monotonic() < end, "no order is taken"
+            time.sleep(0.05)
+
+    def acknowledged(self) -> set[str]:
+        """All orders whose commit a client has seen."""
+        path = self.folder / "outside" / "acknowledged"
+        return set(path.read_text().split()) if path.exists() else set()
+
+    def orders(self) -> list[set[str]]:
+        """The whole orders of each member."""
+        return [set(rows.split()) for rows in self.each("sql", f"SET wsrep_sync_wait = 1; {ORDERS}")]
+
+
+@contextlib.contextmanager
+def cluster_in(folder: Path, environment: Environment, debian: Path, **settings: object) -> Iterator[Cluster]:
+    """A cluster without power, with the disks that the folder has.
+
+    Args:
+        settings: variables of the role.
+    """
+    members = [Member(name, number, environment.address(name)) for number, name in enumerate(environment.nodes, 1)]
+    nodes = [{"name": member.name, "id": member.node_id, "address": member.address} for member in members]
+    with contextlib.ExitStack() as stack:
+        switch = stack.enter_context(network())
+        run(within(switch, "ip link add switch up type bridge"))
+        machines = []
+        for member, node in zip(members, nodes, strict=True):
+            own, port = stack.enter_context(network()), f"port{member.node_id}"
+            run(within(switch, f"ip link add {port} up master switch type veth peer name eth0 netns {own}"))
+            run(within(own, f"ip address add {member.address}/24 dev eth0; ip link set eth0 up"))
+            written = environment.written("database", member.name, **{"backup_enabled": True, **SMALL, **settings})
+            files = {path: file.content for path, file in written.items()}
+            files[str(NODE_FILE)] = json.dumps({**node, "environment": "power", "interface": "eth0", "nodes": nodes})
+            machines.append(Machine(folder / member.name, debian, files, own))
+            stack.callback(machines[-1].end)
+        yield Cluster(folder, members, machines)

@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Clusters whose power can be cut, of the Debian that TRIVET_POWER_RELEASE names."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from functools import partial
+
+import pytest
+
+from tests.power.cluster import Cluster, cluster_in
+from tests.templates.conftest import FACTS, Environment, daemons_of
+from trivet.grid.machine import install_packages
+from trivet.services.debian import DEFAULT, RELEASES
+
+RELEASE = RELEASES[os.environ.get("TRIVET_POWER_RELEASE", DEFAULT.name)]
+Clusters = Callable[..., AbstractContextManager[Cluster]]
+
+
+@pytest.fixture(scope="session")
+def clusters(tmp_path_factory: pytest.TempPathFactory) -> Clusters:
+    """Takes a folder, and variables of the role."""
+    install_packages(print, ("e2fsprogs", "iproute2", "mmdebstrap", "restic"))
+    facts = {**FACTS, "distribution_major_version": RELEASE.version}
+    environment = Environment("production", tmp_path_factory.mktemp("inventory"), facts)
+    environment.variables._extra_vars["base_debian_release"] = RELEASE.name
+    return partial(cluster_in, environment=environment, debian=daemons_of(environment, RELEASE).root)

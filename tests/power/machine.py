@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Machines whose power can be cut: namespaces of this one, each with a disk that forgets what was not synced.
+
+The disk is ext4 in a file. A cut shuts the file system down without a flush, as the kernel's own tests of file
+systems do. Mounts, loop devices and networks are the namespaces' own, and end with them.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import shutil
+import signal
+import struct
+import subprocess
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from trivet.grid.shell import run
+
+CHECKOUT = Path(__file__).resolve().parents[2]
+SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
+"""EXT4_IOC_SHUTDOWN and EXT4_GOING_FLAGS_NOLOGFLUSH."""
+BOOT = """
+set -e
+mount -t overlay overlay -o "lowerdir=files:$DEBIAN,upperdir=memory/upper,workdir=memory/work" root
+cd root
+mkdir -p checkout outside srv/shared
+touch usr/bin/restic
+mount --bind "$RESTIC" usr/bin/restic
+mount --bind -o ro "$CHECKOUT" checkout
+mount --bind ../../outside outside
+mount --bind ../../shared srv/shared
+mount --rbind /dev dev
+mount -t proc proc proc
+mount -o loop ../disk var/lib/mysql
+chroot . env -i PATH=/usr/sbin:/usr/bin PYTHONPATH=/checkout/src PYTHONPYCACHEPREFIX=/outside/compiled \
+  python3 /checkout/tests/power/member.py
+"""
+
+
+class Refused(Exception):
+    """What a machine was asked for has failed."""
+
+
+@contextlib.contextmanager
+def network() -> Iterator[int]:
+    """A network that leads nowhere; the process that has it."""
+    words = ["unshare", "--net", "sh", "-c", "ip link set lo up; echo; exec cat"]
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+        assert holder.stdout is not None
+        holder.stdout.readline()
+        yield holder.pid
+
+
+def within(holder: int, script: str) -> list[str]:
+    """The words that run a script in a network."""
+    return ["nsenter", f"--target={holder}", "--net", "sh", "-ec", script]
+
+
+class Machine:
+    """A machine that runs ``member.py``. Nothing but its disk outlives a cut.
+
+    Args:
+        folder: its own; beside it are ``outside`` and ``shared``, which all machines have and no cut touches.
+        debian: a root with the packages.
+        files: beside those of the root, by their paths.
+        holder: of its network.
+    """
+
+    def __init__(self, folder: Path, debian: Path, files: Mapping[str, str], holder: int) -> None:
+        self.name = folder.name
+        self._folder, self._debian, self._holder = folder, debian, holder
+        self._process: subprocess.Popen[str] | None = None
+        for path in (folder / "root", folder / "memory", folder.parent / "outside", folder.parent / "shared"):
+            path.mkdir(parents=True, exist_ok=True)
+        for name, text in files.items():
+            path = folder / "files" / name.lstrip("/")
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text, encoding="utf-8")
+        if not (folder / "disk").exists():
+            run(["mkfs.ext4", "-q", str(folder / "disk"), "2G"])
+
+    def power_on(self) -> None:
+        """Begin with nothing in memory."""
+        restic = shutil.which("restic")
+        assert restic, "apt-get install restic (bin/test does it)"
+        boot = f"mount -t tmpfs tmpfs memory && mkdir memory/upper memory/work {BOOT}"
+        self._process = subprocess.Popen(
+            within(self._holder, 'exec unshare --mount --pid --fork --kill-child sh -c "$BOOT"'),
+            env={**os.environ, "BOOT": boot, "DEBIAN": str(self._debian), "RESTIC": restic, "CHECKOUT": str(CHECKOUT)},
+            cwd=self._folder,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            start_new_session=True,
+        )
+
+    def ask(self, function: str, *arguments: object) -> Any:
+        """What a function of ``member.py`` returns there."""
+        assert self._process and self._process.stdin and self._process.stdout
+        print(json.dumps([function, *arguments]), file=self._process.stdin, flush=True)
+        answer = json.loads(self._process.stdout.readline())
+        if "error" in answer:
+            raise Refused(f"{self.name}: {answer['error']}")
+        return answer["result"]
+
+    def freeze(self) -> None:
+        """Have its programs stand still."""
+        if self._process:
+            os.killpg(self._process.pid, signal.SIGSTOP)
+
+    def forget(self) -> None:
+        """Have nothing more reach its disk."""
+        if self._process:
+            disk = os.open(f"/proc/{self._process.pid}/root{self._folder}/root/var/lib/mysql", os.O_RDONLY)
+            try:
+                # It must never meet a file system of this machine.
+                number = os.fstat(disk).st_dev
+                behind = Path(f"/sys/dev/block/{os.major(number)}:{os.minor(number)}/loop/backing_file").read_text()
+                assert behind.strip() == str(self._folder / "disk")
+                fcntl.ioctl(disk, SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
+            finally:
+                os.close(disk)
+
+    def end(self) -> None:
+        """End its programs, and wait until its disk is free."""
+        process, self._process = self._process, None
+        if process:
+            os.killpg(process.pid, signal.SIGKILL)
+            process.communicate()
+            free = 'while losetup --associated "$0" | grep -q .; do sleep 0.05; done'
+            run(["sh", "-c", free, str(self._folder / "disk")], timeout=120)
+
+
+def cut(machines: Sequence[Machine]) -> None:
+    """Cut the power of all at once: none sees another one fall, nor its own disk fail."""
+    for step in (Machine.freeze, Machine.forget, Machine.end):
+        for machine in machines:
+            step(machine)

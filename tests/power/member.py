@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs on a machine of ``machine.py``: the agent's own functions, and what systemd does for MariaDB on a node.
+
+Takes a call a line, and answers each by a line of JSON. Nothing here is a test.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import sys
+import traceback
+from pathlib import Path
+from typing import Any
+
+from trivet.health.config import MARIADB_DIRECTORY, NodeConfig
+from trivet.health.external import Deadline, NoAnswer
+from trivet.node.command import run_command
+from trivet.services.backup import binary_logs, make, restore
+from trivet.services.backup.catalogue import LATEST
+from trivet.services.backup.notes import Notes
+from trivet.services.backup.settings import Settings
+from trivet.services.backup.store import Store
+from trivet.services.database import collect, command, server
+from trivet.services.database.election import MemberReport
+
+NODE = NodeConfig.load()
+SETTINGS = Settings(NODE.environment, "/outside/store", "not-a-secret")
+LOG = Path(f"/outside/{NODE.name}.log")
+UNIT = Path("/etc/systemd/system/mariadb.service.d/trivet.conf")
+SAVED = MARIADB_DIRECTORY / "grastate.dat"
+servers: list[subprocess.Popen[bytes]] = []
+
+
+def install() -> None:
+    """What the package does."""
+    (MARIADB_DIRECTORY / "lost+found").rmdir()
+    options = ["--no-defaults", "--user=mysql", "--skip-name-resolve", f"--datadir={MARIADB_DIRECTORY}"]
+    run_command(["mariadb-install-db", *options], 300)
+
+
+def start(*options: str) -> None:
+    """What the unit does."""
+    account: dict[str, Any] = {"user": "mysql", "group": "mysql", "stdin": subprocess.DEVNULL}
+    with LOG.open("ab") as log:
+        position = subprocess.check_output(["galera_recovery"], stderr=log, text=True, **account).split()
+        servers.append(subprocess.Popen(["mariadbd", *options, *position], stdout=log, stderr=log, **account))
+
+
+def started() -> None:
+    """What the unit does once the server is ready."""
+    for words in re.findall(r"^ExecStartPost=[-+]*(.+)$", UNIT.read_text(), re.MULTILINE):
+        run_command(words.split(), 300)
+
+
+def sql(statements: str) -> str:
+    return run_command(["mariadb", "--skip-column-names", f"--execute={statements}"], 120).stdout
+
+
+def report() -> dict[str, Any]:
+    unit = "active" if servers and servers[-1].poll() is None else "inactive"
+    try:
+        values, error = collect.parse_values(server.ask(collect._QUERY, Deadline(5))), None
+    except NoAnswer as problem:
+        values, error = {}, str(problem)
+    facts = collect.facts_of(values, collect.saved_state(SAVED), unit, collect.state_transfer(), error=error)
+    return command.report_of(NODE.name, facts).to_dict()
+
+
+def settle() -> None:
+    for process in servers:
+        process.kill()
+        process.wait()
+    command.recover()
+
+
+def bootstrap() -> None:
+    command.allow_bootstrap(SAVED, MemberReport.from_dict(report()))
+    start("--wsrep-new-cluster")
+
+
+def order(first: int, count: int, pause_seconds: float) -> None:
+    """Begin a client that places orders. It notes each outside of the machine, once its commit is acknowledged."""
+    statements = Path(f"/tmp/orders-{first}")
+    one = "BEGIN; INSERT INTO orders VALUES ({0}); INSERT INTO items VALUES ({0}, REPEAT('x', 200)); COMMIT;"
+    one += f" SELECT {{0}}; DO SLEEP({pause_seconds});\n"
+    statements.write_text("".join(one.format(number) for number in range(first, first + count)))
+    with statements.open() as given, Path("/outside/acknowledged").open("a") as noted:
+        subprocess.Popen(["mariadb", "--unbuffered", "--skip-column-names", "shop"], stdin=given, stdout=noted)
+
+
+def back_up() -> None:
+    Store(SETTINGS).ensure()
+    make.make(NODE, SETTINGS, "", "test", lambda _line: None)
+
+
+def ship() -> dict[str, object]:
+    return binary_logs.ship(NODE.name, Store(SETTINGS), Notes(NODE))
+
+
+def gap() -> bool:
+    return Notes(NODE).gap()
+
+
+def restored(statement: str) -> str:
+    """The answer of a database that was restored up to the last change in the store."""
+    store = Store(SETTINGS)
+    with restore.database_of(NODE, store, restore.chosen(store, "", LATEST), LATEST, lambda _line: None) as database:
+        return database.ask(statement)
+
+
+if __name__ == "__main__":
+    run_command(["install", "-d", "-o", "mysql", "/run/mysqld"], 60)
+    for line in sys.stdin:
+        function, *arguments = json.loads(line)
+        try:
+            answer = {"result": globals()[function](*arguments)}
+        except Exception:
+            answer = {"error": traceback.format_exc()}
+        print(json.dumps(answer), flush=True)
