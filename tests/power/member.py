@@ -19,6 +19,7 @@ from trivet.health.external import Deadline, NoAnswer
 from trivet.node.command import run_command
 from trivet.services.backup import binary_logs, make, restore
 from trivet.services.backup.catalogue import LATEST
+from trivet.services.backup.contract import DIRECTORY
 from trivet.services.backup.notes import Notes
 from trivet.services.backup.settings import Settings
 from trivet.services.backup.store import Store
@@ -112,6 +113,7 @@ def restored(statement: str) -> str:
 
 if __name__ == "__main__":
     run_command(["install", "-d", "-o", "mysql", "/run/mysqld"], 60)
+    DIRECTORY.default.mkdir(parents=True)
     for line in sys.stdin:
         function, *arguments = json.loads(line)
         try:

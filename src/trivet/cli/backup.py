@@ -14,7 +14,6 @@ from trivet.api.backups import Backup, Proof, create, forget, listed, prove, pro
 from trivet.cli.arguments import Env, Json, OnlyEnv, Yes
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
-from trivet.services.backup.rules import NONE_YET
 
 DAMAGED = 1
 MIB = 2**20
@@ -67,8 +66,7 @@ def list_backups(env: OnlyEnv, json: Json = False) -> None:
         backups = [item.to_dict() for item in found.backups]
         output.data({"backups": backups, "damaged": found.damaged, "told": found.told})
         return
-    told = [line for line in found.told if line != NONE_YET]
-    for line in (*(f"backup {name} cannot be restored: {why}" for name, why in found.damaged.items()), *told):
+    for line in (*(f"backup {name} cannot be restored: {why}" for name, why in found.damaged.items()), *found.told):
         output.print(line)
     if found.backups:
         _show(output, f"backups of {environment.label}", found.backups)

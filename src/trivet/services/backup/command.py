@@ -197,7 +197,9 @@ def run_list(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
     # After a total loss there may be a store, and no volume with notes yet.
     with contextlib.suppress(NoAnswer):
         facts = collect(NodeConfig.from_mapping(config), Deadline(LOOK_SECONDS))
-        told = [item.reason for item in (*under_way(facts, time.time()), *troubles(facts, time.time()))]
+        found = (*under_way(facts, time.time()), *troubles(facts, time.time()))
+        # Whether there is none, the list says itself.
+        told = [item.reason for item in found if item.problem != "none"]
     if there.unread:
         told.append(f"snapshots that the store cannot read: {', '.join(item[:8] for item in there.unread)}")
     return {"backups": [item.to_dict() for item in there.backups], "damaged": there.damaged, "told": told}

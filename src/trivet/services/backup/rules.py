@@ -14,7 +14,6 @@ from trivet.health.findings import Finding, State
 from trivet.services.backup.facts import BackupFacts
 
 SERVICE = "backup"
-NONE_YET = "there is no backup yet"
 LATE_HOURS = 2.0
 """Beyond its time a backup is late: one more node had the time to make it."""
 LOG_MINUTES = 15.0
@@ -72,7 +71,7 @@ def troubles(facts: BackupFacts, now: float) -> Iterator[Trouble]:
         yield Trouble("failed", f"the last backup failed {_ago(facts.failed_at, now)}: {facts.failure}", create)
     if facts.last_began is None:
         if facts.failed_at is None:
-            yield Trouble("none", NONE_YET, create)
+            yield Trouble("none", "there is no backup yet", create)
         return
     if (now - facts.last_began) / 3600 > facts.hours + LATE_HOURS:
         yield Trouble("late", f"the last backup was made {_ago(facts.last_began, now)}", create)
