@@ -14,3 +14,4 @@ bugfixes:
   - status - no advice to clean while another run holds the lease, and no word that there is no backup while the shared volume is away.
   - probe - nodes that could not be asked for their orders are named, instead of "found 0".
   - Failures on nodes tell a lost connection or a signal in words, and a next command. The agents of a lab name the lab in their advice.
+  - php_fpm - the slow log gets its traces from the next start of PHP-FPM on; the hardening of its units forbade them.

@@ -158,3 +158,11 @@ def test_an_observer_sees_the_state_and_does_nothing_else(observed: str, nodes: 
         assert run("ssh", observed, "--machine", "--", *command.split()).returncode != 0
     assert not nodes[0].file("/tmp/mine").exists
     assert list(nodes[0].file("/run/trivet/drain").listdir()) == []
+
+
+@pytest.mark.parametrize("unit", ["php*-fpm.service", "trivet-app@any.service"])
+def test_php_fpm_may_trace_a_slow_page(nodes: list[Host], unit: str) -> None:
+    shown = "systemctl show --value --property %s %s"
+    denied = nodes[0].check_output(shown, "SystemCallFilter", unit)
+    assert denied.startswith("~") and "ptrace" not in denied.split()
+    assert "cap_sys_ptrace" in nodes[0].check_output(shown, "CapabilityBoundingSet", unit)

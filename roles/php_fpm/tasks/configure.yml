@@ -4,6 +4,7 @@
   trivet.commerce.files:
     directories:
       - {path: "/etc/systemd/system/{{ __php_fpm_service }}.service.d"}
+      - {path: /etc/systemd/system/trivet-app@.service.d}
       - {path: "{{ __php_fpm_pool_file | dirname }}"}
     files:
       - {src: cli.ini.j2, dest: "{{ __php_fpm_etc }}/cli/conf.d/99-trivet.ini"}
@@ -18,6 +19,8 @@
       - src: service.conf.j2
         dest: /etc/systemd/system/{{ __php_fpm_service }}.service.d/trivet.conf
       - {src: instance.service.j2, dest: /etc/systemd/system/trivet-app@.service}
+      - {src: slow-log.conf.j2, dest: "/etc/systemd/system/{{ __php_fpm_service }}.service.d/slow-log.conf"}
+      - {src: slow-log.conf.j2, dest: /etc/systemd/system/trivet-app@.service.d/slow-log.conf}
       - {src: worker.service.j2, dest: /etc/systemd/system/trivet-worker@.service}
       - {src: cron.service.j2, dest: /etc/systemd/system/trivet-cron.service}
       - {src: release.service.j2, dest: /etc/systemd/system/trivet-release.service}
