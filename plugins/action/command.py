@@ -38,5 +38,7 @@ class ActionModule(ActionOnNode):
             answer[f"{stream}_lines"] = answer[stream].splitlines()
         result.update(answer, changed=True)
         if answer["rc"] != 0:
-            result.update(failed=True, msg=f"exit code {answer['rc']}")
+            # The agent gives its reason on standard output, which nobody shows of a task that failed.
+            reason = [] if answer["stderr"] else answer["stdout_lines"][-1:]
+            result.update(failed=True, msg=": ".join([f"exit code {answer['rc']}", *reason]))
         return result

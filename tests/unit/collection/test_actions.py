@@ -114,6 +114,7 @@ def test_a_command_reads_what_it_is_given_and_else_nothing() -> None:
 def test_a_command_that_fails_fails_with_its_exit_code_and_words() -> None:
     result = act("command", script="echo why >&2; exit 3")
     assert (result["failed"], result["rc"], result["stderr"], result["msg"]) == (True, 3, "why", "exit code 3")
+    assert act("command", script="echo why; exit 3")["msg"] == "exit code 3: why"
 
 
 def test_the_exit_code_by_which_ssh_means_an_unreachable_node_is_never_a_commands() -> None:
