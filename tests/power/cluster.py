@@ -142,6 +142,7 @@ def cluster_in(folder: Path, environment: Environment, debian: Path, **settings:
             run(within(own, f"ip address add {member.address}/24 dev eth0; ip link set eth0 up"))
             written = environment.written("database", member.name, **{"backup_enabled": True, **SMALL, **settings})
             files = {path: file.content for path, file in written.items()}
+            files["/etc/hosts"] = "127.0.0.1 localhost\n"
             files[str(NODE_FILE)] = json.dumps({**node, "environment": "power", "interface": "eth0", "nodes": nodes})
             machines.append(Machine(folder / member.name, debian, files, own))
             stack.callback(machines[-1].end)

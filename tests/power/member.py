@@ -37,7 +37,7 @@ servers: list[subprocess.Popen[bytes]] = []
 def install() -> None:
     """What the package does."""
     (MARIADB_DIRECTORY / "lost+found").rmdir()
-    options = ["--no-defaults", "--user=mysql", "--skip-name-resolve", f"--datadir={MARIADB_DIRECTORY}"]
+    options = ["--no-defaults", "--user=mysql", f"--datadir={MARIADB_DIRECTORY}"]
     run_command(["mariadb-install-db", *options], 300)
 
 
