@@ -15,3 +15,5 @@ bugfixes:
   - probe - nodes that could not be asked for their orders are named, instead of "found 0".
   - Failures on nodes tell a lost connection or a signal in words, and a next command. The agents of a lab name the lab in their advice.
   - php_fpm - the slow log gets its traces from the next start of PHP-FPM on; the hardening of its units forbade them.
+  - restore - a restore to a moment was refused when the node of the backup had written to MyISAM, Aria or MEMORY tables.
+  - restore - table names beyond ASCII are read right.

@@ -12,6 +12,7 @@ import pytest
 from tests.databases.conftest import Begin
 from trivet.node.errors import AgentError
 from trivet.services.backup.intact import intact, lead_on
+from trivet.services.backup.restored import Restored
 
 LATEST = float("inf")
 
@@ -57,3 +58,11 @@ def test_a_node_knows_whether_its_logs_go_on_from_a_backup(logs: list[Path]) -> 
     assert not lead_on(logs, "0-1-2")
     # After a whole copy, also where the cluster counted in another domain at the time of the backup.
     assert not lead_on(logs[1:2], "0-1-2") and not lead_on(logs[1:2], "1-1-2")
+
+
+def test_logs_need_no_changes_that_the_node_of_the_backup_made_alone(logs: list[Path], tmp_path: Path) -> None:
+    server = Restored(tmp_path / "server")
+    server.ask("DELETE FROM s.t")
+    server.replay(logs, "0-1-2,1001-1-3", LATEST)
+    assert server.ask("SELECT COUNT(*) FROM s.t").strip() == "4"
+    assert server.ask("SELECT _utf8mb4 x'c3bc'").strip() == "ü"

@@ -6,7 +6,7 @@ CREATE DATABASE shop; USE shop;
 CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY, email VARCHAR(99), twice INT AS (id * 2) VIRTUAL);
 INSERT INTO orders (email) VALUES ('a@example.com'), ('b@example.com');
 CREATE TABLE positions (id INT PRIMARY KEY, order_id INT, FOREIGN KEY (order_id) REFERENCES orders (id));
-INSERT INTO positions VALUES (1, 2);
+INSERT INTO positions SELECT 1, MAX(id) FROM orders;
 CREATE TABLE index_tmp (id INT PRIMARY KEY, KEY USING HASH (id)) ENGINE=MEMORY;
 CREATE TABLE search (id INT PRIMARY KEY, words TEXT, FULLTEXT (words)) ENGINE=MyISAM ROW_FORMAT=DYNAMIC;
 INSERT INTO search VALUES (1, 'red shoes');

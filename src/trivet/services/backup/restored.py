@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import shutil
 import subprocess
 import time
@@ -25,6 +26,8 @@ STOP_SECONDS = 900.0
 MEMORY_MIB = 128
 ACCOUNT = "mysql"
 GALERA_FILES = ("galera.cache", "grastate.dat", "gvwstate.dat")
+_NOTHING_LOCAL = re.compile(rb"(ERROR: Binary logs never reached expected GTID state of 1\d{3}-\d+-\d+\s*)+")
+"""Said after all was read, of a domain that is one node's own: it has the rows of MyISAM, Aria and MEMORY."""
 
 
 class Restored:
@@ -161,7 +164,7 @@ class Restored:
             complaint = read.communicate()[1]
         if written.returncode != 0:
             raise AgentError(f"a change of the binary log is refused: {_complaint(refused.decode(errors='replace'))}")
-        if read.returncode != 0:
+        if read.returncode != 0 and not _NOTHING_LOCAL.fullmatch(complaint.strip()):
             raise AgentError(f"the binary log cannot be read: {_complaint(complaint.decode(errors='replace'))}")
 
     def ask(self, statement: str) -> str:

@@ -30,6 +30,7 @@ def client(socket: str) -> list[str]:
         "--defaults-file=/dev/null",
         "--user=root",
         f"--socket={socket}",
+        "--default-character-set=utf8mb4",
         "--batch",
         "--raw",
         "--skip-column-names",
