@@ -15,9 +15,11 @@ from pathlib import Path
 from typing import IO, Any, Protocol
 
 from trivet.errors import InputError, RemoteError
+from trivet.health.external import silent_end
 from trivet.model import Environment, Node
 from trivet.project.findings import near
 from trivet.remote import NodeCommand, Nodes, node_command
+from trivet.services.application.shell import NO_RELEASE
 from trivet.text import lines_of
 
 AGENT = "trivet-agent"
@@ -350,7 +352,12 @@ def enter(environment: Environment, node: str = "", *, mount: str = "", applicat
     """
     with Nodes(environment) as nodes:
         chosen = environment.node(node) if node else first(nodes)
-        said = nodes.agent(chosen, *_agent(application)[1:], "describe")
+        try:
+            said = nodes.agent(chosen, *_agent(application)[1:], "describe")
+        except RemoteError as error:
+            if NO_RELEASE not in error.message:
+                raise
+            raise RemoteError(f"{chosen.name}: {NO_RELEASE}", f"trivet deploy {environment.label} DIR") from error
     mounts = {item["path"].removeprefix(f"{HOME}/"): bool(item["shared"]) for item in said["mounts"]}
     found = Inside(environment, chosen, said["instance"], mounts, said["relationships"], application)
     if mount and not node and len(environment.machines) > 1 and mounts.get(_within(mount)) is False:
@@ -554,7 +561,7 @@ class _Words:
         lines = [line.strip() for line in self.stream.read().decode(errors="replace").splitlines() if line.strip()]
         # The database quotes what it refuses, over several lines.
         lines = [line for line in lines if line.startswith("ERROR ")] or lines
-        return lines[-1] if lines else f"exit code {code}"
+        return lines[-1] if lines else silent_end(code)
 
     def need(self, code: int, what: str, ended_well: Sequence[int] = (0,)) -> None:
         """Raise for an exit code.

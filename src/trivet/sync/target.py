@@ -12,6 +12,7 @@ from typing import IO, Protocol
 
 from trivet.errors import RemoteError
 from trivet.grid.shell import started
+from trivet.health.external import silent_end
 from trivet.model import Node
 from trivet.remote import Nodes, node_command
 from trivet.services.application.shell import IN_FRAGMENTS
@@ -80,7 +81,7 @@ class OnNode:
 
     def _need(self, code: int, said: str) -> None:
         if code != 0:
-            lines = said.strip().splitlines() or [f"exit code {code}"]
+            lines = said.strip().splitlines() or [silent_end(code)]
             raise RemoteError(f"the database on {self._node.name}: {lines[-1]}")
 
 
