@@ -145,7 +145,8 @@ def run_prepare(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[st
     found = Instance.from_dict(json.load(sys.stdin))
     _start(found, Store(NodeConfig.from_mapping(config)))
     web.offer(found)
-    return {"instance": found.name, "warmed": [page.to_dict() for page in web.warm(found)]}
+    # It has no static content yet: a real page would only leave an error in the application's log.
+    return {"instance": found.name, "warmed": [page.to_dict() for page in web.warm(found, redirects=0)]}
 
 
 def run_restore(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:

@@ -140,7 +140,7 @@ def withdraw() -> None:
             _reload()
 
 
-def warm(instance: Instance) -> list[Warmed]:
+def warm(instance: Instance, redirects: int = REDIRECTS) -> list[Warmed]:
     """Ask the candidate for its health page and every page that is to be warm, and those beside it.
 
     The paths of another application have its name before them.
@@ -149,19 +149,21 @@ def warm(instance: Instance) -> list[Warmed]:
         AgentError: nginx does not offer it.
     """
     beside = [
-        replace(page, path=f"{one.application}:{page.path}") for one in instance.beside for page in _warm_one(one)
+        replace(page, path=f"{one.application}:{page.path}")
+        for one in instance.beside
+        for page in _warm_one(one, redirects)
     ]
-    return [*_warm_one(instance), *beside]
+    return [*_warm_one(instance, redirects), *beside]
 
 
-def _warm_one(instance: Instance) -> list[Warmed]:
+def _warm_one(instance: Instance, redirects: int) -> list[Warmed]:
     place = _candidate_socket(instance)
     end = time.monotonic() + TAKEN_SECONDS
     while not _listens(place):
         if time.monotonic() > end:
             raise AgentError(f"nginx does not offer {instance.name}")
         time.sleep(POLL_SECONDS)
-    return _pages(instance, place)
+    return _pages(instance, place, redirects)
 
 
 def _listens(place: Path) -> bool:
@@ -189,11 +191,11 @@ def visit(instance: Instance, config: NodeConfig) -> list[Warmed]:
     return _pages(instance, (config.address, config.terms[NGINX_PORT]))
 
 
-def _pages(instance: Instance, place: Path | tuple[str, int]) -> list[Warmed]:
+def _pages(instance: Instance, place: Path | tuple[str, int], redirects: int = REDIRECTS) -> list[Warmed]:
     """No proxy follows a redirect of the health page."""
     paths = dict.fromkeys((*instance.warm_up, instance.health_page))
     headers = visitor_headers(instance)
-    return [_ask(place, path, headers, 0 if path == instance.health_page else REDIRECTS) for path in paths]
+    return [_ask(place, path, headers, 0 if path == instance.health_page else redirects) for path in paths]
 
 
 def _ask(place: Path | tuple[str, int], path: str, headers: Mapping[str, str], redirects: int) -> Warmed:
