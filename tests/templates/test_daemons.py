@@ -126,6 +126,18 @@ def test_a_held_request_is_given_more_patience(
         assert [line.split()[1] for line in said.stdout.splitlines()] == ["200", "504"], said.stderr
 
 
+def test_more_requests_are_held_than_a_web_server_takes(root: Daemons, daemons_of_trixie: Daemons, production) -> None:
+    proxy = production.written("haproxy", haproxy_web_server_maxconn=2)["/etc/haproxy/haproxy.cfg"].content
+    own = re.findall(r"^  (?:default-server|server hold) .*\n", proxy.partition("\nbackend web\n")[2], re.MULTILINE)[:2]
+    servers = "  timeout queue 1s\n  use-server hold if TRUE\n" + re.sub(r":\d+", ":8082", "".join(own))
+    ask = "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /held HTTP/1.0\\r\\n\\r\\n' >&3 && head -n 1 <&3"
+    command = f'haproxy -D -f /tmp/held.cfg && for one in 1 2 3 4; do bash -c "{ask}" & done; wait'
+    for machine in (root, daemons_of_trixie):
+        machine.write({"/tmp/held.cfg": HELD.replace("  server late 127.0.0.1:8082\n", servers)})
+        said = machine.check(command, "192.0.2.11")
+        assert [line.split()[1] for line in said.stdout.splitlines()] == ["200"] * 4, said.stderr
+
+
 @pytest.mark.parametrize("node", ["production-1", "production-serving", "production-joining"])
 @pytest.mark.parametrize("role", ["base", "haproxy", "nginx", "php_fpm"])
 def test_the_daemon_accepts_web_nodes(role: str, node: str, root: Daemons, scaled_out: Environment) -> None:
