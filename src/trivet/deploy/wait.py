@@ -62,7 +62,7 @@ def expectation(journals: Iterable[Mapping[str, Any]], hold: str, table_seconds:
         and DeployStep.HOOK in (item.get("result") or {}).get("steps", {})
     ]
     held = [one for one in results if DeployStep.HOLD in one["steps"]]
-    last = next(iter(held or results), {"steps": {}})
+    last: Mapping[str, Any] = next(iter(held or results), {"steps": {}})
     usual = sum(last["steps"].get(step, 0.0) for step in HELD_STEPS) - (last.get("table_seconds", 0.0) if held else 0.0)
     seconds = max(usual, 0.0) + table_seconds
     if seconds < 1:
