@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -52,17 +53,31 @@ def listed() -> dict[str, Instance]:
         config = row.get("config") or {}
         if GRID_KEY not in config:
             continue
-        memory = config.get("limits.memory", "0MiB").removesuffix("MiB")
         instances[row["name"]] = Instance(
             row["name"],
             row["status"],
-            int(config.get("limits.cpu", "0")),
-            int(memory),
+            _processors(config.get("limits.cpu", "")),
+            _mebibytes(config.get("limits.memory", "")),
             config[GRID_KEY],
             config.get("user.trivet.made") == "true",
             config.get("limits.cpu.allowance", "100%"),
         )
     return instances
+
+
+def _processors(limit: str) -> int:
+    """How many a limit of Incus names, which may have been set by hand: ``2``, or ``0-1,3``."""
+    if limit.isdecimal():
+        return int(limit)
+    return sum(int(last or first) - int(first) + 1 for first, last in re.findall(r"(\d+)(?:-(\d+))?", limit))
+
+
+def _mebibytes(limit: str) -> int:
+    """The same for memory, in any unit; 0 for a percentage."""
+    found = re.fullmatch(r"(\d+)(?:([kKMGT])(i?))?B?", limit)
+    if found is None:
+        return 0
+    return int(int(found[1]) * (1024 if found[3] else 1000) ** " KMGT".index((found[2] or " ").upper()) // 2**20)
 
 
 def create(state: GridState, node: GridNode, image: str, size: Size, files: Mapping[str, str]) -> None:
