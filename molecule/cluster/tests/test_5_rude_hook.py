@@ -93,9 +93,8 @@ def test_a_new_column_needs_neither_upgrade_nor_static_content(
     environment: Environment, rude: Path, nodes: list[Host]
 ) -> None:
     before = static(nodes), nodes[0].check_output(f"cat {SHARED}/var/upgraded")
-    nodes[0].check_output(f"touch {SHARED}/var/wants-note")
+    nodes[0].check_output(f"cp -p {SHARED}/var/upgraded {SHARED}/var/wants-note")
     _, done = under_load(environment, rude, "rude-column")
-    nodes[0].check_output(f"rm {SHARED}/var/wants-note")
     assert "extend" in done.steps and "hold" not in done.steps
     assert all(map(orders_have_note, nodes))
     assert (static(nodes), nodes[0].check_output(f"cat {SHARED}/var/upgraded")) == before
@@ -103,10 +102,11 @@ def test_a_new_column_needs_neither_upgrade_nor_static_content(
     leaves_nothing(nodes)
 
 
+@LONG
 def test_a_column_goes_while_requests_wait(environment: Environment, rude: Path, nodes: list[Host]) -> None:
     """That is told before. The hook also makes a store, for which the static content is made anew."""
     before, told = static(nodes), []
-    nodes[0].check_output(f"touch {SHARED}/var/wants-store")
+    nodes[0].check_output(f"mv {SHARED}/var/wants-note {SHARED}/var/wants-store")
     done = deploy(environment, rude, lambda event: told.append(getattr(event, "text", "")))
     nodes[0].check_output(f"rm {SHARED}/var/wants-store")
     decided = told.index("requests wait for the hook: store_order changes or loses the column note")

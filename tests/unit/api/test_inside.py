@@ -71,7 +71,7 @@ def test_a_mount_is_copied_without_what_must_stay(here: Inside, tmp_path: Path) 
 def test_a_command_that_fails_is_told_with_what_it_said(here: Inside) -> None:
     said: list[str] = []
     here.run("echo done", said.append)
-    with pytest.raises(RemoteError, match="`false` on node-1: exit code 1"):
+    with pytest.raises(RemoteError, match=r"`false` on node-1: it gave no reason \(exit code 1\)"):
         here.run("false", said.append)
     assert said == ["done"]
 
