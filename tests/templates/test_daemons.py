@@ -128,7 +128,7 @@ def test_a_held_request_is_given_more_patience(
 
 def test_more_requests_are_held_than_a_web_server_takes(root: Daemons, daemons_of_trixie: Daemons, production) -> None:
     proxy = production.written("haproxy", haproxy_web_server_maxconn=2)["/etc/haproxy/haproxy.cfg"].content
-    own = re.findall(r"^  (?:default-server|server hold) .*\n", proxy.partition("\nbackend web\n")[2], re.MULTILINE)[:2]
+    own = re.findall(r"^  (?:default-server|server hold) .*\n", proxy.partition("\nbackend web ")[2], re.MULTILINE)[:2]
     servers = "  timeout queue 1s\n  use-server hold if TRUE\n" + re.sub(r":\d+", ":8082", "".join(own))
     ask = "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /held HTTP/1.0\\r\\n\\r\\n' >&3 && head -n 1 <&3"
     command = f'haproxy -D -f /tmp/held.cfg && for one in 1 2 3 4; do bash -c "{ask}" & done; wait'

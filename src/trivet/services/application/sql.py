@@ -15,7 +15,6 @@ from trivet.services.application.instance import Instance
 from trivet.services.application.shell import READ_BY_ALL, client_options
 
 SECONDS = 300.0
-PORT = "3306"
 
 
 @dataclass(frozen=True)
@@ -93,7 +92,8 @@ def database_in(settings: Mapping[str, Any], user: str) -> Database:
     try:
         access = settings["db"]["connection"]["default"]
         host, _, port = access["host"].partition(":")
-        options = client_options({**access, "host": host, "port": port or PORT})
+        # With 0 a client takes the default port, as PHP does.
+        options = client_options({**access, "host": host, "port": port or 0})
         return Database(access["dbname"], user, options, settings["db"].get("table_prefix") or "")
     except (KeyError, TypeError) as problem:
         raise AgentError(f"{magento.SETTINGS} names no database") from problem
