@@ -160,8 +160,9 @@ def test_an_observer_sees_the_state_and_does_nothing_else(observed: str, nodes: 
     assert list(nodes[0].file("/run/trivet/drain").listdir()) == []
 
 
-@pytest.mark.parametrize("unit", ["php*-fpm.service", "trivet-app@any.service"])
-def test_php_fpm_may_trace_a_slow_page(nodes: list[Host], unit: str) -> None:
+@pytest.mark.parametrize("unit", ["php{}-fpm.service", "trivet-app@any.service"])
+def test_php_fpm_may_trace_a_slow_page(nodes: list[Host], release, unit: str) -> None:
+    unit = unit.format(release.php)
     shown = "systemctl show --value --property %s %s"
     denied = nodes[0].check_output(shown, "SystemCallFilter", unit)
     assert denied.startswith("~") and "ptrace" not in denied.split()
