@@ -125,7 +125,7 @@ def test_one_that_fails_leaves_the_shop_open(
 ) -> None:
     was = serving(nodes), static(nodes)
     if step == "static":
-        (rude / "pub" / "more.css").write_text("p {}")
+        (rude / "pub" / "more.css").write_text("p { color: red }")
     fails_at.check_output(f"echo {step} >{FAILS_AT}; chmod 644 {FAILS_AT}")
     with pytest.raises(TrivetError, match=r"deploy hook failed with status code 1: .*\[error\] the step"):
         deploy(environment, rude)

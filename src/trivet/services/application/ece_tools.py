@@ -7,7 +7,6 @@ import re
 from xml.etree import ElementTree
 
 SCENARIO = "vendor/magento/ece-tools/scenario/deploy.xml"
-COMMAND = "php vendor/bin/ece-tools run scenario/deploy.xml"
 STATIC_STEPS = ("deploy-static-content", "compress-static-content")
 UPGRADE = r"Magento\MagentoCloud\Step\Deploy\InstallUpdate\Update\Setup"
 IMPORT = r"Magento\MagentoCloud\Step\Deploy\InstallUpdate\Install\ConfigImport"

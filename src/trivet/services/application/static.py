@@ -98,7 +98,8 @@ def settle(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
 
 
 def _make(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
-    hooks.run_script(found, "deploy", f"nice {ece_tools.COMMAND}", seconds, {**seen, **scenario.static_alone(found)})
+    script = hooks.shell_line(["nice", hooks.SHELL, "-c", found.hooks["deploy"]])
+    hooks.run_script(found, "deploy", script, seconds, {**seen, **scenario.static_alone(found)})
 
 
 def of_files(code: Path) -> str:
