@@ -11,4 +11,4 @@ bugfixes:
     schema, and did so beside customers' orders.
   - trivet rollback - a Magento goes on answering after a later release has imported its settings.
   - trivet deploy - pages that redirect to HTTPS are warmed and checked. The redirect alone counted as a good page.
-  - role haproxy - a node holds as many requests as come during a deploy. Those beyond ``haproxy_web_server_maxconn`` got 503 after 20 s.
+  - role haproxy - a node holds more requests during a deploy. Those beyond ``haproxy_web_server_maxconn`` got 503 after 20 s.
