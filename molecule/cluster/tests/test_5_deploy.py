@@ -23,7 +23,7 @@ from trivet.services.debian import Release
 LONGEST_MS = 2000.0
 """Of one request where nobody is held. How much slower the others are is a figure (docs/performance.md) and no test."""
 SCHEMA = "        4 => 'CREATE INDEX"
-NEXT_STEP = "        6 => 'ALTER TABLE store_order ADD COLUMN IF NOT EXISTS note VARCHAR(32) NULL',\n"
+NEXT_STEP = "        6 => 'ALTER TABLE store_order ADD COLUMN IF NOT EXISTS remark VARCHAR(32) NULL',\n"
 
 
 @pytest.fixture
@@ -65,8 +65,8 @@ def test_one_with_a_schema_change_holds_and_loses_nobody(
     assert done.held_seconds is not None
     longest = max(phase.latency_ms.maximum for phase in report.phases.values()) / 1000
     assert longest <= done.held_seconds + 2.0
-    columns = nodes[0].check_output("mariadb -N -e 'SHOW COLUMNS FROM store.store_order LIKE \"note\"'")
-    assert columns.startswith("note")
+    columns = nodes[0].check_output("mariadb -N -e 'SHOW COLUMNS FROM store.store_order LIKE \"remark\"'")
+    assert columns.startswith("remark")
     leaves_nothing(nodes)
 
 
