@@ -20,11 +20,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from trivet.ansible import load_environment
 from trivet.api import measured
 from trivet.api.backups import create
+from trivet.machines.ansible import load_environment
+from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.remote import Nodes
 from trivet.results import ResultKind, leave, machine
 
 RATE = 35.0

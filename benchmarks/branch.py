@@ -18,14 +18,14 @@ import threading
 import time
 from pathlib import Path
 
-from trivet.deploy.source import Source
-from trivet.grid.shell import run
-from trivet.integration.containers import APPLICATION, Containers
-from trivet.integration.images import SERVE
-from trivet.integration.life import MOST_ACTIVE, Integration, Settings
+from trivet.branches.containers import APPLICATION, Containers
+from trivet.branches.images import SERVE
+from trivet.branches.life import MOST_ACTIVE, Integration, Settings
+from trivet.changes.deploy.source import Source
+from trivet.containers.shell import run
+from trivet.node.contracts.web import NGINX_PORT
 from trivet.paths import shop_directory
 from trivet.results import ResultKind, leave, machine
-from trivet.services.web.contract import NGINX_PORT
 
 PROJECT, MAIN, DATABASE = "bench", "main", "mysql"
 ROWS = 1_000_000

@@ -14,10 +14,10 @@ import json
 import os
 import time
 
-from trivet.ansible import ensure_secrets, load_environment, run_playbook
-from trivet.lab import Lab
+from trivet.machines.ansible import ensure_secrets, load_environment, run_playbook
+from trivet.machines.lab import Lab
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.remote import Nodes
 from trivet.results import ResultKind, leave, machine
 
 NAME = "bench"

@@ -23,9 +23,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from trivet.ansible import ensure_secrets, load_environment
 from trivet.api import converge
-from trivet.lab import Lab, LabState
+from trivet.machines.ansible import ensure_secrets, load_environment
+from trivet.machines.lab import Lab, LabState
 from trivet.paths import collection_root
 from trivet.results import ResultKind, leave, machine
 

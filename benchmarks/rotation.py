@@ -20,12 +20,12 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from trivet.agent.journal import parse
-from trivet.ansible import load_environment
+from trivet.changes.run.directories import journals_directory
+from trivet.machines.ansible import load_environment
+from trivet.machines.remote import Nodes
 from trivet.model import Node
-from trivet.remote import Nodes
+from trivet.node.agent.journal import parse
 from trivet.results import ResultKind, leave
-from trivet.run.directories import journals_directory
 
 UNITS = (
     "elasticsearch",

@@ -11,8 +11,8 @@ import testinfra
 from testinfra.host import Host
 
 from trivet.api.shop import shop_for
-from trivet.lab import LabState
-from trivet.services.debian import RELEASES, Release
+from trivet.machines.lab import LabState
+from trivet.node.contracts.debian import RELEASES, Release
 
 
 @pytest.fixture(scope="session")

@@ -39,8 +39,8 @@
           - -c
           - |
             import sys
-            from trivet.ansible import load_environment
-            from trivet.ansible.secrets import ensure_secrets
+            from trivet.machines.ansible import load_environment
+            from trivet.machines.ansible.secrets import ensure_secrets
             ensure_secrets(load_environment(sys.argv[1]))
           - "{{ scenario_lab }}"
       changed_when: true

@@ -73,7 +73,7 @@ class InventoryModule(BaseInventoryPlugin):
         self._read_config_data(path)
         directory = os.path.join(self.get_option("directory"), self.get_option("lab"))
         state_file = os.path.join(directory, "lab.json")
-        formats = module("trivet.health.formats")
+        formats = module("trivet.node.health.formats")
         try:
             with open(state_file, encoding="utf-8") as stream:
                 state = formats.LAB.checked(json.load(stream))

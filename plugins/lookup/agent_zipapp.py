@@ -10,9 +10,7 @@ author: Trivet (@trivet)
 version_added: 0.1.0
 short_description: The node agent as a zip application, in base64
 description:
-  - Packs C(trivet.health), C(trivet.node), C(trivet.services), C(trivet.verdict) and C(trivet.agent)
-    into one zip application.
-  - They use the standard library alone.
+  - Packs C(trivet.node), which uses the standard library alone, into one zip application.
   - The source is C(src/trivet) of the collection, else the installed Python package C(trivet).
   - The same source gives the same bytes, so that a node's file changes only when the agent does.
 options: {}
@@ -45,10 +43,10 @@ from ansible_collections.trivet.commerce.plugins.plugin_utils.source import pack
 
 
 def archive_module(root: Path) -> ModuleType:
-    """The module ``trivet.agent.archive`` of that package, which need not be importable by its name."""
-    spec = importlib.util.spec_from_file_location("trivet_agent_archive", root / "agent" / "archive.py")
+    """The module ``trivet.node.agent.archive`` of that package, which need not be importable by its name."""
+    spec = importlib.util.spec_from_file_location("trivet_agent_archive", root / "node/agent/archive.py")
     if spec is None or spec.loader is None:
-        raise AnsibleLookupError(f"{root}/agent/archive.py cannot be loaded")
+        raise AnsibleLookupError(f"{root}/node/agent/archive.py cannot be loaded")
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module

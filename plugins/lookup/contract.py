@@ -10,7 +10,7 @@ author: Trivet (@trivet)
 version_added: 0.1.0
 short_description: Ports, paths and names of the services
 description:
-  - What the services rely on of each other, from their contracts (C(src/trivet/services/*/contract.py)).
+  - What the services rely on of each other, from their contracts (C(src/trivet/node/contracts)).
   - A setting has the value of the variable of its name, else the contract's default. Set it in the inventory, for all
     nodes alike. Everything else is fixed.
   - Which Debian it has a node knows better than C(base_debian_release), once M(trivet.commerce.node_facts) has looked.
@@ -78,5 +78,5 @@ def own(given: dict[str, Any]) -> list[str]:
 def release(variables: dict[str, Any]) -> str | None:
     """The Debian that a host was seen to run; None before anybody has looked, or where nodes may not have it."""
     version = variables.get("ansible_facts", {}).get("distribution_major_version")
-    found = module("trivet.services.debian").release_of_version(str(version))
+    found = module("trivet.node.contracts.debian").release_of_version(str(version))
     return found.name if found else None

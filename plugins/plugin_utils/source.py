@@ -19,11 +19,11 @@ def package_root() -> Path:
         AnsibleError: neither the collection nor the interpreter has it.
     """
     beside = Path(__file__).resolve().parents[2] / "src" / "trivet"
-    if (beside / "agent").is_dir():
+    if (beside / "node").is_dir():
         return beside
     spec = importlib.util.find_spec("trivet")
     for location in (spec.submodule_search_locations or ()) if spec else ():
-        if (Path(location) / "agent").is_dir():
+        if (Path(location) / "node").is_dir():
             return Path(location)
     raise AnsibleError(f"the source of Trivet is neither in {beside} nor in an installed package «trivet»")
 
@@ -38,4 +38,4 @@ def module(name: str) -> ModuleType:
 
 def registry() -> ModuleType:
     """The contracts of all services."""
-    return module("trivet.services.registry")
+    return module("trivet.node.contracts.registry")

@@ -17,14 +17,14 @@ from pathlib import Path
 
 import pytest
 
-from trivet.deploy.source import Source
-from trivet.grid.machine import POOL
-from trivet.grid.shell import run
-from trivet.integration.containers import Containers
-from trivet.integration.life import Integration, Settings
-from trivet.integration.state import BranchEnvironment
+from trivet.branches.containers import Containers
+from trivet.branches.life import Integration, Settings
+from trivet.branches.state import BranchEnvironment
+from trivet.changes.deploy.source import Source
+from trivet.containers.machine import POOL
+from trivet.containers.shell import run
+from trivet.node.contracts.web import NGINX_PORT
 from trivet.paths import collection_root
-from trivet.services.web.contract import NGINX_PORT
 
 PROJECT = "proof"
 SMALL = "small"

@@ -18,16 +18,16 @@ from pathlib import Path
 import pytest
 
 from tests.branches.conftest import MARK, PROJECT, REDIS_CLI, SMALL, SQL, Grid, Notes, things, until
+from trivet.branches.containers import Containers
+from trivet.branches.images import DATABASE, REDIS
+from trivet.branches.life import Integration, Settings
+from trivet.branches.state import BranchEnvironment
+from trivet.branches.variables import have
+from trivet.containers.shell import run
 from trivet.errors import ChangeHalted, InputError
-from trivet.grid.shell import run
-from trivet.integration.containers import Containers
-from trivet.integration.images import DATABASE, REDIS
-from trivet.integration.life import Integration, Settings
-from trivet.integration.state import BranchEnvironment
-from trivet.integration.variables import have
-from trivet.services.application.contract import STORE
-from trivet.services.application.crons import CLAIMS, DONE
-from trivet.services.web.contract import NGINX_PORT
+from trivet.node.contracts.application import STORE
+from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.services.application.crons import CLAIMS, DONE
 
 
 def test_a_push_makes_an_environment_that_serves(grid: Grid, main: BranchEnvironment) -> None:
@@ -195,7 +195,7 @@ def test_a_branch_there_is_and_a_parent_there_is_not(
 CALL = """
 import sys
 from pathlib import Path
-from trivet.integration.life import Integration, Settings
+from trivet.branches.life import Integration, Settings
 made = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
 made.branch("small", "killed", "main", lambda line: print(line, flush=True))
 """

@@ -8,8 +8,8 @@ import threading
 import time
 
 from tests.branches.conftest import Grid
-from trivet.integration.containers import IMAGE_MIB
-from trivet.integration.state import BranchEnvironment
+from trivet.branches.containers import IMAGE_MIB
+from trivet.branches.state import BranchEnvironment
 
 ASKED = 60
 SLOWER = 2.0

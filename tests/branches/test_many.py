@@ -14,9 +14,9 @@ from pathlib import Path
 import pytest
 
 from tests.branches.conftest import DOMAIN, Grid, Notes, things, until
-from trivet.integration.life import Integration, Settings
-from trivet.integration.names import environment_id
-from trivet.integration.state import BranchEnvironment
+from trivet.branches.life import Integration, Settings
+from trivet.branches.names import environment_id
+from trivet.branches.state import BranchEnvironment
 
 PROJECT = "many"
 NAMES = ("feature/UPPER/Ünö-日本", "production", "production-2", "x" * 200)
@@ -47,8 +47,8 @@ def test_names_that_hurt_are_environments_of_their_own(notes: Notes) -> None:
 PUSH = """
 import sys
 from pathlib import Path
-from trivet.deploy.source import Source
-from trivet.integration.life import Integration, Settings
+from trivet.changes.deploy.source import Source
+from trivet.branches.life import Integration, Settings
 made = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
 made.push("many", "main", Source(Path(sys.argv[2])), lambda line: print(line, flush=True))
 """

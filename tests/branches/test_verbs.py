@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 
 from tests.branches.conftest import PROJECT, Grid, until
+from trivet.branches.state import BranchEnvironment
 from trivet.errors import InputError
-from trivet.integration.state import BranchEnvironment
 
 TRIVET = str(Path(sys.executable).with_name("trivet"))
 

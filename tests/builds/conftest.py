@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.build.applications import read
-from trivet.build import BuildSettings, Release, Store, build, tree_of_directory
+from trivet.release.build import BuildSettings, Release, Store, build, tree_of_directory
 
 NAMESPACE = "trivet-repository"
 # Of RFC 2544, for tests: no machine has them.

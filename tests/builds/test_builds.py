@@ -20,7 +20,7 @@ import pytest
 
 from tests.builds.conftest import Site
 from tests.unit.build.applications import write_project
-from trivet.build import BuildError, Release
+from trivet.release.build import BuildError, Release
 
 pytestmark = pytest.mark.usefixtures("builders")
 
@@ -271,7 +271,7 @@ import sys
 from pathlib import Path
 sys.path[:0] = [{root!r}, {source!r}]
 from tests.builds.conftest import Site
-from trivet.build import BuildSettings, Store
+from trivet.release.build import BuildSettings, Store
 place = Path({place!r})
 site = Site(Store(place / "store"), BuildSettings(project=place.name, network=False, cache=place / "cache"))
 site.build(place / "project")

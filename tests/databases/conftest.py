@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
-from trivet.scratch import ScratchDatabase
-from trivet.services.backup.rows import client
-from trivet.services.database.contract import SOCKET
+from trivet.machines.scratch import ScratchDatabase
+from trivet.node.contracts.database import SOCKET
+from trivet.node.services.backup.rows import client
 
 
 @dataclass

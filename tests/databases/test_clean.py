@@ -9,11 +9,11 @@ import pytest
 
 from tests.databases.conftest import Begin, Scratch
 from trivet.api.sync import cleaning_rules
+from trivet.changes.sync.clean import check_addresses, clean
+from trivet.changes.sync.exchange import Contents, contents_question, exchange
+from trivet.changes.sync.schema import broken_views
+from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError
-from trivet.sync.clean import check_addresses, clean
-from trivet.sync.exchange import Contents, contents_question, exchange
-from trivet.sync.schema import broken_views
-from trivet.sync.target import TargetDatabase
 
 PEOPLE = """
 CREATE DATABASE data; USE data;

@@ -9,9 +9,9 @@ import pytest
 
 from tests.databases.conftest import Begin, Server
 from tests.databases.ugly import LARGE_ROW, SHOP, VALUES
-from trivet.node.errors import AgentError
-from trivet.services.backup import exchange as module
-from trivet.services.backup.exchange import exchange, load_beside
+from trivet.node.common.errors import AgentError
+from trivet.node.services.backup import exchange as module
+from trivet.node.services.backup.exchange import exchange, load_beside
 
 EVERYTHING = ("--routines", "--events", "--dump-history")
 

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from tests.databases.conftest import Begin
-from trivet.node.errors import AgentError
-from trivet.services.backup.intact import intact, lead_on
-from trivet.services.backup.restored import Restored
+from trivet.node.common.errors import AgentError
+from trivet.node.services.backup.intact import intact, lead_on
+from trivet.node.services.backup.restored import Restored
 
 LATEST = float("inf")
 

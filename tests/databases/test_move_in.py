@@ -22,11 +22,11 @@ from trivet.api.dumps import without_definers
 from trivet.api.inside import Inside
 from trivet.api.load import Load
 from trivet.api.upload import Uploaded, upload
+from trivet.changes.sync.foreign import ForeignDump
+from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, RemoteError
-from trivet.remote import NodeCommand
-from trivet.services.application.shell import CLIENTS
-from trivet.sync.foreign import ForeignDump
-from trivet.sync.target import TargetDatabase
+from trivet.machines.remote import NodeCommand
+from trivet.node.services.application.shell import CLIENTS
 
 OLD = r"""
 CREATE DATABASE main; USE main;

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.application.sql import Database, script
-from trivet.services.application.upgrade import rehearsal
-from trivet.services.application.upgrade.pending import Statement
+from trivet.node.common.errors import AgentError
+from trivet.node.services.application.sql import Database, script
+from trivet.node.services.application.upgrade import rehearsal
+from trivet.node.services.application.upgrade.pending import Statement
 
 TABLE = """(id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(40) COMMENT 'it''s,\\n`x`', data BLOB, parent INT,
   FOREIGN KEY (parent) REFERENCES parent (id))"""

@@ -15,8 +15,8 @@ from typing import Any
 
 from trivet.api import Environment, measured
 from trivet.api.measure import PATIENCE_SECONDS
+from trivet.changes.report.figures import customers
 from trivet.probe import ProbeReport
-from trivet.report.figures import customers
 from trivet.results import ResultKind, leave
 
 RATE = 50.0

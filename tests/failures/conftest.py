@@ -15,7 +15,7 @@ import pytest
 
 from tests.failures.commands import healthy, trivet
 from trivet.api import Environment
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
 
 HEALTHY_SECONDS = 300

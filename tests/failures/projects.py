@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from tests.failures.commands import on
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 
 PAGE = "templates/home.phtml"
 SCHEMA = "src/Setup/Schema.php"

@@ -15,9 +15,9 @@ import pytest
 from tests.failures.commands import Run, healthy, incus, measure, on, record, sizes
 from trivet.api import Environment
 from trivet.chaos.ground import LabGround
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
+from trivet.node.contracts.contract import Terms
 from trivet.probe import ProbeReport
-from trivet.services.contract import Terms
 
 BIG, SMALL = "12", "6"
 NETWORK_LOST_SECONDS = 60

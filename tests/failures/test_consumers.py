@@ -12,7 +12,7 @@ from typing import Any
 
 from tests.failures.commands import Run, healthy, measure, on, record
 from trivet.api import Environment
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
 
 CONSUMERS = 4

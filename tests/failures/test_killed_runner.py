@@ -9,8 +9,8 @@ import time
 
 from tests.failures.commands import Run, children, healthy, measure, record, sizes
 from trivet.api import Environment
-from trivet.lab import LabState
-from trivet.run.lease import LEASE_SECONDS, RENEW_SECONDS
+from trivet.changes.run.lease import LEASE_SECONDS, RENEW_SECONDS
+from trivet.machines.lab import LabState
 
 KILLED_IN = {
     "drain": 0.3,

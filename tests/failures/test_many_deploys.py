@@ -13,7 +13,7 @@ from tests.failures.commands import Run, healthy, incus, measure, on, record
 from tests.failures.projects import change_page, change_schema, leaves_nothing, serving
 from trivet.api import Environment
 from trivet.api.deploy import PATIENCE_SECONDS
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 
 DEPLOYS = 10
 KEPT = 6

@@ -16,12 +16,12 @@ import yaml
 
 from tests.failures.commands import Run, healthy, incus, on, trivet
 from tests.failures.messages import Load, Login, fetch, send
-from trivet.ansible import load_environment
-from trivet.ansible.secrets import secrets_file
-from trivet.ansible.settings import ansible_environment
-from trivet.lab import LabState
+from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.secrets import secrets_file
+from trivet.machines.ansible.settings import ansible_environment
+from trivet.machines.lab import LabState
+from trivet.machines.remote.login import ssh_command
 from trivet.model.environment import Node
-from trivet.remote.login import ssh_command
 
 PORT = 5672
 RATE = 50.0

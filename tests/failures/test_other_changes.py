@@ -7,7 +7,7 @@ import json
 
 from tests.failures.commands import Run, healthy, incus, measure, on, record
 from trivet.api import Environment
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.probe import ProbeReport
 
 PACKAGE = "trivet-failures-example"

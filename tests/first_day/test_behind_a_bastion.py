@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from tests.first_day.machines import LOGIN, PORT, configuration_of_ssh, make_fresh, run
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
 
 PASSWORD = "open sesame"

@@ -17,7 +17,7 @@ import pytest
 from tests.failures.commands import on, trivet
 from tests.foreign.client import Wiki
 from trivet.api import Environment
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.paths import collection_root
 
 

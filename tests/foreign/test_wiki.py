@@ -19,9 +19,9 @@ from tests.failures.commands import healthy, on
 from tests.foreign.client import Wiki, picture
 from trivet.api import Environment, measured
 from trivet.api.deploy import PATIENCE_SECONDS, DeployReport, Deploys, Source, ready
-from trivet.lab import LabState
+from trivet.changes.report.figures import customers
+from trivet.machines.lab import LabState
 from trivet.probe import ProbeReport
-from trivet.report.figures import customers
 from trivet.results import ResultKind, leave
 
 RATE = 4.0

@@ -21,9 +21,9 @@ import pytest
 
 from tests.failures.commands import incus, trivet
 from tests.push.clones import Clone
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
+from trivet.node.contracts.web import NGINX_PORT
 from trivet.paths import collection_root, labs_directory
-from trivet.services.web.contract import NGINX_PORT
 
 SECONDS = 900
 

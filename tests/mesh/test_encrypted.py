@@ -16,10 +16,10 @@ from pathlib import Path
 import pytest
 
 from tests.failures.commands import Run, healthy, incus, on, record, trivet
-from trivet.ansible import load_environment
-from trivet.ansible.secrets import read_vault, secrets_file, write_vault
 from trivet.api import Environment, measured
-from trivet.lab import LabState
+from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.secrets import read_vault, secrets_file, write_vault
+from trivet.machines.lab import LabState
 from trivet.paths import labs_directory
 from trivet.results import ResultKind, leave
 

@@ -14,9 +14,9 @@ from typing import Any
 
 from tests.power.machine import Machine, network, within
 from tests.templates.conftest import Environment
-from trivet.grid.shell import run
-from trivet.health.config import NODE_FILE, Member
-from trivet.services.database.election import MemberReport, Outcome, elect, recovers_itself
+from trivet.containers.shell import run
+from trivet.node.health.config import NODE_FILE, Member
+from trivet.node.services.database.election import MemberReport, Outcome, elect, recovers_itself
 
 SMALL = {"database_buffer_pool_mib": 32, "database_gcache_mib": 16, "database_redo_log_mib": 16}
 SHOP = """

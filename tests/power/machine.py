@@ -19,7 +19,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from trivet.grid.shell import run
+from trivet.containers.shell import run
 
 CHECKOUT = Path(__file__).resolve().parents[2]
 SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2

@@ -14,17 +14,17 @@ import traceback
 from pathlib import Path
 from typing import Any
 
-from trivet.health.config import MARIADB_DIRECTORY, NodeConfig
-from trivet.health.external import Deadline, NoAnswer
-from trivet.node.command import run_command
-from trivet.services.backup import binary_logs, make, restore
-from trivet.services.backup.catalogue import LATEST
-from trivet.services.backup.contract import DIRECTORY
-from trivet.services.backup.notes import Notes
-from trivet.services.backup.settings import Settings
-from trivet.services.backup.store import Store
-from trivet.services.database import collect, command, server
-from trivet.services.database.election import MemberReport
+from trivet.node.common.command import run_command
+from trivet.node.contracts.backup import DIRECTORY
+from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
+from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.services.backup import binary_logs, make, restore
+from trivet.node.services.backup.catalogue import LATEST
+from trivet.node.services.backup.notes import Notes
+from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.store import Store
+from trivet.node.services.database import collect, command, server
+from trivet.node.services.database.election import MemberReport
 
 NODE = NodeConfig.load()
 SETTINGS = Settings(NODE.environment, "/outside/store", "not-a-secret")

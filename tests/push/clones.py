@@ -7,7 +7,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 
 PUSH_SECONDS = 900
 

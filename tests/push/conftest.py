@@ -14,7 +14,7 @@ import pytest
 
 from tests.failures.commands import trivet
 from tests.push.clones import Clone
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.paths import collection_root, labs_directory
 
 

@@ -15,7 +15,7 @@ from tests.failures.commands import incus, trivet
 from tests.push.clones import PUSH_SECONDS, Clone
 from tests.push.conftest import cloned
 from tests.push.test_push import MARK, shown
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 
 PROJECTS = """\
 ---

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 import trivet
-from trivet.agent import archive
-from trivet.scratch import EXCHANGE, ScratchDatabase, image_of, scratch_database
+from trivet.machines.scratch import EXCHANGE, ScratchDatabase, image_of, scratch_database
+from trivet.node.agent import archive
 
 SERVER = """
 set -e
@@ -39,8 +39,8 @@ LOOK = f"""
 import json, shutil, sys
 from pathlib import Path
 sys.path.insert(0, "{EXCHANGE}/agent.pyz")
-from trivet.node.errors import AgentError
-from trivet.services.backup.intact import intact
+from trivet.node.common.errors import AgentError
+from trivet.node.services.backup.intact import intact
 copies = Path("/tmp/copies")
 shutil.rmtree(copies, ignore_errors=True)
 copies.mkdir()

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from trivet.scratch import ScratchDatabase, scratch_database
-from trivet.services.application.shell import CLIENTS, FRAGMENT_BYTES
+from trivet.machines.scratch import ScratchDatabase, scratch_database
+from trivet.node.services.application.shell import CLIENTS, FRAGMENT_BYTES
 
 SOCKET = "/run/mysqld/member.sock"
 MEMBER = f"""

@@ -12,14 +12,14 @@ from pathlib import Path
 import pytest
 
 from trivet.errors import GridError
-from trivet.scratch import EXCHANGE, ScratchDatabase, scratch_database
+from trivet.machines.scratch import EXCHANGE, ScratchDatabase, scratch_database
 
 LABEL = "test-scratch"
 ROOT = Path(__file__).parents[2]
 PROGRAM = f"""
 import sys, time
 sys.path.insert(0, {str(ROOT / "src")!r})
-from trivet.scratch import scratch_database
+from trivet.machines.scratch import scratch_database
 with scratch_database(print, label={LABEL!r}) as server:
     print("ready", flush=True)
     time.sleep(1000)

@@ -19,11 +19,11 @@ import pytest
 from trivet.api import sync
 from trivet.api.inside import DumpChoice, Inside
 from trivet.api.sync import SyncPlan, _Sync, cleaning_rules
+from trivet.changes.run.recorded import Recorded
+from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, TrivetError
-from trivet.run.recorded import Recorded
-from trivet.scratch import ScratchDatabase, scratch_database
-from trivet.services.registry import terms_of
-from trivet.sync.target import TargetDatabase
+from trivet.machines.scratch import ScratchDatabase, scratch_database
+from trivet.node.contracts.registry import terms_of
 
 RULES = """
 like: magento

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from trivet.services.backup import store as module
-from trivet.services.backup import stored
-from trivet.services.backup.settings import Settings
-from trivet.services.backup.store import Store
+from trivet.node.services.backup import store as module
+from trivet.node.services.backup import stored
+from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.store import Store
 
 
 @pytest.fixture

@@ -14,14 +14,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.backup import files as files_module
-from trivet.services.backup import store as module
-from trivet.services.backup.files import copy_files
-from trivet.services.backup.restore import restore_files
-from trivet.services.backup.settings import Settings
-from trivet.services.backup.store import PRUNING, Store
-from trivet.services.files.contract import MOUNT
+from trivet.node.common.errors import AgentError
+from trivet.node.contracts.files import MOUNT
+from trivet.node.services.backup import files as files_module
+from trivet.node.services.backup import store as module
+from trivet.node.services.backup.files import copy_files
+from trivet.node.services.backup.restore import restore_files
+from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.store import PRUNING, Store
 
 TAGS = {"backup": "a", "part": "files"}
 NAMES = ("bild\x85.jpg", "a\u2028b", "two\nlines", "a[1]*?.jpg", "back\\slash", "umläut", "-option", " ")

@@ -18,11 +18,11 @@ from typing import Any
 
 import pytest
 
-from trivet.grid.machine import CACHE_DIRECTORY
-from trivet.node.errors import AgentError
-from trivet.services.backup import store as module
-from trivet.services.backup.settings import Settings
-from trivet.services.backup.store import Store
+from trivet.containers.machine import CACHE_DIRECTORY
+from trivet.node.common.errors import AgentError
+from trivet.node.services.backup import store as module
+from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.store import Store
 
 S3_SERVER = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
 BUILD_SECONDS = 900

@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.backup import make, stored
-from trivet.services.backup.catalogue import DAY, Backup, Database, Files, Proof
-from trivet.services.backup.settings import Settings
-from trivet.services.backup.store import Store
+from trivet.node.common.errors import AgentError
+from trivet.node.services.backup import make, stored
+from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Proof
+from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.store import Store
 
 LATER = 2.1 * DAY
 """After so long, what a backup left that was broken off goes."""

@@ -19,7 +19,7 @@ import yaml
 from tests.failures.commands import healthy, on, record, trivet
 from trivet.api import Environment, measured
 from trivet.api.shop import shop_for
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
 from trivet.probe.failures import FailureKind
 

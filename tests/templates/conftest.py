@@ -22,12 +22,12 @@ from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 
 from tests.templates.daemons import Daemons
-from trivet.ansible import load_environment
-from trivet.ansible.secrets import PLATFORM_SECRETS
+from trivet.changes.scaling.record import Progress, Record, WebHost
+from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.secrets import PLATFORM_SECRETS
+from trivet.node.contracts.debian import BOOKWORM, TRIXIE, Release
+from trivet.node.contracts.registry import CONTRACTS
 from trivet.paths import collections_path
-from trivet.scaling.record import Progress, Record, WebHost
-from trivet.services.debian import BOOKWORM, TRIXIE, Release
-from trivet.services.registry import CONTRACTS
 
 init_plugin_loader(collections_path().split(":"))
 

@@ -16,9 +16,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from trivet.grid.image import MMDEBSTRAP
-from trivet.grid.machine import CACHE_DIRECTORY, debian_mirror
-from trivet.grid.shell import run
+from trivet.containers.image import MMDEBSTRAP
+from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror
+from trivet.containers.shell import run
 
 BUILD_SECONDS = 900
 CHECK_SECONDS = 60

@@ -14,11 +14,11 @@ from typing import Any
 
 import pika
 
-from trivet.health.external import NoAnswer
-from trivet.services.rabbitmq import questions
-from trivet.services.rabbitmq.broker import Broker, Refused
-from trivet.services.rabbitmq.dead_letters import NAME
-from trivet.services.rabbitmq.definitions import Definitions
+from trivet.node.health.external import NoAnswer
+from trivet.node.services.rabbitmq import questions
+from trivet.node.services.rabbitmq.broker import Broker, Refused
+from trivet.node.services.rabbitmq.dead_letters import NAME
+from trivet.node.services.rabbitmq.definitions import Definitions
 
 BROKER = Broker(f"rabbit@{sys.argv[1]}")
 ADDRESS = sys.argv[2]

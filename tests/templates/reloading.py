@@ -16,10 +16,10 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from trivet.health.config import NodeConfig
-from trivet.node.errors import AgentError
-from trivet.services.proxy import command
-from trivet.services.proxy.haproxy import Runtime, former_workers
+from trivet.node.common.errors import AgentError
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.proxy import command
+from trivet.node.services.proxy.haproxy import Runtime, former_workers
 
 FIRST, SECOND, THIRD = NodeConfig.load().members
 WRITER, READER = 3306, 3304

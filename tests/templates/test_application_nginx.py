@@ -20,13 +20,13 @@ import pytest
 
 from tests.templates.daemons import Daemons
 from tests.templates.fastcgi import responder
-from trivet.health.http import exchange
-from trivet.project import Project, check
-from trivet.runtime import nginx, routes
-from trivet.runtime.places import Places
-from trivet.services.application import web
-from trivet.services.application.contract import SOCKETS
-from trivet.services.application.instance import Instance
+from trivet.node.contracts.application import SOCKETS
+from trivet.node.health.http import exchange
+from trivet.node.services.application import web
+from trivet.node.services.application.instance import Instance
+from trivet.release.project import Project, check
+from trivet.release.runtime import nginx, routes
+from trivet.release.runtime.places import Places
 
 SETS = Path(__file__).parents[1] / "unit" / "project" / "cloud-files"
 CONFIGURATION = """pid {base}/nginx.pid;

@@ -11,7 +11,7 @@ import pytest
 
 from tests.templates.daemons import Daemons
 from tests.templates.test_application_nginx import SETS, Site, project
-from trivet.runtime.php import LOGS, ini, pool
+from trivet.release.runtime.php import LOGS, ini, pool
 
 SIZES = "pm = static\npm.max_children = 4\nrequest_slowlog_timeout = 10s\n"
 

@@ -15,14 +15,14 @@ import pytest
 from tests.templates.conftest import Environment
 from tests.templates.daemons import Daemons
 from tests.templates.test_application_nginx import Answer, Site, serving
-from trivet.health.config import NodeConfig
-from trivet.project import Project, check
-from trivet.runtime import nginx
-from trivet.runtime.sites import sites
-from trivet.services.application import web
-from trivet.services.application.instance import Instance
-from trivet.services.contract import Terms
-from trivet.services.web.contract import NGINX_PORT
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.application import web
+from trivet.node.services.application.instance import Instance
+from trivet.release.project import Project, check
+from trivet.release.runtime import nginx
+from trivet.release.runtime.sites import sites
 
 ADDRESS = "127.0.0.3"
 APPLICATION = """name: shop

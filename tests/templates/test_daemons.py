@@ -10,7 +10,7 @@ import pytest
 
 from tests.templates.conftest import SECRETS, Environment, Written
 from tests.templates.daemons import Daemons
-from trivet.services.proxy.hold import REQUEST_SECONDS
+from trivet.node.services.proxy.hold import REQUEST_SECONDS
 
 CHECKED = {
     "base": {"/etc/nftables.conf"},

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from tests.templates.conftest import ROOT, Environment
-from trivet.health.config import NODE_FILE
-from trivet.services.gateway.contract import HAPROXY_FILE, HAPROXY_MASTER_SOCKET
-from trivet.services.proxy.former_sessions import OF_REQUESTS
-from trivet.services.registry import BACKENDS
+from trivet.node.contracts.gateway import HAPROXY_FILE, HAPROXY_MASTER_SOCKET
+from trivet.node.contracts.registry import BACKENDS
+from trivet.node.health.config import NODE_FILE
+from trivet.node.services.proxy.former_sessions import OF_REQUESTS
 
 FOLDER = "/tmp/reloading"
 COMMAND = f"""set -e
@@ -25,7 +25,7 @@ for address in {{others}}; do ip address add $address/24 dev eth0; done
 mariadbd --no-defaults --user=root --datadir=/run/data --port=3307 --skip-grant-tables --skip-name-resolve --skip-ssl \
   --innodb-log-file-size=4M >log 2>&1 &
 until mariadb --no-defaults --skip-ssl --execute 'DO 0' 2>/dev/null; do kill -0 $!; sleep 0.1; done
-python3 -m trivet.agent serve &
+python3 -m trivet.node.agent serve &
 haproxy -W -f {HAPROXY_FILE.default} -p /run/haproxy.pid -S {HAPROXY_MASTER_SOCKET.default} >>log 2>&1 &
 python3 reloading.py || tail -n 30 log >&2"""
 pytestmark = pytest.mark.xdist_group("daemons")

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.grid.shell import run
-from trivet.services.debian import BOOKWORM, TRIXIE, Release
+from trivet.containers.shell import run
+from trivet.node.contracts.debian import BOOKWORM, TRIXIE, Release
 
 pytestmark = pytest.mark.xdist_group("daemons")
 

@@ -6,19 +6,19 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from trivet.health.config import NodeConfig
-from trivet.health.facts import Drain, Flag, HostFacts, LeaseMode, NodeFacts, Vote, by_name
-from trivet.node.symptom import View
-from trivet.services.application.facts import ApplicationFacts
-from trivet.services.database.election import MemberReport
-from trivet.services.database.facts import DatabaseFacts
-from trivet.services.files.facts import BrickHeal, FilesFacts
-from trivet.services.gateway.facts import GatewayFacts
-from trivet.services.proxy.facts import ProxiesFacts, ProxyServer
-from trivet.services.redis.contract import INSTANCES
-from trivet.services.redis.facts import RedisFacts, RedisInstance, SentinelView
-from trivet.services.search.facts import SearchFacts
-from trivet.services.web.facts import Page, WebFacts
+from trivet.node.common.symptom import View
+from trivet.node.contracts.redis import INSTANCES
+from trivet.node.health.config import NodeConfig
+from trivet.node.health.facts import Drain, Flag, HostFacts, LeaseMode, NodeFacts, Vote, by_name
+from trivet.node.services.application.facts import ApplicationFacts
+from trivet.node.services.database.election import MemberReport
+from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.files.facts import BrickHeal, FilesFacts
+from trivet.node.services.gateway.facts import GatewayFacts
+from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
+from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
+from trivet.node.services.search.facts import SearchFacts
+from trivet.node.services.web.facts import Page, WebFacts
 
 NAMES = ("n1", "n2", "n3")
 UUID = "7d1a3c52-0a6e-11ef-9f3e-0242ac120002"

@@ -14,8 +14,8 @@ import pytest
 from tests.failures.commands import Run, healthy, on, record, trivet
 from trivet.api import Environment, measured
 from trivet.api.shop import shop_for
-from trivet.lab import LabState
-from trivet.services.debian import BOOKWORM, TRIXIE
+from trivet.machines.lab import LabState
+from trivet.node.contracts.debian import BOOKWORM, TRIXIE
 
 RATE = 35.0
 NODE_SECONDS = 1800.0

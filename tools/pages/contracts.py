@@ -6,8 +6,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from trivet.services.contract import Days, Listen, Name, NameBy, Peer, Place, Port, Term
-from trivet.services.registry import BACKENDS, CONTRACTS, SETTINGS
+from trivet.node.contracts.contract import Days, Listen, Name, NameBy, Peer, Place, Port, Term
+from trivet.node.contracts.registry import BACKENDS, CONTRACTS, SETTINGS
 
 WHO = {
     Peer.PUBLIC: "everybody",

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from pages.contracts import table
-from trivet.services import former
+from trivet.node.contracts import former
 
 
 def variables() -> str:

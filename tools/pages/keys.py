@@ -6,9 +6,9 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from pages.contracts import table
-from trivet.project.cleaning import METHODS
-from trivet.project.keys import FILES
-from trivet.project.stages import VARIABLES
+from trivet.release.project.cleaning import METHODS
+from trivet.release.project.keys import FILES
+from trivet.release.project.stages import VARIABLES
 
 
 def project_keys(file: str) -> str:

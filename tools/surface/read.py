@@ -187,7 +187,7 @@ def words(root: Path) -> Iterator[Item]:
 @PARTS.append
 def agent_commands(root: Path) -> Iterator[Item]:
     """Those of ``trivet-agent`` on a node, by what argparse has of them."""
-    parser = importlib.import_module("trivet.agent.commands").build_parser()
+    parser = importlib.import_module("trivet.node.agent.commands").build_parser()
     yield from _parser(parser, "trivet-agent")
 
 
@@ -540,7 +540,7 @@ def _verbs(root: Path, role: Path) -> list[str]:
 def settings(root: Path) -> Iterator[Item]:
     """Settings of the services that an inventory may have."""
     try:
-        registry = importlib.import_module("trivet.services.registry")
+        registry = importlib.import_module("trivet.node.contracts.registry")
     except ModuleNotFoundError:
         return
     standard = registry.settings_of(registry.terms_of({}))
@@ -565,7 +565,7 @@ def inner_keys(root: Path) -> Iterator[Item]:
     with contextlib.suppress(ModuleNotFoundError):
         for name in importlib.import_module("trivet.model.projects").KEYS:
             yield {"kind": "key", "name": f"trivet_projects.*.{name}"}
-        for file, groups in importlib.import_module("trivet.project.keys").FILES.items():
+        for file, groups in importlib.import_module("trivet.release.project.keys").FILES.items():
             for group in groups:
                 for key in group.keys:
                     path = ".".join(filter(None, (group.path, key.name)))

@@ -17,9 +17,9 @@ import pytest
 import yaml
 from testinfra.host import Host
 
-from trivet.lab import LabState
-from trivet.services.contract import Peer
-from trivet.services.registry import BACKENDS, opened, settings_of, terms_of
+from trivet.machines.lab import LabState
+from trivet.node.contracts.contract import Peer
+from trivet.node.contracts.registry import BACKENDS, opened, settings_of, terms_of
 
 VARIABLES = Path(__file__).parents[1] / "inventory/group_vars/all/alternative.yml"
 SET: dict[str, Any] = yaml.safe_load(VARIABLES.read_text(encoding="utf-8"))

@@ -11,7 +11,7 @@ import uuid
 
 from testinfra.host import Host
 
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 
 
 def sql(node: Host, statement: str, port: int | None = None) -> list[str]:

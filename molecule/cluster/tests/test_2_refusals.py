@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from trivet.ansible.settings import ansible_environment
-from trivet.lab import LabState
-from trivet.run.directories import journals_directory
+from trivet.changes.run.directories import journals_directory
+from trivet.machines.ansible.settings import ansible_environment
+from trivet.machines.lab import LabState
 
 
 def trivet(*words: str, timeout: float = 120) -> subprocess.CompletedProcess[str]:

@@ -12,7 +12,7 @@ import urllib.request
 
 from testinfra.host import Host
 
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 
 BACK_SECONDS = 180
 WRITTEN_MEANWHILE = (

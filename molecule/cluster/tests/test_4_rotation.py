@@ -10,10 +10,10 @@ import pytest
 from testinfra.host import Host
 
 from trivet.api import Environment, measured
-from trivet.lab import Lab, LabState
+from trivet.changes.run.directories import reports_directory
+from trivet.machines.lab import Lab, LabState
+from trivet.node.contracts.gateway import CERTIFICATE_FILE
 from trivet.paths import state_directory
-from trivet.run.directories import reports_directory
-from trivet.services.gateway.contract import CERTIFICATE_FILE
 
 LEAST_REQUESTS = 5000
 RATE = 35.0

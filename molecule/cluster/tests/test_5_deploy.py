@@ -12,13 +12,13 @@ import pytest
 from testinfra.host import Host
 
 from tests.deploying import RATE, answered, deploy, edit, leaves_nothing, serving, under_load
-from trivet.ansible import load_environment
 from trivet.api import measured
 from trivet.api.deploy import DeployReport, Deploys
 from trivet.errors import TrivetError
-from trivet.lab import LabState
+from trivet.machines.ansible import load_environment
+from trivet.machines.lab import LabState
 from trivet.model import Environment
-from trivet.services.debian import Release
+from trivet.node.contracts.debian import Release
 
 LONGEST_MS = 2000.0
 """Of one request where nobody is held. How much slower the others are is a figure (docs/performance.md) and no test."""

@@ -11,10 +11,10 @@ import pytest
 from testinfra.host import Host
 
 from tests.deploying import deploy, edit, leaves_nothing, serving, under_load
-from trivet.ansible import load_environment
 from trivet.api.deploy import Deploys
 from trivet.errors import TrivetError
-from trivet.lab import LabState
+from trivet.machines.ansible import load_environment
+from trivet.machines.lab import LabState
 from trivet.model import Environment
 
 RUDE = Path(__file__).parents[3] / "tests" / "applications" / "rude"

@@ -11,12 +11,12 @@ import testinfra
 from testinfra.host import Host
 
 from trivet import api
-from trivet.ansible import load_environment
 from trivet.api import measured
-from trivet.lab import Lab, LabState
+from trivet.changes.scaling import ScaleIn, ScaleOut
+from trivet.machines.ansible import load_environment
+from trivet.machines.lab import Lab, LabState
 from trivet.model import Node
 from trivet.paths import state_directory
-from trivet.scaling import ScaleIn, ScaleOut
 
 pytestmark = pytest.mark.long
 

@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from trivet.ansible import load_environment
 from trivet.api import measured
 from trivet.api.backups import Aim, Backup, Restore, Wish, create, plan, prove
-from trivet.lab import LabState
+from trivet.machines.ansible import load_environment
+from trivet.machines.lab import LabState
 from trivet.model import Environment
 from trivet.paths import state_directory
 

@@ -16,10 +16,10 @@ from typing import Any
 import pytest
 from testinfra.host import Host
 
-from trivet.ansible import load_environment
 from trivet.api import backups as api
 from trivet.errors import RemoteError
-from trivet.lab import LabState
+from trivet.machines.ansible import load_environment
+from trivet.machines.lab import LabState
 
 pytestmark = pytest.mark.long
 

@@ -10,8 +10,8 @@ import urllib.request
 import pytest
 from testinfra.host import Host
 
-from trivet.lab import LabState
-from trivet.services.debian import RELEASES
+from trivet.machines.lab import LabState
+from trivet.node.contracts.debian import RELEASES
 
 UNITS = (
     "haproxy",

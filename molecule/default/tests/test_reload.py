@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from trivet.lab import LabState
-from trivet.services.registry import BACKENDS
+from trivet.machines.lab import LabState
+from trivet.node.contracts.registry import BACKENDS
 
 pytestmark = pytest.mark.long
 

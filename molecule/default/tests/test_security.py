@@ -14,10 +14,10 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
-from trivet.ansible import load_environment, run_playbook
-from trivet.lab import LabState
+from trivet.machines.ansible import load_environment, run_playbook
+from trivet.machines.lab import LabState
+from trivet.node.contracts.gateway import CERTIFICATE_FILE
 from trivet.paths import labs_directory
-from trivet.services.gateway.contract import CERTIFICATE_FILE
 
 LEAST_HARDENING = 80
 """Of lynis, whose index goes to 100."""

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 
 SECONDS = 300
 

@@ -13,10 +13,10 @@ import pytest
 import yaml
 
 from tests.first_day.machines import LOGIN, PORT, configuration_of_ssh, make_fresh, run
-from trivet.ansible import load_environment
-from trivet.ansible.secrets import secrets_file
-from trivet.lab import LabState
-from trivet.services.search.contract import VERSION
+from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.secrets import secrets_file
+from trivet.machines.lab import LabState
+from trivet.node.contracts.search import VERSION
 
 PASSWORD = "open sesame"
 HOST_ADDRESS, NODE_ADDRESS = "fd00:7219::1", "fd00:7219::11"

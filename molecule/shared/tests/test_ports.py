@@ -14,13 +14,13 @@ from xml.etree import ElementTree
 import pytest
 from testinfra.host import Host
 
-from trivet.ansible import load_environment
-from trivet.lab import LabState
-from trivet.services.contract import Listen, Peer, Port, Terms
-from trivet.services.database.contract import IST_PORT, SST_PORT
-from trivet.services.files.contract import BRICK_PORTS
-from trivet.services.host.contract import MAIL_PORT
-from trivet.services.registry import CONTRACTS, opened
+from trivet.machines.ansible import load_environment
+from trivet.machines.lab import LabState
+from trivet.node.contracts.contract import Listen, Peer, Port, Terms
+from trivet.node.contracts.database import IST_PORT, SST_PORT
+from trivet.node.contracts.files import BRICK_PORTS
+from trivet.node.contracts.host import MAIL_PORT
+from trivet.node.contracts.registry import CONTRACTS, opened
 
 NMAP = "nmap -sS -sU -n -Pn --max-retries 1 -oX -"
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get --quiet=2 --yes --no-install-recommends install nmap"

@@ -7,7 +7,7 @@ argument_specs:
       - One VRRP instance of keepalived for each gateway address, by unicast between the nodes. Each address has a home node, which has the highest
         priority; an address never moves by itself while its holder is well (C(nopreempt)).
       - Every node has every gateway address on C(lo) and does not answer ARP for it there, so that it can serve forwarded connections before
-        it holds the address. The choreography of a move is told in C(src/trivet/services/gateway/command.py).
+        it holds the address. The choreography of a move is told in C(src/trivet/node/services/gateway/command.py).
       - HAProxy must be started before this role.
     options: &options
       gateway_packages:

@@ -7,7 +7,6 @@
 
 from __future__ import annotations
 
-from trivet.ansible import PlaybookEvent, known_environments, load_environment
 from trivet.api.agents import pause, resume
 from trivet.api.builds import build_release, clear_build_cache, prepare_for_builds
 from trivet.api.clean import clean, left_behind
@@ -19,11 +18,12 @@ from trivet.api.measure import measured, reported
 from trivet.api.recover import plan as plan_recovery
 from trivet.api.recover import recover
 from trivet.api.runs import run_details, runs
-from trivet.build import BuildSettings, Release, Tree, tree_of_directory
+from trivet.changes.report import trivet_version
 from trivet.chaos import run_chaos
-from trivet.project import Project, ProjectFinding
-from trivet.project import check as check_project
-from trivet.report import trivet_version
+from trivet.machines.ansible import PlaybookEvent, known_environments, load_environment
+from trivet.release.build import BuildSettings, Release, Tree, tree_of_directory
+from trivet.release.project import Project, ProjectFinding
+from trivet.release.project import check as check_project
 
 __all__ = [
     "BuildSettings",

@@ -6,13 +6,13 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from trivet.ansible import load_environment
 from trivet.api.integration import here, inventory_of, is_branch, named
+from trivet.branches.names import environment_id
 from trivet.errors import InputError, RemoteError
-from trivet.integration.names import environment_id
+from trivet.machines.ansible import load_environment
+from trivet.machines.remote import Nodes
 from trivet.push.activity import activities, log_of, to_dict
 from trivet.push.settings import ACTIVITIES
-from trivet.remote import Nodes
 
 __all__ = ["listed", "log"]
 

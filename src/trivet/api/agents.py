@@ -7,8 +7,8 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from trivet.errors import RemoteError
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.remote import Nodes
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,13 +7,13 @@
 
 from __future__ import annotations
 
-from trivet.backup import backups
-from trivet.backup.backups import Listing, create, forget, need_backups, stop
-from trivet.backup.prove import prove, prove_next
-from trivet.backup.restore import Aim, Restore, RestorePlan, RestoreReport, Wish, plan
+from trivet.changes.backup import backups
+from trivet.changes.backup.backups import Listing, create, forget, need_backups, stop
+from trivet.changes.backup.prove import prove, prove_next
+from trivet.changes.backup.restore import Aim, Restore, RestorePlan, RestoreReport, Wish, plan
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.remote import Nodes
-from trivet.services.backup.catalogue import LATEST, Backup, Proof
+from trivet.node.services.backup.catalogue import LATEST, Backup, Proof
 
 __all__ = [
     "LATEST",

@@ -3,12 +3,12 @@
 
 from __future__ import annotations
 
-from trivet.ansible import has_inventory, load_environment
-from trivet.ansible.variables import PLAIN, SENSITIVE, given
-from trivet.build import BuildSettings
+from trivet.machines.ansible import has_inventory, load_environment
+from trivet.machines.ansible.variables import PLAIN, SENSITIVE, given
 from trivet.model import Environment
-from trivet.project.variables import for_builds
 from trivet.push.settings import FILE, read_settings
+from trivet.release.build import BuildSettings
+from trivet.release.project.variables import for_builds
 
 
 def build_settings(environment: Environment, project: str = "") -> BuildSettings:

@@ -6,15 +6,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from trivet.build import BuildSettings, Release, Store, Tree, build
-from trivet.build import clear_cache as _clear_cache
-from trivet.build.builder import PACKAGES
-from trivet.deploy.source import keep_project
+from trivet.changes.deploy.source import keep_project
+from trivet.containers import machine
 from trivet.errors import InputError
-from trivet.grid import machine
 from trivet.paths import releases_directory
-from trivet.project import Project
-from trivet.project.application import Application
+from trivet.release.build import BuildSettings, Release, Store, Tree, build
+from trivet.release.build import clear_cache as _clear_cache
+from trivet.release.build.builder import PACKAGES
+from trivet.release.project import Project
+from trivet.release.project.application import Application
 
 
 def build_release(

@@ -10,12 +10,12 @@
 from __future__ import annotations
 
 from trivet.api.measure import measured, reported
-from trivet.rotation.change import WHAT_HAPPENS as ROTATION_STEPS
-from trivet.rotation.change import Change, Kind
-from trivet.rotation.engine import RotationReport
-from trivet.rotation.plan import Plan, Refusal
-from trivet.rotation.rotations import Rotations, refuse
-from trivet.run.events import (
+from trivet.changes.rotation.change import WHAT_HAPPENS as ROTATION_STEPS
+from trivet.changes.rotation.change import Change, Kind
+from trivet.changes.rotation.engine import RotationReport
+from trivet.changes.rotation.plan import Plan, Refusal
+from trivet.changes.rotation.rotations import Rotations, refuse
+from trivet.changes.run.events import (
     Event,
     LeaseTold,
     Listener,
@@ -29,11 +29,11 @@ from trivet.run.events import (
     StepBegan,
     StepEnded,
 )
-from trivet.run.lease import run_owner
-from trivet.run.stop import StopRequest
-from trivet.scaling import ScaleIn, ScaleOut, ScalePlan, ScaleReport
-from trivet.scaling.plan import WHAT_HAPPENS as SCALING_STEPS
-from trivet.scaling.plan import machine_of
+from trivet.changes.run.lease import run_owner
+from trivet.changes.run.stop import StopRequest
+from trivet.changes.scaling import ScaleIn, ScaleOut, ScalePlan, ScaleReport
+from trivet.changes.scaling.plan import WHAT_HAPPENS as SCALING_STEPS
+from trivet.changes.scaling.plan import machine_of
 
 __all__ = [
     "ROTATION_STEPS",

@@ -3,11 +3,11 @@
 
 from __future__ import annotations
 
+from trivet.changes.run.events import Event
 from trivet.chaos import Scenario, chosen, lab_of, run_chaos
 from trivet.chaos.events import Injecting, Mending, RowMade, ScenarioBegan, SuiteNoted, Undone
 from trivet.chaos.row import Row
 from trivet.chaos.table import COLUMNS, cells
-from trivet.run.events import Event
 
 __all__ = [
     "COLUMNS",

@@ -8,11 +8,11 @@ from collections.abc import Iterable
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from trivet.agent.journal import OPEN_STATES, is_change
+from trivet.changes.run.recorded import recorded
 from trivet.errors import InputError, LeaseHeld, RemoteError
+from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Environment, Node
-from trivet.remote import Nodes, RemoteResult
-from trivet.run.recorded import recorded
+from trivet.node.agent.journal import OPEN_STATES, is_change
 
 LIST_SECONDS = 120.0
 """A search cluster without a majority takes its time to say so."""

@@ -8,18 +8,18 @@ import json
 from collections.abc import Sequence
 from typing import Any
 
-from trivet.ansible import ensure_secrets, run_playbook
-from trivet.ansible.playbook import Listener, PlaybookResult
-from trivet.ansible.secrets import check_secrets, secrets_file
-from trivet.doctor import examine, refuse
+from trivet.changes.run.recorded import recorded
 from trivet.errors import InputError
-from trivet.health import formats
-from trivet.health.config import NODE_FILE, given_terms
+from trivet.machines.ansible import ensure_secrets, run_playbook
+from trivet.machines.ansible.playbook import Listener, PlaybookResult
+from trivet.machines.ansible.secrets import check_secrets, secrets_file
+from trivet.machines.doctor import examine, refuse
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.remote import Nodes
-from trivet.run.recorded import recorded
-from trivet.services.host.contract import AGENT_PROGRAM, DEBIAN_RELEASE
-from trivet.services.registry import lasting, settings_of, terms_on
+from trivet.node.contracts.host import AGENT_PROGRAM, DEBIAN_RELEASE
+from trivet.node.contracts.registry import lasting, settings_of, terms_on
+from trivet.node.health import formats
+from trivet.node.health.config import NODE_FILE, given_terms
 
 
 def converge(

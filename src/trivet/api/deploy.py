@@ -8,15 +8,15 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import Any
 
-from trivet.ansible.variables import variables_of
 from trivet.api.build_settings import build_settings
-from trivet.build import BuildSettings, Release, Store
-from trivet.deploy import WHAT_HAPPENS, DeployPlan, DeployReport, Deploys, DeployStep, Source
-from trivet.deploy.compose import Composed
-from trivet.deploy.source import Opened, release_store
-from trivet.deploy.supported import check_database
+from trivet.changes.deploy import WHAT_HAPPENS, DeployPlan, DeployReport, Deploys, DeployStep, Source
+from trivet.changes.deploy.compose import Composed
+from trivet.changes.deploy.source import Opened, release_store
+from trivet.changes.deploy.supported import check_database
+from trivet.machines.ansible.variables import variables_of
 from trivet.model import Environment
-from trivet.services.proxy.hold import REQUEST_SECONDS
+from trivet.node.services.proxy.hold import REQUEST_SECONDS
+from trivet.release.build import BuildSettings, Release, Store
 
 __all__ = [
     "PATIENCE_SECONDS",

@@ -3,10 +3,10 @@
 
 from __future__ import annotations
 
-from trivet.doctor import Examination, Problem
-from trivet.doctor import examine as examine_machines
+from trivet.machines.doctor import Examination, Problem
+from trivet.machines.doctor import examine as examine_machines
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.remote import Nodes
 
 __all__ = ["Examination", "Problem", "examine"]
 

@@ -17,7 +17,7 @@ from typing import IO
 from trivet.api.inside import Sink
 from trivet.errors import InputError
 from trivet.model import Environment
-from trivet.project.routes import PRODUCTION
+from trivet.release.project.routes import PRODUCTION
 
 GZIP, ZSTD = b"\x1f\x8b", b"\x28\xb5\x2f\xfd"
 """How compressed files begin (RFC 1952, RFC 8878)."""

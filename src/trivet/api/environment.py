@@ -7,9 +7,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from trivet import model
-from trivet.ansible import load_environment
-from trivet.ansible.playbook import Listener as PlaybookListener
-from trivet.ansible.playbook import PlaybookResult
 from trivet.api.agents import AgentsAnswer, pause, resume
 from trivet.api.clean import Cleaned, Leftovers, Selection, clean, left_behind
 from trivet.api.converge import converge
@@ -18,15 +15,18 @@ from trivet.api.measure import reported
 from trivet.api.recover import Recovery, RecoveryPlan, Tell, recover
 from trivet.api.recover import plan as plan_recovery
 from trivet.api.runs import SHOWN_RUNS, RunSummary, runs
-from trivet.remote import Nodes, observe
-from trivet.rotation.change import Change, Kind
-from trivet.rotation.engine import RotationReport
-from trivet.rotation.plan import Plan
-from trivet.rotation.rotations import Rotations
-from trivet.run.events import Listener, unheard
-from trivet.run.stop import StopRequest
-from trivet.scaling import ScaleIn, ScaleOut, ScaleReport
-from trivet.verdict.assess import Verdict
+from trivet.changes.rotation.change import Change, Kind
+from trivet.changes.rotation.engine import RotationReport
+from trivet.changes.rotation.plan import Plan
+from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.run.events import Listener, unheard
+from trivet.changes.run.stop import StopRequest
+from trivet.changes.scaling import ScaleIn, ScaleOut, ScaleReport
+from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.playbook import Listener as PlaybookListener
+from trivet.machines.ansible.playbook import PlaybookResult
+from trivet.machines.remote import Nodes, observe
+from trivet.node.verdict.assess import Verdict
 
 
 @dataclass(frozen=True, slots=True)

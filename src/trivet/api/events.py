@@ -7,10 +7,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from trivet.agent.journal import merge
 from trivet.errors import RemoteError
+from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.remote import Nodes
+from trivet.node.agent.journal import merge
 
 Event = dict[str, Any]
 BY_A_RUN = "run"

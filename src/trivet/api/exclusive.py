@@ -7,12 +7,12 @@ import shutil
 import subprocess
 from collections.abc import Callable, Sequence
 
+from trivet.changes.run.lease import HeldLease
+from trivet.changes.run.recorded import recorded
 from trivet.errors import InputError, LeaseHeld
-from trivet.health.facts import LeaseMode
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.remote import Nodes
-from trivet.run.lease import HeldLease
-from trivet.run.recorded import recorded
+from trivet.node.health.facts import LeaseMode
 
 LOOK_SECONDS = 2.0
 END_SECONDS = 30.0

@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from trivet.api.integration import Say, acting, integration_here
+from trivet.branches.evacuation import Evacuation
+from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.errors import ChangeHalted, TrivetError
-from trivet.integration.evacuation import Evacuation
-from trivet.integration.state import ACTIVE, BranchEnvironment
 
 __all__ = ["evacuate", "grid_here", "listed", "loses_data", "replicate", "restore"]
 

@@ -15,11 +15,11 @@ from pathlib import Path
 from typing import IO, Any, Protocol
 
 from trivet.errors import InputError, RemoteError
-from trivet.health.external import silent_end
+from trivet.machines.remote import NodeCommand, Nodes, node_command
 from trivet.model import Environment, Node
-from trivet.project.findings import near
-from trivet.remote import NodeCommand, Nodes, node_command
-from trivet.services.application.shell import NO_RELEASE
+from trivet.node.health.external import silent_end
+from trivet.node.services.application.shell import NO_RELEASE
+from trivet.release.project.findings import near
 from trivet.text import lines_of
 
 AGENT = "trivet-agent"

@@ -13,16 +13,17 @@ from pathlib import Path
 from socket import gethostname
 from typing import Any, TypeVar
 
-from trivet.ansible import has_inventory, load_environment
 from trivet.api.build_settings import project_settings
+from trivet.branches import router
+from trivet.branches.containers import APPLICATION, Containers, client
+from trivet.branches.life import Integration, Settings
+from trivet.branches.live import as_environment
+from trivet.branches.names import environment_id
+from trivet.branches.state import BranchEnvironment
+from trivet.branches.waker import Waker
 from trivet.errors import InputError, RemoteError, TrivetError
-from trivet.integration import router
-from trivet.integration.containers import APPLICATION, Containers, client
-from trivet.integration.life import Integration, Settings
-from trivet.integration.live import as_environment
-from trivet.integration.names import environment_id
-from trivet.integration.state import BranchEnvironment
-from trivet.integration.waker import Waker
+from trivet.machines.ansible import has_inventory, load_environment
+from trivet.machines.remote import NodeCommand, Nodes, node_command
 from trivet.model import Door, Environment, Node
 from trivet.model.people import PERSON_VARIABLE, Administrator, from_variable, to_variable
 from trivet.paths import environments_directory
@@ -32,7 +33,6 @@ from trivet.push.merge import Branches
 from trivet.push.refs import BRANCH, Push
 from trivet.push.refusals import refuse_names
 from trivet.push.settings import ACTIVITIES, FILE, read_settings
-from trivet.remote import NodeCommand, Nodes, node_command
 
 __all__ = [
     "BranchEnvironment",

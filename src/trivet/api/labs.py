@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
-from trivet.ansible import ensure_secrets
-from trivet.grid.machine import CACHE_DIRECTORY
-from trivet.lab import Lab, LabStatus
+from trivet.containers.machine import CACHE_DIRECTORY
+from trivet.machines.ansible import ensure_secrets
+from trivet.machines.lab import Lab, LabStatus
 
 __all__ = ["CACHE_DIRECTORY", "Lab", "LabStatus", "ensure_secrets"]

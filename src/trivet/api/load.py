@@ -12,14 +12,14 @@ from typing import IO
 from trivet.api.dumps import plain, without_definers
 from trivet.api.inside import Inside
 from trivet.api.sync import writer_of
+from trivet.changes.run.recorded import recorded
+from trivet.changes.sync.foreign import ForeignDump
+from trivet.changes.sync.schema import quoted
+from trivet.changes.sync.target import OnNode, TargetDatabase
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
-from trivet.health.facts import LeaseMode
-from trivet.remote import Nodes
-from trivet.run.recorded import recorded
+from trivet.machines.remote import Nodes
+from trivet.node.health.facts import LeaseMode
 from trivet.signals import ended_by_signals, shielded
-from trivet.sync.foreign import ForeignDump
-from trivet.sync.schema import quoted
-from trivet.sync.target import OnNode, TargetDatabase
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,20 +11,20 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from trivet.ansible.variables import set_variable
 from trivet.api.inside import Inside, enter
+from trivet.changes.run.recorded import recorded
+from trivet.changes.sync.domains import PATHS, Setting, moved, moves_of
+from trivet.changes.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
+from trivet.changes.sync.own import SETTINGS
+from trivet.changes.sync.schema import literal, quoted
 from trivet.errors import InputError, RemoteError
-from trivet.health.facts import LeaseMode
+from trivet.machines.ansible.variables import set_variable
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.remote import Nodes
-from trivet.run.recorded import recorded
-from trivet.services.application import magento
-from trivet.services.application.shell import NO_RELEASE
+from trivet.node.health.facts import LeaseMode
+from trivet.node.services.application import magento
+from trivet.node.services.application.shell import NO_RELEASE
 from trivet.signals import ended_by_signals, shielded
-from trivet.sync.domains import PATHS, Setting, moved, moves_of
-from trivet.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
-from trivet.sync.own import SETTINGS
-from trivet.sync.schema import literal, quoted
 
 __all__ = ["VARIABLE", "Address", "Keys", "check_keys", "domains", "given_keys", "set_keys"]
 

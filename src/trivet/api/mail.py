@@ -8,11 +8,11 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from trivet.ansible.secrets import write_vault
 from trivet.errors import InputError, RemoteError
+from trivet.machines.ansible.secrets import write_vault
+from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.remote import Nodes
-from trivet.runtime.mail import PASSWORD, PORT, RELAY, USER
+from trivet.release.runtime.mail import PASSWORD, PORT, RELAY, USER
 
 PASSWORD_FILE = Path("group_vars/all/mail_password.yml")
 """Of an inventory folder: encrypted, and apart from the secrets that Trivet makes itself."""

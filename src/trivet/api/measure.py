@@ -8,15 +8,15 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from typing import TypeVar
 
+from trivet.changes.run.directories import probes_directory
+from trivet.changes.run.events import Event, Listener, Noted, ProbeBegan, ProbeSeen, StepEnded, unheard
+from trivet.changes.run.report import ReportWriter
 from trivet.errors import TrivetError
+from trivet.machines.remote import WebTunnels
 from trivet.model import Environment
 from trivet.probe import BackgroundProbe, LiveFigures, ProbeReport, ProbeSettings, entrances
 from trivet.probe.contracts import DEFAULT
 from trivet.probe.settings import MAXIMUM_IN_FLIGHT
-from trivet.remote import WebTunnels
-from trivet.run.directories import probes_directory
-from trivet.run.events import Event, Listener, Noted, ProbeBegan, ProbeSeen, StepEnded, unheard
-from trivet.run.report import ReportWriter
 
 BEFORE_SECONDS = 30
 AFTER_SECONDS = 10

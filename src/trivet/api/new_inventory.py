@@ -13,8 +13,8 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any
 
-from trivet.ansible import load_environment
 from trivet.errors import InputError
+from trivet.machines.ansible import load_environment
 from trivet.model import Environment
 from trivet.paths import shop_directory
 from trivet.user_input import host, is_ipv4

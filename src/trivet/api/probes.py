@@ -4,9 +4,9 @@
 from __future__ import annotations
 
 from trivet.api.measure import PATIENCE_SECONDS, measured, reported
+from trivet.changes.report.figures import customers
 from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
 from trivet.probe.contracts import CONTRACTS, DEFAULT, contract_named
-from trivet.report.figures import customers
 from trivet.results import ResultKind
 from trivet.results import leave as leave_result
 

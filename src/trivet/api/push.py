@@ -8,22 +8,22 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from trivet.ansible import load_environment
 from trivet.api.build_settings import build_settings
 from trivet.api.deploy import Deploys, Source, planned
 from trivet.api.integration import here
-from trivet.deploy.source import Opened
+from trivet.changes.deploy.source import Opened
+from trivet.changes.rotation.rotations import refuse
+from trivet.changes.run.stop import StopRequest
 from trivet.errors import BuildError, InputError, LeaseHeld, TrivetError
+from trivet.machines.ansible import load_environment
 from trivet.model import Environment
 from trivet.model.people import CONTRIBUTOR, PERSON_VARIABLE, from_variable
 from trivet.push import activity, refusals, repository, words
 from trivet.push.activity import Activity, Record, activities
 from trivet.push.client import Client
+from trivet.push.queue import Queue, overtaken
 from trivet.push.refs import BRANCH, Push, push_of, refs_of
 from trivet.push.settings import ACTIVITIES, CONVERGE, Project, read_settings
-from trivet.push.turn import Queue, overtaken
-from trivet.rotation.rotations import refuse
-from trivet.run.stop import StopRequest
 
 __all__ = ["Client", "ClientGone", "Output", "Record", "pusher", "receive"]
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Recover: the agents' own decisions and acts, led by an operator under the environment's lease.
 
-What is wrong and what is done about it is computed here as every agent computes it (:mod:`trivet.agent.repair`), for
-each node in turn. So an operator's recovery can do nothing that the rules of the agents do not allow, and needs no
+What is wrong and what is done about it is computed here as every agent computes it (:mod:`trivet.node.agent.repair`),
+for each node in turn. So an operator's recovery can do nothing that the rules of the agents do not allow, and needs no
 healer to run.
 """
 
@@ -14,17 +14,17 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from trivet.agent.repair import Decision, Memory, News, Policy, decide, owner, withheld
-from trivet.agent.symptoms import symptoms
+from trivet.changes.run.recorded import Recorded, recorded
 from trivet.errors import InputError, RemoteError, TrivetError
-from trivet.health.config import Member, NodeConfig
-from trivet.health.facts import NodeFacts, Unreachable
+from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment, Node
-from trivet.node.symptom import Remedy, Symptom, View
-from trivet.remote import Nodes, observe
-from trivet.run.recorded import Recorded, recorded
-from trivet.services import former
-from trivet.services.database.election import MemberReport, elect
+from trivet.node.agent.repair import Decision, Memory, News, Policy, decide, owner, withheld
+from trivet.node.agent.symptoms import symptoms
+from trivet.node.common.symptom import Remedy, Symptom, View
+from trivet.node.contracts import former
+from trivet.node.health.config import Member, NodeConfig
+from trivet.node.health.facts import NodeFacts, Unreachable
+from trivet.node.services.database.election import MemberReport, elect
 
 SERVICES = ("database", "redis", "search", "files")
 """What can be named: the words of a verdict."""

@@ -3,9 +3,9 @@
 
 from __future__ import annotations
 
+from trivet.changes.run.runs import RunDetails, RunSummary, list_runs, read_run
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.remote import Nodes
-from trivet.run.runs import RunDetails, RunSummary, list_runs, read_run
 
 __all__ = ["SHOWN_RUNS", "RunDetails", "RunSummary", "run_details", "runs"]
 

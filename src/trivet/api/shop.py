@@ -7,8 +7,8 @@ import re
 import shutil
 from pathlib import Path
 
+from trivet.node.contracts.debian import RELEASES
 from trivet.paths import shop_directory
-from trivet.services.debian import RELEASES
 
 
 def shop_for(release: str, folder: Path) -> Path:

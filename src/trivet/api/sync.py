@@ -13,28 +13,28 @@ from typing import IO, Any
 
 from trivet.api.dumps import DefinersRemoved, is_production, without_definers
 from trivet.api.inside import DumpChoice, Inside, Sink, enter, first
-from trivet.backup.backups import chosen, need_backups, some_node
-from trivet.backup.prove import reading
+from trivet.changes.backup.backups import chosen, need_backups, some_node
+from trivet.changes.backup.prove import reading
+from trivet.changes.run.lease import HeldLease
+from trivet.changes.run.recorded import Recorded, recorded
+from trivet.changes.sync.addresses import in_name
+from trivet.changes.sync.clean import STATEMENT_SECONDS, check_addresses, clean, schema_of
+from trivet.changes.sync.own import condition, leave, merge, settings
+from trivet.changes.sync.schema import QUESTION, broken_views, read
+from trivet.changes.sync.statements import steps, unruled
+from trivet.changes.sync.target import OnNode, TargetDatabase
 from trivet.errors import InputError, LeaseHeld, TrivetError
-from trivet.health.facts import LeaseMode
+from trivet.machines.remote import Nodes, observe
+from trivet.machines.scratch import ScratchDatabase, image_of, scratch_database
 from trivet.model import Environment, Node
-from trivet.project.check import cleaning_rules
-from trivet.project.cleaning import FILE as RULES_FILE
-from trivet.project.cleaning import Rules
-from trivet.remote import Nodes, observe
-from trivet.run.lease import HeldLease
-from trivet.run.recorded import Recorded, recorded
-from trivet.scratch import ScratchDatabase, image_of, scratch_database
-from trivet.services.backup.catalogue import Backup
-from trivet.services.database.roles import writer
-from trivet.services.host.contract import DEBIAN_RELEASE
+from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.health.facts import LeaseMode
+from trivet.node.services.backup.catalogue import Backup
+from trivet.node.services.database.roles import writer
+from trivet.release.project.check import cleaning_rules
+from trivet.release.project.cleaning import FILE as RULES_FILE
+from trivet.release.project.cleaning import Rules
 from trivet.signals import shielded
-from trivet.sync.addresses import in_name
-from trivet.sync.clean import STATEMENT_SECONDS, check_addresses, clean, schema_of
-from trivet.sync.own import condition, leave, merge, settings
-from trivet.sync.schema import QUESTION, broken_views, read
-from trivet.sync.statements import steps, unruled
-from trivet.sync.target import OnNode, TargetDatabase
 
 SIZE = "SELECT COALESCE(SUM(DATA_LENGTH), 0) FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()"
 MIB = 1024 * 1024

@@ -5,8 +5,13 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from trivet.ansible import load_environment
-from trivet.ansible.variables import (
+from trivet.api.integration import Integration, here, is_branch, named
+from trivet.branches import variables as inherited
+from trivet.branches.state import BranchEnvironment
+from trivet.branches.variables import Variable
+from trivet.errors import InputError
+from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.variables import (
     SENSITIVE,
     check_name,
     check_value,
@@ -16,13 +21,8 @@ from trivet.ansible.variables import (
     variables_file,
     variables_of,
 )
-from trivet.api.integration import Integration, here, is_branch, named
-from trivet.errors import InputError
-from trivet.integration import variables as inherited
-from trivet.integration.state import BranchEnvironment
-from trivet.integration.variables import Variable
 from trivet.model import Environment
-from trivet.project.variables import BUILD
+from trivet.release.project.variables import BUILD
 
 __all__ = ["Variable", "Variables", "variables_for"]
 

@@ -6,11 +6,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from trivet.health.findings import Finding, State
+from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment
-from trivet.remote import Nodes, observe
-from trivet.services.registry import SERVICES
-from trivet.verdict.assess import Verdict
+from trivet.node.contracts.registry import SERVICES
+from trivet.node.health.findings import Finding, State
+from trivet.node.verdict.assess import Verdict
 
 __all__ = ["SERVICES", "Finding", "State", "Verdict", "looking"]
 

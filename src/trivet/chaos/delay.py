@@ -7,7 +7,7 @@ import sys
 
 from trivet.chaos import relay
 from trivet.chaos.scenario import Ground
-from trivet.lab import chaos_device
+from trivet.machines.lab import chaos_device
 
 LONGEST_SECONDS = 300
 """After these the relay ends by itself, whatever became of the suite."""

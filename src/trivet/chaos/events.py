@@ -6,8 +6,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
+from trivet.changes.run.events import Event
 from trivet.chaos.row import Row
-from trivet.run.events import Event
 
 
 @dataclass(frozen=True, slots=True)

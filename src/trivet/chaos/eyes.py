@@ -16,14 +16,14 @@ from pathlib import Path
 from types import TracebackType
 from typing import Protocol, Self
 
-from trivet.agent.events import EVENTS_DIRECTORY, NEWEST
 from trivet.chaos import watcher
 from trivet.chaos.timeline import Look, Sighting
-from trivet.health.facts import ClusterFacts
-from trivet.health.findings import State
-from trivet.remote import Nodes, observe
-from trivet.services.gateway.contract import HAPROXY_SOCKET
-from trivet.verdict.assess import Verdict
+from trivet.machines.remote import Nodes, observe
+from trivet.node.agent.events import EVENTS_DIRECTORY, NEWEST
+from trivet.node.contracts.gateway import HAPROXY_SOCKET
+from trivet.node.health.facts import ClusterFacts
+from trivet.node.health.findings import State
+from trivet.node.verdict.assess import Verdict
 
 VERDICT_SECONDS = 2.5
 APART_SECONDS = 0.2

@@ -9,13 +9,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from trivet.containers import instances
+from trivet.containers.machine import POOL
+from trivet.containers.shell import attempt, run
 from trivet.errors import GridError
-from trivet.grid import instances
-from trivet.grid.machine import POOL
-from trivet.grid.shell import attempt, run
-from trivet.lab import LabState, chaos_table
-from trivet.services.contract import Terms
-from trivet.services.host.contract import HEAL_MEMORY_FILE
+from trivet.machines.lab import LabState, chaos_table
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.host import HEAL_MEMORY_FILE
 
 INTERFACE = "eth0"
 POWER_SECONDS = 120.0

@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Protocol
 
 from trivet.errors import RemoteError
+from trivet.machines.remote import WebTunnels
 from trivet.model import Environment
 from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
 from trivet.probe.contracts import DEFAULT
-from trivet.remote import WebTunnels
 
 LONGEST_SECONDS = 1800.0
 MOST_IN_FLIGHT = 500

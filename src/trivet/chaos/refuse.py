@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.errors import GridError, InputError
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.model import Environment
 
 NODES = 3

@@ -10,7 +10,7 @@ from typing import Any, Self
 
 from trivet.chaos.scenario import Goal, Scenario
 from trivet.chaos.timeline import Detected, Recovered
-from trivet.health import formats
+from trivet.node.health import formats
 from trivet.probe import FailureKind, ProbeReport
 
 ORDER_FAILURES = frozenset({FailureKind.ORDER_LOST, FailureKind.ORDER_DUPLICATE})

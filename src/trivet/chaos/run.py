@@ -8,6 +8,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from trivet.changes.rotation.turns.gateway import GatewayMove
+from trivet.changes.run.directories import environment_directory
+from trivet.changes.run.events import Listener, unheard
 from trivet.chaos import table
 from trivet.chaos.eyes import LabEyes
 from trivet.chaos.ground import LabGround
@@ -20,14 +23,11 @@ from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenarios import catalogue
 from trivet.chaos.suite import Suite
 from trivet.errors import LeaseHeld, RemoteError
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
+from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.probe import entrances
-from trivet.remote import Nodes
 from trivet.results import ResultKind, leave
-from trivet.run.directories import environment_directory
-from trivet.run.events import Listener, unheard
-from trivet.services.gateway.turn import GatewayMove
 
 OWNER = "chaos"
 """Recorded with the hand-over of a gateway address that is brought home."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from trivet.changes.run.events import Listener, unheard
 from trivet.chaos.events import RowMade, ScenarioBegan, SuiteNoted
 from trivet.chaos.parts import Parts
 from trivet.chaos.row import Row, skipped_row, unbroken_row
@@ -12,7 +13,6 @@ from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenarios import catalogue
 from trivet.chaos.trial import Trial, in_short, moment, take_back
 from trivet.errors import ChaosHalted, NotBroken
-from trivet.run.events import Listener, unheard
 
 
 class Suite:

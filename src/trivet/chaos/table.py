@@ -9,7 +9,7 @@ from pathlib import Path
 
 from trivet.chaos.row import Customers, Row
 from trivet.errors import InputError
-from trivet.health import formats
+from trivet.node.health import formats
 
 COLUMNS = (
     "scenario",

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 
+from trivet.changes.run.events import Listener
 from trivet.chaos.aim import aim_at
 from trivet.chaos.events import Injecting, Mending, SuiteNoted, Undone
 from trivet.chaos.eyes import Eyes
@@ -16,7 +17,6 @@ from trivet.chaos.row import Row, customers_of, row_of
 from trivet.chaos.scenario import Aim, Scenario
 from trivet.chaos.timeline import Look, detected, recovered, settled
 from trivet.errors import ChaosHalted, TrivetError
-from trivet.run.events import Listener
 from trivet.signals import shielded
 
 WORDS = 3

@@ -16,8 +16,8 @@ from trivet.model.application import Application
 from trivet.model.projects import VARIABLE as PROJECTS
 from trivet.model.projects import projects_of
 from trivet.model.size import size_named
-from trivet.services.contract import Terms
-from trivet.services.registry import lasting, settings_of, terms_of, terms_on
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.registry import lasting, settings_of, terms_of, terms_on
 from trivet.user_input import host, is_host, is_ipv4
 
 SERVICE_GROUP = "trivet_nodes"

@@ -15,8 +15,8 @@ import sys
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from trivet.branches.state import Registry
 from trivet.errors import InputError
-from trivet.integration.state import Registry
 from trivet.model.people import ADMIN, CONTRIBUTOR, PERSON_VARIABLE, VIEWER, to_variable
 from trivet.paths import environments_directory
 from trivet.push.settings import Project, Settings, read_settings

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.health import formats
+from trivet.node.health import formats
 from trivet.push.refs import Push
 
 RUNNING, DONE, REFUSED, FAILED = "running", "done", "refused", "failed"

@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from trivet.branches.names import environment_id
 from trivet.errors import InputError
-from trivet.integration.names import environment_id
 from trivet.push.settings import Project
 
 BRANCH, TAG = "refs/heads/", "refs/tags/"

@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.health import formats
 from trivet.model.grid import ALONE, Machines
 from trivet.model.people import Administrator, Roles, role_of, suffices
+from trivet.node.health import formats
 
 FILE = Path("/etc/trivet/projects.json")
 REPOSITORIES = Path("/srv/trivet/git")

@@ -5,11 +5,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from trivet.deploy import DeployStep
-from trivet.project import Project
-from trivet.project.application import Application
-from trivet.run.events import Event, LeaseTold, Noted, Progressed, Replanned, StepBegan
-from trivet.runtime.routes import concrete
+from trivet.changes.deploy import DeployStep
+from trivet.changes.run.events import Event, LeaseTold, Noted, Progressed, Replanned, StepBegan
+from trivet.release.project import Project
+from trivet.release.project.application import Application
+from trivet.release.runtime.routes import concrete
 
 HOOKS = (DeployStep.STATIC, DeployStep.HOOK, DeployStep.POST_DEPLOY)
 

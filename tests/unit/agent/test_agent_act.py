@@ -16,26 +16,26 @@ from typing import Any
 
 import pytest
 
-from trivet.agent import act, pulse
-from trivet.health.config import Member, NodeConfig
-from trivet.health.external import Deadline
-from trivet.health.facts import Flag
-from trivet.node import command as node_command
-from trivet.node.errors import AgentError
-from trivet.node.repair import Question
-from trivet.node.symptom import KILL, START, Remedy
-from trivet.services.contract import Terms
-from trivet.services.database.repair import BOOTSTRAP, SETTLE
-from trivet.services.files import collect as files
-from trivet.services.files import pulse as files_pulse
-from trivet.services.files import repair as files_repair
-from trivet.services.files.repair import RESTART_BRICK, START_BRICK
-from trivet.services.gateway import repair as gateway
-from trivet.services.proxy.haproxy import Server, parse_stat
-from trivet.services.rabbitmq.repair import GROW, JOIN, TAKE_PART
-from trivet.services.redis.repair import FOLLOW, FRESH_COPY
-from trivet.services.search import command as search
-from trivet.services.search.repair import ALLOW_ALLOCATION, RETRY_ALLOCATION
+from trivet.node.agent import act, pulse
+from trivet.node.common import command as node_command
+from trivet.node.common.errors import AgentError
+from trivet.node.common.repair import Question
+from trivet.node.common.symptom import KILL, START, Remedy
+from trivet.node.contracts.contract import Terms
+from trivet.node.health.config import Member, NodeConfig
+from trivet.node.health.external import Deadline
+from trivet.node.health.facts import Flag
+from trivet.node.services.database.repair import BOOTSTRAP, SETTLE
+from trivet.node.services.files import collect as files
+from trivet.node.services.files import pulse as files_pulse
+from trivet.node.services.files import repair as files_repair
+from trivet.node.services.files.repair import RESTART_BRICK, START_BRICK
+from trivet.node.services.gateway import repair as gateway
+from trivet.node.services.proxy.haproxy import Server, parse_stat
+from trivet.node.services.rabbitmq.repair import GROW, JOIN, TAKE_PART
+from trivet.node.services.redis.repair import FOLLOW, FRESH_COPY
+from trivet.node.services.search import command as search
+from trivet.node.services.search.repair import ALLOW_ALLOCATION, RETRY_ALLOCATION
 
 MEMBERS = tuple(Member(f"n{n}", n, f"127.0.0.{n}") for n in (1, 2, 3))
 CONFIG = NodeConfig("test", "n1", 1, "127.0.0.1", "lo", MEMBERS)

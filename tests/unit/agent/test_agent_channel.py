@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 
-from trivet.agent import channel
-from trivet.agent.channel import Channel, Untrusted, listening
-from trivet.health.config import Member, NodeConfig
-from trivet.node.errors import AgentError
+from trivet.node.agent import channel
+from trivet.node.agent.channel import Channel, Untrusted, listening
+from trivet.node.common.errors import AgentError
+from trivet.node.health.config import Member, NodeConfig
 
 SECRET = "a-secret-of-this-environment"
 MEMBERS = tuple(Member(f"n{n}", n, f"127.0.0.{n}") for n in (1, 2, 3))

@@ -12,11 +12,11 @@ from typing import Any
 
 import pytest
 
-from trivet.agent import check_port
-from trivet.agent.check_port import CheckPort, listening
-from trivet.agent.serve import Responder
-from trivet.node.flag_files import FlagFiles
-from trivet.services.proxy.hold import AsyncRuntime
+from trivet.node.agent import check_port
+from trivet.node.agent.check_port import CheckPort, listening
+from trivet.node.agent.serve import Responder
+from trivet.node.common.flag_files import FlagFiles
+from trivet.node.services.proxy.hold import AsyncRuntime
 
 
 def run(talk: Callable[[int], Awaitable[Any]], replies: check_port.Replies) -> Any:

@@ -18,8 +18,8 @@ from typing import Any
 import pytest
 from ansible.plugins.loader import init_plugin_loader
 
-from trivet.agent import __main__ as program
-from trivet.agent import commands
+from trivet.node.agent import __main__ as program
+from trivet.node.agent import commands
 from trivet.paths import collections_path
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -136,7 +136,7 @@ def test_a_session_answers_one_command_after_the_other(
     node.write_text('{"name": "n1"}')
     monkeypatch.setattr(commands, "NODE_FILE", node)
     monkeypatch.setitem(commands.MODULES, "fake", "agent.fake")
-    monkeypatch.setitem(sys.modules, "trivet.agent.fake", SimpleNamespace(add_commands=fake_command))  # type: ignore[arg-type]
+    monkeypatch.setitem(sys.modules, "trivet.node.agent.fake", SimpleNamespace(add_commands=fake_command))  # type: ignore[arg-type]
     questions = ['["fake", "first"]', '["fake", "ill"]', '["no", "such"]', "nonsense", '["fake", "last"]']
     asked = tmp_path / "questions"
     asked.write_text("\n".join(questions) + "\n")

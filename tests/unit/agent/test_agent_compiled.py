@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.agent.compiled import KEPT, compile_archive, remove_old
-from trivet.node.errors import AgentError
+from trivet.node.agent.compiled import KEPT, compile_archive, remove_old
+from trivet.node.common.errors import AgentError
 
 
 def archive(folder: Path, source: str) -> Path:

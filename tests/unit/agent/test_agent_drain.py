@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from trivet.agent.drain import SERVICES, selected
-from trivet.agent.serve import answer
-from trivet.node.flag_files import FlagFiles
-from trivet.services.proxy.haproxy import BACKEND_SERVICES
+from trivet.node.agent.drain import SERVICES, selected
+from trivet.node.agent.serve import answer
+from trivet.node.common.flag_files import FlagFiles
+from trivet.node.services.proxy.haproxy import BACKEND_SERVICES
 
 
 @pytest.fixture

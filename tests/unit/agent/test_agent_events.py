@@ -12,12 +12,12 @@ from typing import Any
 
 import pytest
 
-from trivet.agent import events, flags, pause
-from trivet.agent.alerts import Alerts, alert_of, alerts_from
-from trivet.agent.events import EventJournal
-from trivet.agent.repair import News, Notice
-from trivet.node.errors import AgentError
-from trivet.node.symptom import START, Remedy, Symptom
+from trivet.node.agent import events, flags, pause
+from trivet.node.agent.alerts import Alerts, alert_of, alerts_from
+from trivet.node.agent.events import EventJournal
+from trivet.node.agent.repair import News, Notice
+from trivet.node.common.errors import AgentError
+from trivet.node.common.symptom import START, Remedy, Symptom
 
 CONFIG = {"name": "n1"}
 

@@ -13,15 +13,15 @@ from typing import Any
 
 import pytest
 
-from trivet.agent import announce, flags, serve, units
-from trivet.agent import lease as lease_module
-from trivet.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG
-from trivet.node.errors import AgentError
-from trivet.node.flag_files import FlagFiles
-from trivet.services.gateway import command as gateway
-from trivet.services.proxy import flags as proxy_flags
-from trivet.services.proxy.hold import AsyncRuntime
-from trivet.services.search import command as search
+from trivet.node.agent import announce, flags, serve, units
+from trivet.node.agent import lease as lease_module
+from trivet.node.common.errors import AgentError
+from trivet.node.common.flag_files import FlagFiles
+from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG
+from trivet.node.services.gateway import command as gateway
+from trivet.node.services.proxy import flags as proxy_flags
+from trivet.node.services.proxy.hold import AsyncRuntime
+from trivet.node.services.search import command as search
 
 ADDRESS = "203.0.113.11"
 CONFIG: dict[str, Any] = {

@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
-from trivet.health.config import NodeConfig
-from trivet.node.errors import AgentError
-from trivet.services.database import collect as database
-from trivet.services.database import command as galera
-from trivet.services.database.election import MemberReport
-from trivet.services.database.facts import DatabaseFacts
+from trivet.node.common.errors import AgentError
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.database import collect as database
+from trivet.node.services.database import command as galera
+from trivet.node.services.database.election import MemberReport
+from trivet.node.services.database.facts import DatabaseFacts
 
 UUID = "7d1a3c52-0a6e-11ef-9f3e-0242ac120002"
 OTHER_UUID = "8e2b4d63-0a6e-11ef-9f3e-0242ac120002"

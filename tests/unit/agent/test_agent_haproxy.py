@@ -5,8 +5,16 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.proxy.haproxy import Server, choose, entry_commands, parse_entry, parse_stat, real_servers, refused
+from trivet.node.common.errors import AgentError
+from trivet.node.services.proxy.haproxy import (
+    Server,
+    choose,
+    entry_commands,
+    parse_entry,
+    parse_stat,
+    real_servers,
+    refused,
+)
 
 STAT = """# pxname,svname,scur,status,weight,act,bck,sid,check_status,addr,lastchg
 db_writer,one,3,UP,1,1,0,1,L7OK,10.0.0.1:3307,7

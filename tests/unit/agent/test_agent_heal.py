@@ -17,19 +17,19 @@ import pytest
 
 from tests.unit import agent_views as views
 from tests.unit.agent_views import NAMES, UUID, Cluster
-from trivet.agent import act, heal, pulse
-from trivet.agent.alerts import Alerts
-from trivet.agent.events import EventJournal
-from trivet.agent.heal import Healer, Places, Settings
-from trivet.agent.lease import LeaseRefused, VoteFile
-from trivet.health.config import Member, NodeConfig
-from trivet.health.facts import LeaseMode
-from trivet.node.errors import AgentError
-from trivet.node.flag_files import FlagFiles
-from trivet.node.symptom import START, Remedy
-from trivet.services.database import command as galera
-from trivet.services.database.repair import BOOTSTRAP
-from trivet.services.files import collect as files
+from trivet.node.agent import act, heal, pulse
+from trivet.node.agent.alerts import Alerts
+from trivet.node.agent.events import EventJournal
+from trivet.node.agent.heal import Healer, Places, Settings
+from trivet.node.agent.lease import LeaseRefused, VoteFile
+from trivet.node.common.errors import AgentError
+from trivet.node.common.flag_files import FlagFiles
+from trivet.node.common.symptom import START, Remedy
+from trivet.node.health.config import Member, NodeConfig
+from trivet.node.health.facts import LeaseMode
+from trivet.node.services.database import command as galera
+from trivet.node.services.database.repair import BOOTSTRAP
+from trivet.node.services.files import collect as files
 
 SECRET = "a-secret-of-this-environment"
 MEMBERS = tuple(Member(name, number, f"127.0.0.{number}") for number, name in enumerate(NAMES, 1))

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from trivet.agent import journal
-from trivet.node.errors import AgentError
+from trivet.node.agent import journal
+from trivet.node.common.errors import AgentError
 
 FIRST = {"seq": 1, "at": 1.5, "kind": "plan"}
 SECOND = {"seq": 2, "at": 2.25, "kind": "begin", "node": "n1"}

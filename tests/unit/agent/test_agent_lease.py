@@ -12,9 +12,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.agent.lease import LeaseRefused, VoteFile
-from trivet.health.facts import LeaseMode
-from trivet.services.host.collect import vote as vote_of
+from trivet.node.agent.lease import LeaseRefused, VoteFile
+from trivet.node.health.facts import LeaseMode
+from trivet.node.services.host.collect import vote as vote_of
 
 HANDS_OFF, NO_CHANGE, REPAIR = LeaseMode
 RUNNERS = {"rotation": HANDS_OFF, "converge": HANDS_OFF, "backup": NO_CHANGE, "dump": NO_CHANGE}

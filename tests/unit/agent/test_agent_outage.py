@@ -15,13 +15,13 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 from tests.unit import agent_views as views
 from tests.unit.agent_views import NAMES, UUID
-from trivet.agent.repair import Action, Memory, Policy, decide
-from trivet.health.facts import NodeFacts
-from trivet.node.symptom import KILL, START, View
-from trivet.services.database.election import MemberReport, elect
-from trivet.services.database.facts import DatabaseFacts
-from trivet.services.database.repair import BOOTSTRAP, SETTLE
-from trivet.services.proxy.facts import ProxiesFacts
+from trivet.node.agent.repair import Action, Memory, Policy, decide
+from trivet.node.common.symptom import KILL, START, View
+from trivet.node.health.facts import NodeFacts
+from trivet.node.services.database.election import MemberReport, elect
+from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.database.repair import BOOTSTRAP, SETTLE
+from trivet.node.services.proxy.facts import ProxiesFacts
 
 MEMBERS = views.config(1).members
 POLICY = Policy(attempts=10**6, first_pause=0.0)

@@ -7,8 +7,8 @@ import os
 
 import pytest
 
-from trivet.agent import priority
-from trivet.agent.priority import NICENESS, unhurried
+from trivet.node.agent import priority
+from trivet.node.agent.priority import NICENESS, unhurried
 
 
 class Kernel:

@@ -8,10 +8,10 @@ import socket
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.proxy import command as proxy
-from trivet.services.proxy.command import configured_places, release, settle, still_true
-from trivet.services.proxy.haproxy import DRAINED_ANSWER, TAKING_ANSWER, Runtime, Server
+from trivet.node.common.errors import AgentError
+from trivet.node.services.proxy import command as proxy
+from trivet.node.services.proxy.command import configured_places, release, settle, still_true
+from trivet.node.services.proxy.haproxy import DRAINED_ANSWER, TAKING_ANSWER, Runtime, Server
 
 HEADER = "# pxname,svname,scur,status,weight,bck,sid,check_status,addr,lastchg\n"
 

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 
 from tests.unit import agent_views as views
-from trivet.agent.symptoms import symptoms
-from trivet.node.command import ProgramFailed, run_command
-from trivet.node.errors import AgentError
-from trivet.node.symptom import Remedy, Symptom
-from trivet.services.redis import fresh_copy as redis_copy
-from trivet.services.redis.facts import RedisFacts, RedisInstance, SentinelView
-from trivet.services.redis.repair import FRESH_COPY
+from trivet.node.agent.symptoms import symptoms
+from trivet.node.common.command import ProgramFailed, run_command
+from trivet.node.common.errors import AgentError
+from trivet.node.common.symptom import Remedy, Symptom
+from trivet.node.services.redis import fresh_copy as redis_copy
+from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
+from trivet.node.services.redis.repair import FRESH_COPY
 
 PRIMARY = RedisInstance(role="master", used_memory=1000)
 REPLICA = RedisInstance(role="slave", primary_address="10.0.0.1", primary_link_up=True)

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from tests.unit import agent_views as views
 from tests.unit.agent_views import CLOCK, NAMES, UUID, Cluster
-from trivet.agent.repair import (
+from trivet.node.agent.repair import (
     Action,
     Decision,
     Memory,
@@ -23,19 +23,19 @@ from trivet.agent.repair import (
     memory_to_dict,
     owner,
 )
-from trivet.agent.symptoms import symptoms
-from trivet.health.facts import Flag, LeaseMode
-from trivet.node.symptom import KILL, START, Remedy, View
-from trivet.services.database.election import elect
-from trivet.services.database.facts import HUGE_ROWS, Client, DatabaseFacts
-from trivet.services.database.repair import BOOTSTRAP, SETTLE
-from trivet.services.files.facts import FilesFacts
-from trivet.services.files.repair import RESTART_BRICK, START_BRICK
-from trivet.services.proxy.facts import Certificate
-from trivet.services.redis.facts import RedisFacts, RedisInstance, SentinelView
-from trivet.services.redis.repair import FOLLOW
-from trivet.services.search.facts import SearchFacts
-from trivet.services.search.repair import ALLOW_ALLOCATION, RETRY_ALLOCATION
+from trivet.node.agent.symptoms import symptoms
+from trivet.node.common.symptom import KILL, START, Remedy, View
+from trivet.node.health.facts import Flag, LeaseMode
+from trivet.node.services.database.election import elect
+from trivet.node.services.database.facts import HUGE_ROWS, Client, DatabaseFacts
+from trivet.node.services.database.repair import BOOTSTRAP, SETTLE
+from trivet.node.services.files.facts import FilesFacts
+from trivet.node.services.files.repair import RESTART_BRICK, START_BRICK
+from trivet.node.services.proxy.facts import Certificate
+from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
+from trivet.node.services.redis.repair import FOLLOW
+from trivet.node.services.search.facts import SearchFacts
+from trivet.node.services.search.repair import ALLOW_ALLOCATION, RETRY_ALLOCATION
 
 POLICY = Policy()
 LOOK_SECONDS = 5.0

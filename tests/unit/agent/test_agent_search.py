@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
-from trivet.agent.commands import build_parser
-from trivet.node.errors import AgentError
-from trivet.services.files.contract import BRICK_PORTS
-from trivet.services.search import command as search
+from trivet.node.agent.commands import build_parser
+from trivet.node.common.errors import AgentError
+from trivet.node.contracts.files import BRICK_PORTS
+from trivet.node.services.search import command as search
 
 CONFIG: dict[str, Any] = {
     "name": "node-1",

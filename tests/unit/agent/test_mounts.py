@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.mounts import is_mounted
+from trivet.node.common.mounts import is_mounted
 
 LINE = "36 35 98:0 /mnt1 {place} rw,noatime master:1 - ext3 /dev/root rw,errors=continue\n"
 

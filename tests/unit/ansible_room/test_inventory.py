@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.ansible import load_environment
 from trivet.errors import InputError
+from trivet.machines.ansible import load_environment
 
 HOSTS = """\
 all:

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.ansible import load_environment, sources, variables
 from trivet.errors import InputError
+from trivet.machines.ansible import load_environment, sources, variables
 from trivet.model import Environment
 
 ALIASES = "a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} [{f'*a{n}, ' * 10}]\n" for n in range(10))

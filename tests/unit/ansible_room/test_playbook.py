@@ -15,8 +15,8 @@ import ansible_runner
 import pytest
 from ansible_runner.utils import signal_handler
 
-from trivet.ansible import PlaybookEvent, run_on_controller, run_playbook
 from trivet.errors import PlaybookError
+from trivet.machines.ansible import PlaybookEvent, run_on_controller, run_playbook
 from trivet.model import Environment, Node
 
 ENVIRONMENT = Environment(

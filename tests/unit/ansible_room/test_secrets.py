@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from trivet.ansible import secrets
 from trivet.errors import InputError
+from trivet.machines.ansible import secrets
 from trivet.model import Environment, Node
 from trivet.model.application import Application
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.ansible import settings
 from trivet.errors import InputError, TrivetError
+from trivet.machines.ansible import settings
 
 
 @pytest.fixture(autouse=True)

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from trivet.ansible import load_environment, names, sources
+from trivet.changes.scaling.record import Progress
 from trivet.errors import InputError
+from trivet.machines.ansible import load_environment, names, sources
 from trivet.paths import collection_root
-from trivet.scaling.record import Progress
 
 SETS = Path(__file__).parents[1] / "project" / "cloud-files"
 HOSTS = "all: {children: {trivet_nodes: {hosts: {a: {ansible_host: 192.0.2.1}}}}}\n"

@@ -11,8 +11,8 @@ import yaml
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from trivet.ansible import secrets, variables
 from trivet.errors import InputError
+from trivet.machines.ansible import secrets, variables
 from trivet.model import Environment, Node
 
 

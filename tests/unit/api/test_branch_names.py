@@ -11,8 +11,8 @@ import pytest
 
 from tests.unit.environments import environment
 from trivet.api import integration as api
+from trivet.branches.life import Integration
 from trivet.errors import InputError
-from trivet.integration.life import Integration
 from trivet.model import Node
 from trivet.push.settings import read_settings
 

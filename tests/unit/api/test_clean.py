@@ -17,8 +17,8 @@ from typer.testing import CliRunner
 from trivet.cli import clean as command
 from trivet.cli.main import app
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
+from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
-from trivet.remote import RemoteResult
 
 ENVIRONMENT = Environment(
     name="test",

@@ -12,13 +12,13 @@ from typing import Any
 
 import pytest
 
-from trivet.ansible.playbook import PlaybookResult
 from trivet.api import converge
-from trivet.doctor import Examination, Problem
+from trivet.changes.run.recorded import Recorded
 from trivet.errors import InputError
+from trivet.machines.ansible.playbook import PlaybookResult
+from trivet.machines.doctor import Examination, Problem
+from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
-from trivet.remote import RemoteResult
-from trivet.run.recorded import Recorded
 
 # The package's name "converge" is the function.
 converge_module = sys.modules["trivet.api.converge"]

@@ -17,10 +17,10 @@ import pytest
 
 from trivet.api import exclusive
 from trivet.api.exclusive import run_exclusively
+from trivet.changes.run.recorded import Recorded
 from trivet.errors import InputError, LeaseHeld
-from trivet.health.facts import LeaseMode
 from trivet.model import Environment
-from trivet.run.recorded import Recorded
+from trivet.node.health.facts import LeaseMode
 from trivet.signals import ended_by_signals
 
 
@@ -134,7 +134,7 @@ def test_a_signal_ends_the_program_before_the_lease_is_given_back(number: signal
 KILLED = """
 import contextlib, sys
 from trivet.api import exclusive
-from trivet.run.recorded import Recorded
+from trivet.changes.run.recorded import Recorded
 exclusive.Nodes = lambda environment: contextlib.nullcontext()
 exclusive.recorded = lambda *unused, **mode: contextlib.nullcontext(Recorded(None, "", ""))
 code = "import os, time; print(os.getpid(), flush=True); time.sleep(60)"

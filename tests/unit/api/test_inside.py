@@ -15,9 +15,9 @@ from tests.unit.environments import environment
 from trivet.api import inside
 from trivet.api.inside import Inside
 from trivet.api.upload import Uploaded, upload
+from trivet.changes.sync.addresses import in_name
 from trivet.errors import InputError, RemoteError
-from trivet.remote import NodeCommand
-from trivet.sync.addresses import in_name
+from trivet.machines.remote import NodeCommand
 
 
 def on_a_node(words: list[str]) -> NodeCommand:

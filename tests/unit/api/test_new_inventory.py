@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from trivet.ansible import load_environment
 from trivet.api.mail import keep_password, relay_variables
 from trivet.api.new_inventory import Answers, Kind, Shop, new_inventory
 from trivet.errors import InputError
-from trivet.runtime.mail import relay_of
+from trivet.machines.ansible import load_environment
+from trivet.release.runtime.mail import relay_of
 
 THREE = Answers(
     Kind.PRODUCTION,

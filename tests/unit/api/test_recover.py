@@ -17,18 +17,18 @@ from typer.testing import CliRunner
 
 from tests.unit import agent_views as views
 from tests.unit.agent_views import NAMES, UUID, Cluster
-from trivet.agent.journal import summary
 from trivet.api import events as events_module
 from trivet.api import recover as recover_call
 from trivet.api.events import event_text
 from trivet.api.recover import services
+from trivet.changes.run.lease import run_owner
+from trivet.changes.run.recorded import Recorded
 from trivet.cli import heal as command
 from trivet.cli.main import app
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
+from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
-from trivet.remote import RemoteResult
-from trivet.run.lease import run_owner
-from trivet.run.recorded import Recorded
+from trivet.node.agent.journal import summary
 
 api_recover = importlib.import_module("trivet.api.recover")
 ENVIRONMENT = Environment(

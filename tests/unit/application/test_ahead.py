@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 
 from tests.unit.application.test_schema import write
-from trivet.services.application import ece_tools, static
-from trivet.services.application.upgrade.effect import Effect
-from trivet.services.application.upgrade.forecast import Forecast, judge
-from trivet.services.application.upgrade.pending import Pending, Statement
-from trivet.services.application.upgrade.rehearsal import Rehearsed
+from trivet.node.services.application import ece_tools, static
+from trivet.node.services.application.upgrade.effect import Effect
+from trivet.node.services.application.upgrade.forecast import Forecast, judge
+from trivet.node.services.application.upgrade.pending import Pending, Statement
+from trivet.node.services.application.upgrade.rehearsal import Rehearsed
 
 SCENARIO = (Path(__file__).parents[2] / "applications" / "rude" / ece_tools.SCENARIO).read_bytes()
 CALL = "php ./vendor/bin/ece-tools run scenario/deploy.xml"

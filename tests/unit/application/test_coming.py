@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from tests.unit.application.test_instance import GIVEN, RELEASE
-from trivet.services.application import coming
-from trivet.services.application.contract import OWN
-from trivet.services.application.instance import Instance
-from trivet.services.application.releases import KEPT
+from trivet.node.contracts.application import OWN
+from trivet.node.services.application import coming
+from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.releases import KEPT
 
 
 class Volume:

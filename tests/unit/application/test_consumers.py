@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.services.application.consumers import running
+from trivet.node.services.application.consumers import running
 
 CONSUMER = ("/usr/bin/php8.2", "/app/bin/magento", "queue:consumers:start", "async.operations.all", "--single-thread")
 CRON = "0::/system.slice/trivet-cron-cronrun-29968054.service\n"

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.services.application.hooks import LONGEST_LINE, shown
+from trivet.node.services.application.hooks import LONGEST_LINE, shown
 
 USAGE = f"setup:install {'[--option OPTION] ' * 100}"
 
@@ -45,7 +45,8 @@ def test_a_progress_bar_without_end_is_kept_short(capfdbinary: pytest.CaptureFix
 def test_half_a_line_comes_before_its_end(tmp_path: Path) -> None:
     end = tmp_path / "end"
     os.mkfifo(end)
-    code = f"from trivet.services.application.hooks import shown; shown(['sh', '-c', 'printf half; read x <{end}'], 10)"
+    code = "from trivet.node.services.application.hooks import shown; "
+    code += f"shown(['sh', '-c', 'printf half; read x <{end}'], 10)"
     with subprocess.Popen([sys.executable, "-c", code], stderr=subprocess.PIPE) as process:
         assert process.stderr is not None
         assert process.stderr.read(4) == b"half"

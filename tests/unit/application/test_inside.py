@@ -13,12 +13,12 @@ from pathlib import Path
 import pytest
 
 from tests.unit.application.test_instance import GIVEN
-from trivet.agent.commands import build_parser
-from trivet.node.errors import AgentError
-from trivet.services.application import logs, shell
-from trivet.services.application.crons import next_due
-from trivet.services.application.instance import Mount
-from trivet.services.application.schedule import Cron
+from trivet.node.agent.commands import build_parser
+from trivet.node.common.errors import AgentError
+from trivet.node.services.application import logs, shell
+from trivet.node.services.application.crons import next_due
+from trivet.node.services.application.instance import Mount
+from trivet.node.services.application.schedule import Cron
 
 DATABASE = {
     "scheme": "mysql",

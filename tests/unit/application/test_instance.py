@@ -22,14 +22,14 @@ from pathlib import Path
 
 import pytest
 
-from trivet.health.config import NodeConfig
-from trivet.node.errors import AgentError
-from trivet.services.application import instance, releases, web
-from trivet.services.application.contract import INSTANCES, RELEASES, SOCKETS
-from trivet.services.application.instance import Instance, Mount
-from trivet.services.application.releases import Store
-from trivet.services.application.schedule import Cron
-from trivet.services.contract import Terms
+from trivet.node.common.errors import AgentError
+from trivet.node.contracts.application import INSTANCES, RELEASES, SOCKETS
+from trivet.node.contracts.contract import Terms
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.application import instance, releases, web
+from trivet.node.services.application.instance import Instance, Mount
+from trivet.node.services.application.releases import Store
+from trivet.node.services.application.schedule import Cron
 
 RELEASE = "shop-0123456789ab"
 GIVEN = Instance(

@@ -14,11 +14,11 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from tests.unit.application.test_instance import GIVEN
-from trivet.node.command import LONGEST_ARGUMENT, transient, unexpanded
-from trivet.node.errors import AgentError
-from trivet.services.application import crons, hooks
-from trivet.services.application.instance import Mount, namespace, path_word, unit_lines
-from trivet.services.application.schedule import Cron
+from trivet.node.common.command import LONGEST_ARGUMENT, transient, unexpanded
+from trivet.node.common.errors import AgentError
+from trivet.node.services.application import crons, hooks
+from trivet.node.services.application.instance import Mount, namespace, path_word, unit_lines
+from trivet.node.services.application.schedule import Cron
 
 VARIABLES = {"HOME": "/root", "a": "b c"}
 SCRIPT = 'dir=/tmp/x; rm -rf "${dir}/"; echo $$ $HOME'

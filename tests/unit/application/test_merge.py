@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.services.application.merge import Merge, Overlay
-from trivet.services.application.view import OPTIONS
+from trivet.node.services.application.merge import Merge, Overlay
+from trivet.node.services.application.view import OPTIONS
 
 Tree = dict[str, tuple[str, object]]
 

@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler
 from socketserver import TCPServer
 
 from tests.unit.application.test_instance import GIVEN
-from trivet.services.application import web
+from trivet.node.services.application import web
 
 
 class BrokenShop(BaseHTTPRequestHandler):

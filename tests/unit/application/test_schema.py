@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.services.application import schema
+from trivet.node.services.application import schema
 
 CONFIG = "<?php return ['modules' => ['Shop_Old' => 1, 'Shop_Off' => 0]];"
 

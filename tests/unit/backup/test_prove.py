@@ -7,11 +7,11 @@ import shlex
 
 import pytest
 
-from trivet.backup import prove
+from trivet.changes.backup import prove
 from trivet.errors import GridError, RemoteError, TrivetError
+from trivet.machines.remote import NodeCommand
 from trivet.model import Node
-from trivet.remote import NodeCommand
-from trivet.services.backup.catalogue import Backup, Database, Files
+from trivet.node.services.backup.catalogue import Backup, Database, Files
 
 BACKUP = Backup(
     "20261221-050200", "production", "n2", 0.0, 1.0, Database("d", 1, 1, "10.11", {}), Files("f", 1, 1, 1, "/srv")

@@ -6,8 +6,8 @@ from __future__ import annotations
 from pathlib import Path
 from textwrap import dedent
 
-from trivet.project import check
-from trivet.project.application import Application
+from trivet.release.project import check
+from trivet.release.project.application import Application
 
 PLAIN = """
 name: shop

@@ -13,9 +13,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.build.archive import Packed, Rules, _stays_inside, pack, sha256_of
-from trivet.build.secrets import Secrets
 from trivet.errors import BuildError
+from trivet.release.build.archive import Packed, Rules, _stays_inside, pack, sha256_of
+from trivet.release.build.secrets import Secrets
 
 MIB = 2**20
 Entry = tuple[tarfile.TarInfo, bytes]

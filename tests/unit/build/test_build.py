@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from tests.unit.build.applications import read, write_project
-from trivet.build import BuildSettings, Store, tree_of_directory
-from trivet.build import build as build_release
-from trivet.build.archive import sha256_of
+from trivet.release.build import BuildSettings, Store, tree_of_directory
+from trivet.release.build import build as build_release
+from trivet.release.build.archive import sha256_of
 
 
 @pytest.fixture

@@ -16,10 +16,10 @@ import pytest
 from cyclonedx.schema import SchemaVersion
 from cyclonedx.validation.json import JsonStrictValidator
 
-from trivet.build.credentials import Repository, check_credentials, credentials, repositories
-from trivet.build.sbom import list_of
-from trivet.build.settings import BuildSettings
 from trivet.errors import BuildError
+from trivet.release.build.credentials import Repository, check_credentials, credentials, repositories
+from trivet.release.build.sbom import list_of
+from trivet.release.build.settings import BuildSettings
 
 
 def test_repositories_of_packages_are_asked_and_no_others() -> None:

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from trivet.build.lfs import pointers, refuse_pointers, warn_of_pointers
 from trivet.errors import BuildError
+from trivet.release.build.lfs import pointers, refuse_pointers, warn_of_pointers
 
 POINTER = f"version https://git-lfs.github.com/spec/v1\noid sha256:{'0' * 64}\nsize 12345\n"
 NAMES = ("pub/a b.jpg", "pub/ü.jpg", "pub/two\nlines.jpg")

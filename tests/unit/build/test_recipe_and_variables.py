@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from tests.unit.build.applications import application
-from trivet.build import BuildSettings, PackageSource, release_name
-from trivet.build.recipe import needs_of, uses_composer
-from trivet.build.variables import environment_of, exports, ini_of
 from trivet.errors import BuildError, InputError
+from trivet.release.build import BuildSettings, PackageSource, release_name
+from trivet.release.build.recipe import needs_of, uses_composer
+from trivet.release.build.variables import environment_of, exports, ini_of
 
 
 def decoded(text: str) -> object:

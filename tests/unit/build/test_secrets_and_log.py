@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.build.log import LONGEST_LINE, Lines, Log
-from trivet.build.secrets import Secrets
+from trivet.release.build.log import LONGEST_LINE, Lines, Log
+from trivet.release.build.secrets import Secrets
 
 AUTH = '{"http-basic": {"repo.example.com": {"username": "public-name", "password": "hidden-key"}}}'
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.build import BuildError, Release, Store
-from trivet.build.archive import sha256_of
+from trivet.release.build import BuildError, Release, Store
+from trivet.release.build.archive import sha256_of
 
 
 def publish(store: Store, name: str, created: str = "2026-01-01T00:00:00Z", content: bytes = b"archive") -> Release:

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.build import tree_of_commit, tree_of_directory
 from trivet.errors import InputError
+from trivet.release.build import tree_of_commit, tree_of_directory
 
 AUTHOR = ("-c", "user.name=T", "-c", "user.email=t@example.com")
 
@@ -95,7 +95,7 @@ def test_a_commit_is_read_in_the_hook_of_a_push(repository: Path, tmp_path: Path
     hook = bare / "hooks" / "pre-receive"
     hook.parent.mkdir(exist_ok=True)
     program = (
-        "from pathlib import Path; from trivet.build import tree_of_commit\n"
+        "from pathlib import Path; from trivet.release.build import tree_of_commit\n"
         "import sys\n"
         "with tree_of_commit(Path.cwd(), sys.stdin.read().split()[1]) as tree:\n"
         "    Path('seen').write_text(tree.id_of('/'))\n"

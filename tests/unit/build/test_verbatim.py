@@ -10,10 +10,10 @@ import pytest
 
 from tests.unit.build.applications import read, write_project
 from tests.unit.build.test_archive import rules
-from trivet.build import BuildError, tree_of_directory, verbatim
-from trivet.build.archive import pack
-from trivet.build.splice import Unfit, splice
-from trivet.build.tree_id import blob_id
+from trivet.release.build import BuildError, tree_of_directory, verbatim
+from trivet.release.build.archive import pack
+from trivet.release.build.splice import Unfit, splice
+from trivet.release.build.tree_id import blob_id
 
 THEME = "app/design/frontend/Acme/look"
 PAGE = f"{THEME}/Magento_Theme/templates/page.phtml"

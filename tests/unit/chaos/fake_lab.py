@@ -9,16 +9,16 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self
 
+from trivet.changes.run.events import Event
 from trivet.chaos.parts import Pace, Parts
 from trivet.chaos.record import Record
 from trivet.chaos.scenario import Aim, Ground
 from trivet.chaos.timeline import Look, Sighting
-from trivet.health.facts import ClusterFacts
+from trivet.node.contracts.contract import Terms
+from trivet.node.health.facts import ClusterFacts
 from trivet.probe import ProbeReport
 from trivet.probe.contracts.demo import DEMO
 from trivet.probe.report import Figures, Gap, Latency, Mark, Orders
-from trivet.run.events import Event
-from trivet.services.contract import Terms
 
 NODES = ("lab-1", "lab-2", "lab-3")
 URLS = {f"http://192.0.2.2{number}": f"lab-{number}" for number in (1, 2, 3)}

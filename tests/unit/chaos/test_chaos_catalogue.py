@@ -12,12 +12,12 @@ import pytest
 
 from tests.unit.chaos.fake_lab import NODES, FakeClock, FakeGround
 from trivet.chaos.aim import aim_at
+from trivet.chaos.faults.catalogue import FAULTS
+from trivet.chaos.faults.files import SPLIT
 from trivet.chaos.scenario import Aim, Scenario, Where
 from trivet.chaos.scenarios import catalogue, chosen
 from trivet.chaos.scenarios.network import between, ruleset
 from trivet.errors import ChaosHalted, InputError
-from trivet.services.files.faults import SPLIT
-from trivet.services.parts import having
 
 SERVICES = [
     "nginx",
@@ -93,7 +93,7 @@ def test_a_scenario_is_bounded_undone_twice_without_harm_and_lives_where_it_says
     told_by_services = {"services", "data"}
     places = {f"trivet.chaos.scenarios.{scenario.group}"}
     if scenario.group in told_by_services:
-        places |= {"trivet.chaos.faults", *(f"trivet.services.{folder}.faults" for folder in having("faults"))}
+        places |= {"trivet.chaos.faults.kinds", *(f"trivet.chaos.faults.{service}" for service in FAULTS)}
     assert scenario.inject.__module__ in places
     scenario.inject(ground, aim(scenario))
     acted = list(ground.done)

@@ -17,9 +17,9 @@ from trivet.chaos import catalogue, lab_of, run_chaos
 from trivet.chaos.events import SuiteNoted
 from trivet.cli import chaos as command
 from trivet.cli.main import app
+from trivet.containers import GridNode
 from trivet.errors import ChaosStopped, InputError
-from trivet.grid import GridNode
-from trivet.lab import LabState
+from trivet.machines.lab import LabState
 from trivet.model import Environment, Node
 
 

@@ -16,7 +16,7 @@ from trivet.api.builds import application_named
 from trivet.cli import build as command
 from trivet.cli.main import app
 from trivet.errors import InputError
-from trivet.project import check
+from trivet.release.project import check
 
 
 @pytest.mark.parametrize(

@@ -12,9 +12,9 @@ from typer.testing import CliRunner
 from trivet.cli.main import app
 from trivet.cli.status import shown
 from trivet.errors import InputError
-from trivet.health.findings import AS_IT_SHOULD_BE, Finding, State
 from trivet.model import Environment, Node
-from trivet.verdict.assess import Verdict
+from trivet.node.health.findings import AS_IT_SHOULD_BE, Finding, State
+from trivet.node.verdict.assess import Verdict
 
 ENVIRONMENT = Environment(
     name="shop",

@@ -5,9 +5,9 @@ from __future__ import annotations
 
 import yaml
 
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.registry import settings_of, terms_of
 from trivet.paths import collection_root
-from trivet.services.contract import Terms
-from trivet.services.registry import settings_of, terms_of
 
 OF_A_SECOND_MACHINE = {"backup_enabled"}
 

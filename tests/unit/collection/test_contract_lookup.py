@@ -11,9 +11,9 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import init_plugin_loader
 from ansible.template import Templar, trust_as_template
 
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.registry import for_roles
 from trivet.paths import collections_path
-from trivet.services.contract import Terms
-from trivet.services.registry import for_roles
 
 init_plugin_loader(collections_path().split(":"))
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.ansible.settings import ansible_environment, program
+from trivet.machines.ansible.settings import ansible_environment, program
 
 PLAY = """
 - hosts: localhost

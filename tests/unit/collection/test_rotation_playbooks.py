@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from trivet.services import former
+from trivet.node.contracts import former
 
 ROOT = Path(__file__).resolve().parents[3]
 

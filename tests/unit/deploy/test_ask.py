@@ -10,10 +10,10 @@ from typing import Any, cast
 import pytest
 
 from tests.unit.environments import environment
-from trivet.deploy.steps import DeploySteps
+from trivet.changes.deploy.steps import DeploySteps
 from trivet.errors import ChangeHalted
+from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Node
-from trivet.remote import Nodes, RemoteResult
 
 MAGENTO = {"test -f bin/magento": 0}
 DATABASE, SETTINGS = "php bin/magento setup:db:status", "php bin/magento app:config:status"

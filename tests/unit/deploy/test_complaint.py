@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.deploy.steps import complaint
+from trivet.changes.deploy.steps import complaint
 
 HEALTH = "/health.php"
 

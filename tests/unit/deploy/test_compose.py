@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 
-from trivet.build import Release
-from trivet.deploy.compose import Composed, compose
+from trivet.changes.deploy.compose import Composed, compose
 from trivet.model import Environment, Node
-from trivet.project import check
+from trivet.release.build import Release
+from trivet.release.project import check
 
 DOMAIN = "shop.example"
 SHOP = """name: shop

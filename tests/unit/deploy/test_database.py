@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.deploy.database import Account, accounts_script, password, user_name
+from trivet.changes.deploy.database import Account, accounts_script, password, user_name
 from trivet.errors import InputError
-from trivet.project.services import Service
-from trivet.runtime.access import database_name, rights_of
+from trivet.release.project.services import Service
+from trivet.release.runtime.access import database_name, rights_of
 
 
 def service(**configuration: object) -> Service:

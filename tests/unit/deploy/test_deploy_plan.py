@@ -8,7 +8,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.deploy.plan import (
+from trivet.changes.deploy.plan import (
     DEPLOY,
     DEPLOY_STEPS,
     ROLLBACK,
@@ -21,7 +21,7 @@ from trivet.deploy.plan import (
     left_behind,
     other_change,
 )
-from trivet.services.application.contract import STEPS
+from trivet.node.contracts.application import STEPS
 
 PLAN = DeployPlan(
     kind=DEPLOY,

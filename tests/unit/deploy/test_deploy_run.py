@@ -11,16 +11,16 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.deploy.test_deploy_plan import PLAN
-from trivet.deploy.plan import DEPLOY_STEPS, DeployStep, Standing
-from trivet.deploy.run import DeployRun, Work
-from trivet.deploy.steps import DeploySteps
-from trivet.deploy.wait import Decision
+from trivet.changes.deploy.plan import DEPLOY_STEPS, DeployStep, Standing
+from trivet.changes.deploy.run import DeployRun, Work
+from trivet.changes.deploy.steps import DeploySteps
+from trivet.changes.deploy.wait import Decision
+from trivet.changes.run.events import unheard
+from trivet.changes.run.journal import Journal
+from trivet.changes.run.lease import HeldLease
+from trivet.changes.run.steps import ChangeUnderWay
+from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped
-from trivet.run.events import unheard
-from trivet.run.journal import Journal
-from trivet.run.lease import HeldLease
-from trivet.run.steps import ChangeUnderWay
-from trivet.run.stop import StopRequest
 
 
 class Killed(BaseException):

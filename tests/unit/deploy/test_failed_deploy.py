@@ -11,8 +11,8 @@ import pytest
 from tests.unit.deploy.test_deploy_plan import PLAN
 from tests.unit.deploy.test_deploy_run import Lines, World
 from tests.unit.environments import environment
-from trivet.deploy import deploys
-from trivet.deploy.deploys import Deploys
+from trivet.changes.deploy import deploys
+from trivet.changes.deploy.deploys import Deploys
 from trivet.errors import ChangeHalted, LeaseHeld
 
 

@@ -6,8 +6,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from trivet.build import Release
-from trivet.deploy.room import MIB, no_room
+from trivet.changes.deploy.room import MIB, no_room
+from trivet.release.build import Release
 
 NAME = "shop-0123456789ab"
 MANIFEST = {"files": 256, "bytes": 100 * MIB}

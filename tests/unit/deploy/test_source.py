@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 
 from tests.unit.environments import environment
-from trivet.build import Release, Tree
-from trivet.build.archive import sha256_of
-from trivet.deploy.source import PROJECT, Source, keep_project, release_store
+from trivet.changes.deploy.source import PROJECT, Source, keep_project, release_store
 from trivet.errors import InputError
 from trivet.paths import shop_directory
-from trivet.project import check
+from trivet.release.build import Release, Tree
+from trivet.release.build.archive import sha256_of
+from trivet.release.project import check
 
 
 @pytest.fixture

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from tests.unit.runtime.test_magento import LISTED, MODULE, OLD, di, written
-from trivet.build import Release
-from trivet.deploy.supported import check_database
+from trivet.changes.deploy.supported import check_database
 from trivet.errors import InputError
-from trivet.services.registry import terms_of
+from trivet.node.contracts.registry import terms_of
+from trivet.release.build import Release
 
 
 def release(folder: Path, files: dict[str, str]) -> Release:

@@ -8,10 +8,10 @@ import json
 import pytest
 
 from tests.unit.environments import environment
-from trivet.deploy import steps
-from trivet.deploy.wait import expectation
+from trivet.changes.deploy import steps
+from trivet.changes.deploy.wait import expectation
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.remote import RemoteResult
+from trivet.machines.remote import RemoteResult
 
 
 def journal(before="shop-1", tables=0.0, **seconds):

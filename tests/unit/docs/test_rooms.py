@@ -33,8 +33,8 @@ def test_a_room_tells_what_it_imports_and_who_imports_it() -> None:
 
 
 def test_docstrings_become_markdown() -> None:
-    assert rooms.paragraphs("See :mod:`trivet.run`, ``x``.\nMore.\n\n- a\n  b\n- c") == [
-        "See `trivet.run`, `x`. More.",
+    assert rooms.paragraphs("See :mod:`trivet.changes.run`, ``x``.\nMore.\n\n- a\n  b\n- c") == [
+        "See `trivet.changes.run`, `x`. More.",
         "",
         "- a b\n- c",
     ]

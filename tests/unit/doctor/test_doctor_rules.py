@@ -14,14 +14,14 @@ from typing import Any
 
 import pytest
 
-from trivet.doctor import Examination, refuse
-from trivet.doctor.examine import LOOK
-from trivet.doctor.facts import Listener, Machine, Room
-from trivet.doctor.look import relay_trouble
-from trivet.doctor.rules import RULES, Problem, Site, problems_of
 from trivet.errors import InputError
+from trivet.machines.doctor import Examination, refuse
+from trivet.machines.doctor.examine import LOOK
+from trivet.machines.doctor.facts import Listener, Machine, Room
+from trivet.machines.doctor.look import relay_trouble
+from trivet.machines.doctor.rules import RULES, Problem, Site, problems_of
 from trivet.model import Environment, Node
-from trivet.services.registry import terms_of
+from trivet.node.contracts.registry import terms_of
 
 VARIABLES: dict[str, Any] = {
     "search_repository_local_directory": "/packages",

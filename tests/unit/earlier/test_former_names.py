@@ -13,14 +13,14 @@ import pytest
 import yaml
 
 from trivet import errors
-from trivet.agent import commands
-from trivet.ansible import load_environment, names, sources
-from trivet.ansible.settings import ansible_environment, program
+from trivet.changes.run.events import RunBegan, StepBegan
 from trivet.chaos.scenarios import chosen
+from trivet.machines.ansible import load_environment, names, sources
+from trivet.machines.ansible.settings import ansible_environment, program
+from trivet.node.agent import commands
+from trivet.node.contracts import former
+from trivet.node.contracts.files import MOUNT
 from trivet.paths import collection_root
-from trivet.run.events import RunBegan, StepBegan
-from trivet.services import former
-from trivet.services.files.contract import MOUNT
 
 EARLIER = Path(__file__).parents[2] / "stored" / "7ef5897"
 ROLES = collection_root() / "roles"

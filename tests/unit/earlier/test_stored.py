@@ -16,34 +16,34 @@ from typing import Any
 import pytest
 
 from tests.unit.rotation.simulation import Handle, World
-from trivet.agent import heal, journal
-from trivet.agent.events import EventJournal
-from trivet.agent.lease import VoteFile
-from trivet.ansible import load_environment
-from trivet.ansible.variables import variables_of
-from trivet.build.store import Store
+from trivet.branches.members import Members
+from trivet.branches.state import Registry
+from trivet.changes.rotation.progress import Progress
+from trivet.changes.run.directories import environment_directory, journal_ids
+from trivet.changes.run.journal import Journal
+from trivet.changes.run.report import write_report_of
+from trivet.changes.scaling.record import Record
 from trivet.chaos import record, table
 from trivet.errors import ChangeHalted, TrivetError
-from trivet.health.config import NodeConfig
-from trivet.integration.members import Members
-from trivet.integration.state import Registry
-from trivet.lab.state import LabState
+from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.variables import variables_of
+from trivet.machines.lab.state import LabState
 from trivet.model.grid import ALONE
-from trivet.node.errors import AgentError
-from trivet.node.flag_files import FlagFiles
+from trivet.node.agent import heal, journal
+from trivet.node.agent.events import EventJournal
+from trivet.node.agent.lease import VoteFile
+from trivet.node.common.errors import AgentError
+from trivet.node.common.flag_files import FlagFiles
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.application import releases
+from trivet.node.services.application.instance import Instance
+from trivet.node.services.backup import settings
+from trivet.node.services.backup.catalogue import backup_of, proof_of
+from trivet.node.services.backup.notes import Notes
 from trivet.paths import collection_root
 from trivet.push.activity import activities
 from trivet.push.settings import CONVERGE, read_settings
-from trivet.rotation.progress import Progress
-from trivet.run.directories import environment_directory, journal_ids
-from trivet.run.journal import Journal
-from trivet.run.report import write_report_of
-from trivet.scaling.record import Record
-from trivet.services.application import releases
-from trivet.services.application.instance import Instance
-from trivet.services.backup import settings
-from trivet.services.backup.catalogue import backup_of, proof_of
-from trivet.services.backup.notes import Notes
+from trivet.release.build.store import Store
 
 STORED = Path(__file__).parents[2] / "stored" / "0ffdd6b"
 LATER = r"a later Trivet made it \(format 2, this one reads 1\)"

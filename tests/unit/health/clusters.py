@@ -6,20 +6,20 @@ from __future__ import annotations
 from dataclasses import is_dataclass, replace
 from typing import Any
 
-from trivet.health.expectation import Expectation, NodeExpectation
-from trivet.health.facts import Disk, HostFacts, IdentityFacts, NodeFacts, Unreachable, by_name
-from trivet.services.application.facts import ApplicationFacts
-from trivet.services.contract import Terms
-from trivet.services.database.facts import DatabaseFacts
-from trivet.services.files.facts import BrickHeal, FilesFacts, Peer
-from trivet.services.gateway.facts import GatewayFacts
-from trivet.services.proxy.facts import ProxiesFacts, ProxyServer
-from trivet.services.redis.contract import INSTANCES
-from trivet.services.redis.facts import RedisFacts, RedisInstance, RedisReplica, SentinelView
-from trivet.services.registry import lasting, settings_of
-from trivet.services.search.facts import SearchFacts
-from trivet.services.web.facts import Page, WebFacts
-from trivet.verdict.facts import KINDS
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.redis import INSTANCES
+from trivet.node.contracts.registry import lasting, settings_of
+from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.facts import Disk, HostFacts, IdentityFacts, NodeFacts, Unreachable, by_name
+from trivet.node.services.application.facts import ApplicationFacts
+from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.files.facts import BrickHeal, FilesFacts, Peer
+from trivet.node.services.gateway.facts import GatewayFacts
+from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
+from trivet.node.services.redis.facts import RedisFacts, RedisInstance, RedisReplica, SentinelView
+from trivet.node.services.search.facts import SearchFacts
+from trivet.node.services.web.facts import Page, WebFacts
+from trivet.node.verdict.facts import KINDS
 
 Facts = dict[str, NodeFacts | Unreachable]
 

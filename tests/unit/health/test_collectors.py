@@ -18,8 +18,9 @@ from pathlib import Path
 
 import pytest
 
-from trivet.health import external, parallel
-from trivet.health.config import (
+from trivet.node.contracts.files import BRICK
+from trivet.node.health import external, parallel
+from trivet.node.health.config import (
     FIREWALL_TABLE,
     HANDOVER_TABLE,
     SEARCH_ALLOCATION,
@@ -27,23 +28,22 @@ from trivet.health.config import (
     Member,
     NodeConfig,
 )
-from trivet.health.external import Deadline, NoAnswer, NotRunning, Output, http_get, run, unix_dialogue
-from trivet.health.facts import Disk, Pending
-from trivet.services.database import collect as database
-from trivet.services.database.facts import DatabaseFacts
-from trivet.services.files import collect as files
-from trivet.services.files.contract import BRICK
-from trivet.services.files.facts import FilesFacts, Peer
-from trivet.services.gateway import collect as gateway
-from trivet.services.host import collect as host
-from trivet.services.proxy import collect as proxies
-from trivet.services.proxy.facts import Certificate
-from trivet.services.redis import collect as redis
-from trivet.services.redis.facts import RedisFacts
-from trivet.services.search import collect as search
-from trivet.services.web import collect as web
-from trivet.verdict import collect
-from trivet.verdict.facts import facts_from_dict
+from trivet.node.health.external import Deadline, NoAnswer, NotRunning, Output, http_get, run, unix_dialogue
+from trivet.node.health.facts import Disk, Pending
+from trivet.node.services.database import collect as database
+from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.files import collect as files
+from trivet.node.services.files.facts import FilesFacts, Peer
+from trivet.node.services.gateway import collect as gateway
+from trivet.node.services.host import collect as host
+from trivet.node.services.proxy import collect as proxies
+from trivet.node.services.proxy.facts import Certificate
+from trivet.node.services.redis import collect as redis
+from trivet.node.services.redis.facts import RedisFacts
+from trivet.node.services.search import collect as search
+from trivet.node.services.web import collect as web
+from trivet.node.verdict import collect
+from trivet.node.verdict.facts import facts_from_dict
 
 CONFIG = NodeConfig(
     environment="test",

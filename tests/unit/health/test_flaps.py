@@ -9,14 +9,14 @@ from dataclasses import replace
 import pytest
 
 from tests.unit.health.clusters import NOW, change, expectation, healthy
-from trivet.health.external import Deadline, NoAnswer, Output
-from trivet.health.facts import HostFacts
-from trivet.health.findings import State
-from trivet.health.flaps import flapping
-from trivet.services.contract import Terms
-from trivet.services.host import falls
-from trivet.services.registry import CONTRACTS
-from trivet.verdict.assess import assess
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.registry import CONTRACTS
+from trivet.node.health.external import Deadline, NoAnswer, Output
+from trivet.node.health.facts import HostFacts
+from trivet.node.health.findings import State
+from trivet.node.health.flaps import flapping
+from trivet.node.services.host import falls
+from trivet.node.verdict.assess import assess
 
 UNITS = [
     (contract.service, unit.name if isinstance(unit.name, str) else unit.name.default)

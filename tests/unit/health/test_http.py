@@ -8,7 +8,7 @@ import threading
 
 import pytest
 
-from trivet.health.http import Response, exchange, parse
+from trivet.node.health.http import Response, exchange, parse
 
 
 def asked(answer: bytes, method: str = "GET", body: bytes = b"", *, close: bool = True) -> tuple[bytes, Response]:

@@ -10,14 +10,14 @@ from typing import Any
 import pytest
 
 from tests.unit.health.clusters import NOW, Facts, address, change, expectation, gateway, healthy
-from trivet.health.facts import Disk, Drain, Flag, Pending, Unreachable, Vote
-from trivet.health.findings import State
-from trivet.services.database.facts import Client
-from trivet.services.files.facts import Peer
-from trivet.services.proxy.facts import Certificate, ProxiesFacts, ProxyServer
-from trivet.services.redis.facts import RedisInstance
-from trivet.services.web.facts import Page
-from trivet.verdict.assess import Verdict, assess
+from trivet.node.health.facts import Disk, Drain, Flag, Pending, Unreachable, Vote
+from trivet.node.health.findings import State
+from trivet.node.services.database.facts import Client
+from trivet.node.services.files.facts import Peer
+from trivet.node.services.proxy.facts import Certificate, ProxiesFacts, ProxyServer
+from trivet.node.services.redis.facts import RedisInstance
+from trivet.node.services.web.facts import Page
+from trivet.node.verdict.assess import Verdict, assess
 
 HEALTHY, BUSY, UNKNOWN, BROKEN = State.HEALTHY, State.BUSY, State.UNKNOWN, State.BROKEN
 DRAIN = Drain(owner="rotation", reason="upscale to 12", since=NOW, expires=NOW + 600)

@@ -9,19 +9,19 @@ from typing import Any
 import pytest
 
 from tests.unit.health import clusters
-from trivet.health.config import NodeConfig
-from trivet.health.expectation import Expectation, NodeExpectation
-from trivet.health.external import NoAnswer
-from trivet.health.facts import Drain, IdentityFacts, NodeFacts, Unreachable, by_name
-from trivet.health.findings import State
-from trivet.services.application.facts import ApplicationFacts
-from trivet.services.files.collect import client_facts
-from trivet.services.files.facts import FilesFacts
-from trivet.services.gateway.facts import GatewayFacts
-from trivet.services.proxy.facts import ProxiesFacts, ProxyServer
-from trivet.services.web.facts import Page, WebFacts
-from trivet.verdict.assess import Verdict, assess
-from trivet.verdict.collect import collect_node
+from trivet.node.health.config import NodeConfig
+from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.external import NoAnswer
+from trivet.node.health.facts import Drain, IdentityFacts, NodeFacts, Unreachable, by_name
+from trivet.node.health.findings import State
+from trivet.node.services.application.facts import ApplicationFacts
+from trivet.node.services.files.collect import client_facts
+from trivet.node.services.files.facts import FilesFacts
+from trivet.node.services.gateway.facts import GatewayFacts
+from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
+from trivet.node.services.web.facts import Page, WebFacts
+from trivet.node.verdict.assess import Verdict, assess
+from trivet.node.verdict.collect import collect_node
 
 WEB = "web-1"
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.lab import cores
+from trivet.machines.lab import cores
 
 GROUP = cores.GROUP
 

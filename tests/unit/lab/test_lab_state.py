@@ -7,16 +7,16 @@ from pathlib import Path
 
 import pytest
 
-from trivet.ansible import load_environment
-from trivet.ansible.inventory import inventory_listing
+from trivet.containers import GridNode
 from trivet.errors import InputError
-from trivet.grid import GridNode
-from trivet.lab import Lab, LabState
-from trivet.lab.lab import add_grid_machines, fitting_scale
-from trivet.services.debian import DEFAULT, TRIXIE
-from trivet.services.host.contract import DEBIAN_RELEASE
-from trivet.services.registry import terms_of
-from trivet.services.web.contract import PHP_VERSION
+from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.inventory import inventory_listing
+from trivet.machines.lab import Lab, LabState
+from trivet.machines.lab.lab import add_grid_machines, fitting_scale
+from trivet.node.contracts.debian import DEFAULT, TRIXIE
+from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.contracts.registry import terms_of
+from trivet.node.contracts.web import PHP_VERSION
 
 
 def test_state_survives_a_save(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

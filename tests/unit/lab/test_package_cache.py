@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 
 from trivet.errors import GridError
-from trivet.lab.package_cache import _nameservers
+from trivet.machines.lab.package_cache import _nameservers
 
 
 def test_a_nameserver_that_needs_an_interface_is_left_out() -> None:

@@ -11,8 +11,8 @@ import pytest
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.model.application import Application
-from trivet.services.contract import Terms
-from trivet.services.database import contract as database
+from trivet.node.contracts import database
+from trivet.node.contracts.contract import Terms
 
 
 def listing(count: int = 3, **overrides: Any) -> dict[str, Any]:

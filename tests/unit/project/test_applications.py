@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.project.test_check import FILES, SERVICES, write
-from trivet.project import Project, check
+from trivet.release.project import Project, check
 
 MAPPING = """
 .php: &php

@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 from typer.testing import CliRunner
 
 from trivet.cli.main import app
-from trivet.project import check, cron
-from trivet.project.routes import Cache
+from trivet.release.project import check, cron
+from trivet.release.project.routes import Cache
 
 APPLICATION = """name: shop
 type: php:8.2

@@ -10,9 +10,9 @@ import pytest
 from tests.unit.project.test_check import FILES, write
 from trivet.errors import InputError
 from trivet.paths import shop_directory
-from trivet.project import check
-from trivet.project.check import cleaning_rules
-from trivet.project.cleaning import Method, preset
+from trivet.release.project import check
+from trivet.release.project.check import cleaning_rules
+from trivet.release.project.cleaning import Method, preset
 
 FILE = ".trivet/cleaning.yaml"
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.project import Project, check
-from trivet.project.routes import Cache
+from trivet.release.project import Project, check
+from trivet.release.project.routes import Cache
 
 SETS = Path(__file__).parent / "cloud-files"
 

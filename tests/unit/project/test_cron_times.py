@@ -9,9 +9,9 @@ from datetime import datetime
 
 import pytest
 
-from trivet.project.cron import any_day, times
-from trivet.services.application.crons import waiting
-from trivet.services.application.schedule import Cron
+from trivet.node.services.application.crons import waiting
+from trivet.node.services.application.schedule import Cron
+from trivet.release.project.cron import any_day, times
 
 
 def cron(spec: str) -> Cron:

@@ -14,10 +14,10 @@ import pytest
 from tests.unit.project.test_check import APPLICATION, FILES, ROUTES, SERVICES, errors, write
 from tests.unit.project.test_cloud_files import SETS, read, told
 from trivet.errors import InputError
-from trivet.project import Project, check
-from trivet.project.check import cleaning_rules
-from trivet.runtime.nginx import server
-from trivet.runtime.places import Places
+from trivet.release.project import Project, check
+from trivet.release.project.check import cleaning_rules
+from trivet.release.runtime.nginx import server
+from trivet.release.runtime.places import Places
 from trivet.user_input import LARGEST_MIB
 
 PLACES = Places("/r", "/s", "/l", "/t", "/run/x.sock")

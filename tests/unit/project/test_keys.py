@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.project.test_check import APPLICATION, FILES, write
-from trivet.project import check, keys
+from trivet.release.project import check, keys
 
 IGNORED = [key.name for key in keys.APPLICATION if key.use is keys.Use.IGNORED]
 

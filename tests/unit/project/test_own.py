@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.project.test_check import FILES, run, write
-from trivet.project import check
-from trivet.project.own import Own
+from trivet.release.project import check
+from trivet.release.project.own import Own
 
 
 def said(folder: Path, text: str) -> Path:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.project.patterns import filled, pattern, references, unknown
+from trivet.release.project.patterns import filled, pattern, references, unknown
 
 
 @pytest.mark.parametrize(

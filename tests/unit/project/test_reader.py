@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.project.findings import Report
-from trivet.project.reader import evaluated, plain, read
+from trivet.release.project.findings import Report
+from trivet.release.project.reader import evaluated, plain, read
 
 
 def value(text: str) -> object:

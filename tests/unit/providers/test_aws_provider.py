@@ -17,11 +17,11 @@ import pytest
 from moto.server import ThreadedMotoServer
 
 from trivet.errors import InputError, TrivetError
+from trivet.machines.providers import aws, provider_for
+from trivet.machines.providers.aws import AwsProvider, unfit
+from trivet.machines.providers.aws_settings import DEFAULT_INSTANCE_TYPES, AwsSettings
+from trivet.machines.providers.reachable import new_node
 from trivet.model import Environment, Node
-from trivet.providers import aws, provider_for
-from trivet.providers.aws import AwsProvider, unfit
-from trivet.providers.aws_settings import DEFAULT_INSTANCE_TYPES, AwsSettings
-from trivet.providers.reachable import new_node
 
 REGION = "eu-central-1"
 ACCOUNT = {

@@ -15,9 +15,9 @@ from pathlib import Path
 import pytest
 
 from trivet.errors import InputError, TrivetError
+from trivet.machines.providers import provider_for
+from trivet.machines.providers.command import CommandProvider
 from trivet.model import Environment, Node
-from trivet.providers import provider_for
-from trivet.providers.command import CommandProvider
 
 NODE = Node("node-2", 2, "192.0.2.2")
 
@@ -85,7 +85,7 @@ def test_a_program_that_never_ends_is_ended_with_its_children(
     program: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     program.write_text(f"#!/bin/sh\nsleep 60 & echo $! > {tmp_path}/child\nwait\n")
-    monkeypatch.setattr("trivet.providers.command.TIMEOUT_SECONDS", 1.5)
+    monkeypatch.setattr("trivet.machines.providers.command.TIMEOUT_SECONDS", 1.5)
     with pytest.raises(TrivetError, match="stop node-2 did not end within"):
         CommandProvider(environment(str(program))).stop(NODE)
     assert not alive(int((tmp_path / "child").read_text()))
@@ -95,8 +95,8 @@ def test_a_program_that_ignores_the_polite_signal_is_killed(
     program: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     program.write_text(f"#!/bin/sh\ntrap '' TERM\necho $$ > {tmp_path}/self\nwhile :; do sleep 0.1; done\n")
-    monkeypatch.setattr("trivet.providers.command.TIMEOUT_SECONDS", 1.5)
-    monkeypatch.setattr("trivet.providers.command.GRACE_SECONDS", 0.5)
+    monkeypatch.setattr("trivet.machines.providers.command.TIMEOUT_SECONDS", 1.5)
+    monkeypatch.setattr("trivet.machines.providers.command.GRACE_SECONDS", 0.5)
     with pytest.raises(TrivetError, match="did not end within"):
         CommandProvider(environment(str(program))).stop(NODE)
     assert not alive(int((tmp_path / "self").read_text()))
@@ -233,7 +233,7 @@ def test_ctrl_c_ends_trivet_and_not_the_program(program: Path, tmp_path: Path) -
     )
     caller = (
         "from tests_environment import environment, NODE\n"
-        "from trivet.providers.command import CommandProvider\n"
+        "from trivet.machines.providers.command import CommandProvider\n"
         f"CommandProvider(environment({str(program)!r})).stop(NODE)\n"
     )
     (tmp_path / "tests_environment.py").write_text(Path(__file__).read_text())

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
+from trivet.changes.rotation.priorities import OwnCores, core_priorities
+from trivet.containers import instances
+from trivet.containers.instances import Instance
 from trivet.errors import InputError
-from trivet.grid import instances
-from trivet.grid.instances import Instance
-from trivet.lab import LabPriorities, LabState, cores
+from trivet.machines.lab import LabPriorities, LabState, cores
+from trivet.machines.providers import provider_for
 from trivet.model import Environment, Node
-from trivet.providers import provider_for
-from trivet.rotation.priorities import OwnCores, core_priorities
 
 ENVIRONMENT = Environment(
     name="lab",

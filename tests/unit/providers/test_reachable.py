@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from trivet.errors import TrivetError
+from trivet.machines.providers import reachable
+from trivet.machines.providers.reachable import wait_for_ssh
+from trivet.machines.remote.result import UNREACHABLE_EXIT_CODE, RemoteResult
 from trivet.model import Environment, Node
-from trivet.providers import reachable
-from trivet.providers.reachable import wait_for_ssh
-from trivet.remote.result import UNREACHABLE_EXIT_CODE, RemoteResult
 
 NODE = Node("node-2", 2, "192.0.2.12")
 ENVIRONMENT = Environment("test", Path("inventories/test"), (NODE,), ("192.0.2.22",), "6", "shop.example")

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from trivet.branches.state import Registry
 from trivet.errors import InputError
-from trivet.integration.state import Registry
 from trivet.push.act import VERBS, granted, told
 from trivet.push.settings import Project, Settings
 

@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 
 from trivet.errors import InputError, LeaseHeld
-from trivet.push import turn
+from trivet.push import queue as turn
 from trivet.push.activity import DONE, FAILED, REFUSED, RUNNING, Activity, activities, log_of
+from trivet.push.queue import Queue, overtaken
 from trivet.push.refs import Push
-from trivet.push.turn import Queue, overtaken
 
 PUSH = Push("production", "shop-live", "", "b" * 40)
 

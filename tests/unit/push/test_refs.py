@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import pytest
 
+from trivet.branches.names import environment_id
 from trivet.errors import InputError
-from trivet.integration.names import environment_id
 from trivet.push.refs import Push, push_of, refs_of
 from trivet.push.settings import Project
 

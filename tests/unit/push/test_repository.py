@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from trivet.build import tree_of_commit
 from trivet.errors import InputError
 from trivet.push import repository
+from trivet.release.build import tree_of_commit
 
 
 def git(directory: Path, *words: str) -> str:

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from trivet.changes.run.events import Noted, Progressed, StepBegan, StepEnded
 from trivet.paths import collection_root
-from trivet.project import check
 from trivet.push.words import Deploying, configuration, routes
-from trivet.run.events import Noted, Progressed, StepBegan, StepEnded
+from trivet.release.project import check
 
 
 def test_the_steps_of_a_deploy_have_the_platforms_words() -> None:

@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.health.expectation import Expectation, NodeExpectation
-from trivet.health.facts import Unreachable
-from trivet.remote.observe import _facts
-from trivet.remote.result import RemoteResult
-from trivet.verdict.assess import assess
+from trivet.machines.remote.observe import _facts
+from trivet.machines.remote.result import RemoteResult
+from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.facts import Unreachable
+from trivet.node.verdict.assess import assess
 
 
 @pytest.mark.parametrize("output", ["", "1", "[]", '{"node": 1}', "Traceback"])

@@ -16,9 +16,9 @@ from typing import Any
 import pytest
 
 from trivet.errors import InputError, RemoteError
+from trivet.machines.remote import Nodes, node_command, session, tunnels
+from trivet.machines.remote.login import ssh_command
 from trivet.model import Door, Environment, Node
-from trivet.remote import Nodes, node_command, session, tunnels
-from trivet.remote.login import ssh_command
 
 ENVIRONMENT = Environment(
     name="test",
@@ -163,8 +163,8 @@ def test_a_stream_goes_through_a_sudo_that_asks(
     with command.read.running(stdout=subprocess.PIPE) as process:
         assert process.communicate()[0] == b"from there\n"
     program = (
-        "import sys; from trivet.remote import NodeCommand; NodeCommand(tuple(sys.argv[2:]), sys.argv[1].encode())"
-        ".take_over()"
+        "import sys; from trivet.machines.remote import NodeCommand; "
+        "NodeCommand(tuple(sys.argv[2:]), sys.argv[1].encode()).take_over()"
     )
     words = [sys.executable, "-c", program, command.preface.decode(), *command.words]
     assert subprocess.run(words, input="typed\n", capture_output=True, text=True).stdout == "from there\ntyped\n"

@@ -24,12 +24,12 @@ from tests.unit.report.journals import (
     steps,
     whole_journal,
 )
-from trivet.report.change import Ending, Outcome, read_change
-from trivet.report.measured import measure
-from trivet.report.tables import differences, tiles
-from trivet.report.wording import answer
-from trivet.rotation.change import Change as RollingChange
-from trivet.rotation.change import Kind
+from trivet.changes.report.change import Ending, Outcome, read_change
+from trivet.changes.report.measured import measure
+from trivet.changes.report.tables import differences, tiles
+from trivet.changes.report.wording import answer
+from trivet.changes.rotation.change import Change as RollingChange
+from trivet.changes.rotation.change import Kind
 
 
 def test_an_undisturbed_change() -> None:

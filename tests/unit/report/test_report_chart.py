@@ -11,10 +11,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.report.journals import BEGAN, NODES, failure, killed_and_resumed, plan, probe, steps, whole_journal
-from trivet.report.change import read_change
-from trivet.report.chart import LEFT, RIGHT, draw
-from trivet.report.measured import measure, points
-from trivet.report.scales import linear_scale, log_scale, place_labels, time_scale
+from trivet.changes.report.change import read_change
+from trivet.changes.report.chart import LEFT, RIGHT, draw
+from trivet.changes.report.measured import measure, points
+from trivet.changes.report.scales import linear_scale, log_scale, place_labels, time_scale
 
 spans = st.lists(st.tuples(st.floats(1e9, 1e9 + 1e5), st.floats(0, 5000)), max_size=8).map(
     lambda pairs: [(since, since + length) for since, length in pairs]

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 
 from tests.unit.report.journals import BEGAN, NODES, failure, killed_and_resumed, plan, probe, scaling, whole_journal
+from trivet.changes.report import write_report
 from trivet.errors import TrivetError
 from trivet.probe.report import Described, ProbeReport
-from trivet.report import write_report
 
 HOSTILE = '"><script>alert(1)</script><img src=http://evil.example/x>'
 

@@ -13,15 +13,15 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from tests.unit.environments import NAMES
-from trivet.agent.journal import merge, summary
+from trivet.changes.rotation.change import Change, Kind, Step
+from trivet.changes.rotation.plan import Roles
+from trivet.changes.rotation.view import View
 from trivet.errors import ChangeHalted, LeaseHeld, RemoteError
-from trivet.health.findings import Finding, State
 from trivet.model import Environment, Size
 from trivet.model.size import size_named
-from trivet.rotation.change import Change, Kind, Step
-from trivet.rotation.plan import Roles
-from trivet.rotation.view import View
-from trivet.verdict.assess import Verdict
+from trivet.node.agent.journal import merge, summary
+from trivet.node.health.findings import Finding, State
+from trivet.node.verdict.assess import Verdict
 
 SERVICES = ("web", "database", "files")
 

@@ -9,18 +9,18 @@ import zipfile
 from pathlib import Path
 from typing import Any, cast
 
-import trivet.agent
+import trivet.node.agent
 from tests.unit.environments import environment
 from tests.unit.rotation.simulation import Handle, World, change_of
-from trivet.agent import archive
+from trivet.changes.rotation.agents import READ, foreign_agents
+from trivet.changes.rotation.change import Kind
+from trivet.changes.rotation.rotations import Rotations
+from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Node
-from trivet.remote import Nodes, RemoteResult
-from trivet.rotation.agents import READ, foreign_agents
-from trivet.rotation.change import Kind
-from trivet.rotation.rotations import Rotations
-from trivet.services.host.contract import AGENT_ARCHIVE
+from trivet.node.agent import archive
+from trivet.node.contracts.host import AGENT_ARCHIVE
 
-ROOT = Path(trivet.agent.__file__).parents[1]
+ROOT = Path(trivet.node.agent.__file__).parents[2]
 
 
 class Answering:

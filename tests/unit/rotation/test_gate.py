@@ -10,13 +10,13 @@ import pytest
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import change_of
+from trivet.changes.rotation import steps as steps_module
+from trivet.changes.rotation.change import Kind
+from trivet.changes.rotation.steps import BROKEN_SECONDS, GATE_SECONDS, NodeSteps
+from trivet.changes.rotation.turn import DRAIN_EXPIRES_SECONDS
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.health.findings import Finding, State
-from trivet.rotation import steps as steps_module
-from trivet.rotation.change import Kind
-from trivet.rotation.steps import BROKEN_SECONDS, GATE_SECONDS, NodeSteps
-from trivet.rotation.turn import DRAIN_EXPIRES_SECONDS
-from trivet.verdict.assess import Verdict
+from trivet.node.health.findings import Finding, State
+from trivet.node.verdict.assess import Verdict
 
 NODE = "node-2"
 DRAINED = Finding("web", NODE, State.BUSY, "drained by us", by_drain=True)

@@ -12,14 +12,14 @@ import pytest
 
 from tests.unit.environments import environment
 from tests.unit.rotation.simulation import change_of
+from trivet.changes.rotation import steps as steps_module
+from trivet.changes.rotation.change import Kind
+from trivet.changes.rotation.priorities import OwnCores
+from trivet.changes.rotation.steps import NodeSteps
+from trivet.changes.rotation.turns import database as turn
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.health.facts import IdentityFacts
 from trivet.model import Node
-from trivet.rotation import steps as steps_module
-from trivet.rotation.change import Kind
-from trivet.rotation.priorities import OwnCores
-from trivet.rotation.steps import NodeSteps
-from trivet.services.database import turn
+from trivet.node.health.facts import IdentityFacts
 
 NOBODY: dict[str, Any] = {"staying": 0, "newest": 0, "present": [], "kept": [], "singletons": []}
 CONSUMER = "shop from node-1 (connection 7): idle for 40 s"

@@ -18,11 +18,11 @@ from hypothesis import strategies as st
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import Handle, Killed, World, change_of
+from trivet.changes.rotation import engine
+from trivet.changes.rotation import rotations as rotations_module
+from trivet.changes.rotation.change import Change, Kind, Step
+from trivet.changes.rotation.rotations import Rotations
 from trivet.errors import ChangeHalted, InputError, RemoteError
-from trivet.rotation import engine
-from trivet.rotation import rotations as rotations_module
-from trivet.rotation.change import Change, Kind, Step
-from trivet.rotation.rotations import Rotations
 
 
 @pytest.fixture(autouse=True)

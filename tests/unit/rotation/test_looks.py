@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from trivet.rotation import looks as looks_module
-from trivet.rotation.looks import RECENT_SECONDS, Looks
+from trivet.changes.rotation import looks as looks_module
+from trivet.changes.rotation.looks import RECENT_SECONDS, Looks
 
 
 class World:

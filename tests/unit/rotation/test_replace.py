@@ -10,17 +10,17 @@ from typing import cast
 
 import pytest
 
-from trivet.doctor import Machine
+from trivet.changes.rotation import cluster, steps
+from trivet.changes.rotation.change import Change, Kind, Step
+from trivet.changes.rotation.cluster import LiveCluster
+from trivet.changes.rotation.looks import Looks
+from trivet.changes.rotation.priorities import CorePriorities
+from trivet.changes.rotation.steps import NodeSteps
 from trivet.errors import ChangeHalted, TrivetError
+from trivet.machines.doctor import Machine
+from trivet.machines.remote import Nodes
+from trivet.machines.remote.result import UNREACHABLE_EXIT_CODE, RemoteResult
 from trivet.model import Environment, Node
-from trivet.remote import Nodes
-from trivet.remote.result import UNREACHABLE_EXIT_CODE, RemoteResult
-from trivet.rotation import cluster, steps
-from trivet.rotation.change import Change, Kind, Step
-from trivet.rotation.cluster import LiveCluster
-from trivet.rotation.looks import Looks
-from trivet.rotation.priorities import CorePriorities
-from trivet.rotation.steps import NodeSteps
 
 # SSH goes by a name; the other nodes know the address.
 NODE = Node("node-2", 2, "192.0.2.12", {"ansible_host": "node-2.example"})

@@ -16,15 +16,15 @@ import typer
 from typer.testing import CliRunner
 
 from tests.unit.environments import environment
+from trivet.changes.rotation.change import Change
+from trivet.changes.rotation.engine import RotationReport
+from trivet.changes.rotation.plan import Plan, PlannedNode, Refusal
+from trivet.changes.run.stop import StopRequest
 from trivet.cli import change as change_command
 from trivet.cli import rotation as rotation_command
 from trivet.cli.main import app
 from trivet.cli.output import Output
 from trivet.errors import InputError, LeaseHeld
-from trivet.rotation.change import Change
-from trivet.rotation.engine import RotationReport
-from trivet.rotation.plan import Plan, PlannedNode, Refusal
-from trivet.run.stop import StopRequest
 
 OWNER = "operator@laptop:7"
 

@@ -14,17 +14,17 @@ import pytest
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import Handle, Killed, World, change_of
+from trivet.changes.rotation import engine
+from trivet.changes.rotation import rotations as rotations_module
+from trivet.changes.rotation.change import Change, Kind, Step
+from trivet.changes.rotation.cluster import Cluster
+from trivet.changes.rotation.engine import Planner
+from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.run.events import Replanned, Reported, RunBegan, StepBegan, StepEnded
+from trivet.changes.run.report import ReportWriter
+from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, RemoteError
 from trivet.model import Node
-from trivet.rotation import engine
-from trivet.rotation import rotations as rotations_module
-from trivet.rotation.change import Change, Kind, Step
-from trivet.rotation.cluster import Cluster
-from trivet.rotation.engine import Planner
-from trivet.rotation.rotations import Rotations
-from trivet.run.events import Replanned, Reported, RunBegan, StepBegan, StepEnded
-from trivet.run.report import ReportWriter
-from trivet.run.stop import StopRequest
 
 RESIZE = change_of(Kind.RESIZE)
 BEFORE_TOUCHING = [Step.HAND_OVER, Step.DRAIN, Step.GATEWAY]

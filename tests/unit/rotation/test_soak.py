@@ -9,11 +9,11 @@ import pytest
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import change_of
-from trivet.health.findings import Finding, State
-from trivet.rotation import steps as steps_module
-from trivet.rotation.change import Kind
-from trivet.rotation.steps import SOAK_SECONDS, NodeSteps
-from trivet.verdict.assess import Verdict
+from trivet.changes.rotation import steps as steps_module
+from trivet.changes.rotation.change import Kind
+from trivet.changes.rotation.steps import SOAK_SECONDS, NodeSteps
+from trivet.node.health.findings import Finding, State
+from trivet.node.verdict.assess import Verdict
 
 BUSY = Finding("search", "node-1", State.BUSY, "is recovering shards")
 LOOK = 1.6

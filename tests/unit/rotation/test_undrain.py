@@ -10,12 +10,12 @@ import pytest
 
 from tests.unit.environments import environment
 from tests.unit.rotation.simulation import change_of
+from trivet.changes.rotation import steps as steps_module
+from trivet.changes.rotation.change import Kind
+from trivet.changes.rotation.steps import NodeSteps
+from trivet.changes.rotation.turns.gateway import GatewayMove
 from trivet.errors import ChangeHalted, RemoteError, TrivetError
 from trivet.model import Node
-from trivet.rotation import steps as steps_module
-from trivet.rotation.change import Kind
-from trivet.rotation.steps import NodeSteps
-from trivet.services.gateway.turn import GatewayMove
 
 
 class World:

@@ -11,16 +11,16 @@ import pytest
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import Handle, World, change_of
+from trivet.changes.rotation.change import Change, Kind, Step
+from trivet.changes.rotation.plan import Refusal
+from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.rotation.upgrade import judge_upgrade
+from trivet.changes.rotation.view import releases_of
+from trivet.changes.run.events import Event, Noted
 from trivet.errors import ChangeHalted, InputError, RemoteError
-from trivet.health.facts import IdentityFacts
 from trivet.model import Environment, Node
-from trivet.rotation.change import Change, Kind, Step
-from trivet.rotation.plan import Refusal
-from trivet.rotation.rotations import Rotations
-from trivet.rotation.upgrade import judge_upgrade
-from trivet.rotation.view import releases_of
-from trivet.run.events import Event, Noted
-from trivet.services.registry import terms_of
+from trivet.node.contracts.registry import terms_of
+from trivet.node.health.facts import IdentityFacts
 
 UPGRADE = change_of(Kind.UPGRADE)
 BOOKWORM = dict.fromkeys(NAMES, "bookworm")

@@ -12,14 +12,14 @@ from typing import Any
 import pytest
 
 from tests.unit.environments import environment
-from trivet.agent import journal as agent_journal
-from trivet.agent import lease as agent_lease
 from trivet.errors import RemoteError
 from trivet.model import Node
+from trivet.node.agent import journal as agent_journal
+from trivet.node.agent import lease as agent_lease
 
 
 class Agents:
-    """As :class:`trivet.remote.Nodes`.
+    """As :class:`trivet.machines.remote.Nodes`.
 
     Args:
         silent: nodes that do not answer, or have no agent yet.

@@ -11,9 +11,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from trivet.changes.run import events
+from trivet.changes.run.events import Event, RunBegan, StepBegan, StepEnded
 from trivet.cli.tell import event_line
-from trivet.run import events
-from trivet.run.events import Event, RunBegan, StepBegan, StepEnded
 
 KINDS = [kind for kind in vars(events).values() if isinstance(kind, type) and issubclass(kind, Event) and kind != Event]
 VALUES: dict[str, st.SearchStrategy[Any]] = {

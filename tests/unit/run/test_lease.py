@@ -10,12 +10,12 @@ from typing import Any, cast
 import pytest
 
 from tests.unit.environments import environment
+from trivet.changes.run import lease as lease_module
+from trivet.changes.run.lease import Lease
 from trivet.errors import LeaseHeld, RemoteError
-from trivet.health.facts import LeaseMode
+from trivet.machines.remote import Nodes
 from trivet.model import Node
-from trivet.remote import Nodes
-from trivet.run import lease as lease_module
-from trivet.run.lease import Lease
+from trivet.node.health.facts import LeaseMode
 
 OWN, OTHER = "operator@laptop:1", "operator@desk:2"
 

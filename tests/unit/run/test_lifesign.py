@@ -10,11 +10,12 @@ from pathlib import Path
 
 import pytest
 
-from trivet.run.lifesign import MOMENT, alive, died_here
+from trivet.changes.run.lifesign import MOMENT, alive, died_here
 
 OWNER = "operator@laptop:1"
 DIES = (
-    "import os; from trivet.run.lifesign import alive; run = alive('operator@laptop:1'); run.__enter__(); os._exit(9)"
+    "import os; from trivet.changes.run.lifesign import alive; "
+    "run = alive('operator@laptop:1'); run.__enter__(); os._exit(9)"
 )
 
 

@@ -8,10 +8,10 @@ from collections.abc import Callable, Iterable
 from typing import Any, cast
 
 from tests.unit.environments import environment
+from trivet.changes.run.copies import MOST_BYTES, NodeJournals
 from trivet.errors import RemoteError
+from trivet.machines.remote import Nodes
 from trivet.model import Node
-from trivet.remote import Nodes
-from trivet.run.copies import MOST_BYTES, NodeJournals
 
 
 class Agents:

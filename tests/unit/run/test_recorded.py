@@ -10,15 +10,15 @@ from typing import Any, cast
 import pytest
 
 from tests.unit.run.agents import Agents
-from trivet.agent.journal import KEPT_JOURNALS, OPEN_STATES
-from trivet.agent.lease import VoteFile
+from trivet.changes.run.copies import NodeJournals
+from trivet.changes.run.journal import Journal, changes
+from trivet.changes.run.lease import Lease, run_owner
+from trivet.changes.run.recorded import recorded
+from trivet.changes.run.runs import BROKEN_OFF, UNKNOWN, RunSummary, list_runs, read_run
 from trivet.errors import InputError, LeaseHeld
-from trivet.remote import Nodes
-from trivet.run.copies import NodeJournals
-from trivet.run.journal import Journal, changes
-from trivet.run.lease import Lease, run_owner
-from trivet.run.recorded import recorded
-from trivet.run.runs import BROKEN_OFF, UNKNOWN, RunSummary, list_runs, read_run
+from trivet.machines.remote import Nodes
+from trivet.node.agent.journal import KEPT_JOURNALS, OPEN_STATES
+from trivet.node.agent.lease import VoteFile
 
 LABEL = "test"
 RESIZE = {"kind": "resize", "summary": "resize to size 12", "nodes": ["node-1", "node-2", "node-3"]}
@@ -115,7 +115,7 @@ def test_a_killed_converge_is_broken_off_once_its_lease_is_gone_and_refuses_no_c
     assert newest(agents).state == "running", "its lease, or without one its process, is there"
     expire(tmp_path)
     if not leased:
-        monkeypatch.setattr("trivet.run.runs._runs_here", lambda process: False)
+        monkeypatch.setattr("trivet.changes.run.runs._runs_here", lambda process: False)
     assert newest(agents).state == BROKEN_OFF
     open_changes = [
         item for item in changes(NodeJournals(nodes_of(agents)).summaries()) if item["state"] in OPEN_STATES

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.runtime.test_places import application
-from trivet.runtime.generated import with_own_folders
+from trivet.release.runtime.generated import with_own_folders
 
 OWN = {"app/etc": "settings", "pub/static": "generated", "var/view_preprocessed": "generated"}
 

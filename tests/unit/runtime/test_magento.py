@@ -9,8 +9,8 @@ from xml.sax.saxutils import escape
 import pytest
 
 from trivet.errors import InputError
-from trivet.runtime.magento import check_built, databases_of
-from trivet.services.registry import terms_of
+from trivet.node.contracts.registry import terms_of
+from trivet.release.runtime.magento import check_built, databases_of
 
 TRIXIE = terms_of({})
 BOOKWORM = terms_of({"base_debian_release": "bookworm"})

@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.runtime.test_places import SETS, application
 from trivet.errors import InputError
-from trivet.runtime.php import ini
+from trivet.release.runtime.php import ini
 
 
 def test_the_project_s_file_is_kept_and_app_resolved() -> None:

@@ -12,12 +12,12 @@ import pytest
 
 from tests.unit.runtime.test_places import SETS
 from trivet.errors import InputError
-from trivet.project import Project, check
-from trivet.project.variables import for_php
-from trivet.runtime.access import Login, ServiceAccess, accesses
-from trivet.runtime.routes import Upstream, concrete, host_names, upstreams
-from trivet.runtime.variables import variables
-from trivet.services.contract import Terms
+from trivet.node.contracts.contract import Terms
+from trivet.release.project import Project, check
+from trivet.release.project.variables import for_php
+from trivet.release.runtime.access import Login, ServiceAccess, accesses
+from trivet.release.runtime.routes import Upstream, concrete, host_names, upstreams
+from trivet.release.runtime.variables import variables
 
 PROMISED = (
     *("APP_DIR", "APPLICATION", "APPLICATION_NAME", "BRANCH", "DOCUMENT_ROOT", "ENVIRONMENT", "LOCKS_DIR", "PROJECT"),

@@ -6,9 +6,9 @@ from __future__ import annotations
 import pytest
 
 from trivet.errors import InputError
-from trivet.project.services import Service
-from trivet.runtime.versions import check_versions
-from trivet.services.registry import terms_of
+from trivet.node.contracts.registry import terms_of
+from trivet.release.project.services import Service
+from trivet.release.runtime.versions import check_versions
 
 BOOKWORM = {"base_debian_release": "bookworm"}
 

@@ -15,16 +15,16 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner
 
+from trivet.changes.rotation.plan import Refusal
+from trivet.changes.run.events import Listener, ProbeBegan, ProbeSeen, Reported, RunBegan, StepBegan, StepEnded
+from trivet.changes.run.stop import StopRequest
+from trivet.changes.scaling import ScalePlan, ScaleReport
+from trivet.changes.scaling.record import Progress, WebHost
 from trivet.cli import probe as probe_command
 from trivet.cli import scale
 from trivet.cli.main import app
 from trivet.errors import ChangeStopped, InputError
 from trivet.model import Environment, Node
-from trivet.rotation.plan import Refusal
-from trivet.run.events import Listener, ProbeBegan, ProbeSeen, Reported, RunBegan, StepBegan, StepEnded
-from trivet.run.stop import StopRequest
-from trivet.scaling import ScalePlan, ScaleReport
-from trivet.scaling.record import Progress, WebHost
 
 ENVIRONMENT = Environment(
     name="shop",

@@ -16,21 +16,21 @@ from typing import Any, ClassVar
 
 import pytest
 
-from trivet.agent.journal import merge, state_of, summary
+from trivet.changes.rotation.change import Change, Kind
+from trivet.changes.run import opened
+from trivet.changes.run.events import Noted, Progressed, Reported, RunBegan, StepBegan, StepEnded
+from trivet.changes.run.report import ReportWriter
+from trivet.changes.run.stop import StopRequest
+from trivet.changes.scaling import ScaleIn, ScaleOut, engine
+from trivet.changes.scaling import journal as scaling_journal
+from trivet.changes.scaling.record import Progress, Record, WebHost
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, RemoteError
-from trivet.health.findings import Finding, State
+from trivet.machines.remote import Observation
 from trivet.model import Environment, Node, Size
 from trivet.model.size import size_named
-from trivet.remote import Observation
-from trivet.rotation.change import Change, Kind
-from trivet.run import opened
-from trivet.run.events import Noted, Progressed, Reported, RunBegan, StepBegan, StepEnded
-from trivet.run.report import ReportWriter
-from trivet.run.stop import StopRequest
-from trivet.scaling import ScaleIn, ScaleOut, engine
-from trivet.scaling import journal as scaling_journal
-from trivet.scaling.record import Progress, Record, WebHost
-from trivet.verdict.assess import Verdict
+from trivet.node.agent.journal import merge, state_of, summary
+from trivet.node.health.findings import Finding, State
+from trivet.node.verdict.assess import Verdict
 
 OUT = ["create", "let_in", "configure", "gate", "enter", "verdict"]
 IN = ["drain", "tell_proxies", "remove", "tell_members", "verdict"]

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from trivet.ansible.inventory import inventory_listing
+from trivet.changes.scaling.plan import WHAT_HAPPENS, InStep, OutStep, plan_scale_in, plan_scale_out
+from trivet.changes.scaling.record import Progress, Record, WebHost
 from trivet.errors import InputError
+from trivet.machines.ansible.inventory import inventory_listing
 from trivet.model import Environment, Node
-from trivet.scaling.plan import WHAT_HAPPENS, InStep, OutStep, plan_scale_in, plan_scale_out
-from trivet.scaling.record import Progress, Record, WebHost
 
 OPERATORS = """\
 all:

@@ -10,13 +10,13 @@ from typing import cast
 
 import pytest
 
+from trivet.changes.scaling import steps
+from trivet.changes.scaling.record import Progress, WebHost
+from trivet.changes.scaling.steps import ScalingSteps
 from trivet.errors import ChangeHalted
+from trivet.machines.remote import Nodes
+from trivet.machines.remote.result import RemoteResult
 from trivet.model import Environment, Node
-from trivet.remote import Nodes
-from trivet.remote.result import RemoteResult
-from trivet.scaling import steps
-from trivet.scaling.record import Progress, WebHost
-from trivet.scaling.steps import ScalingSteps
 
 ENVIRONMENT = Environment(
     name="shop",

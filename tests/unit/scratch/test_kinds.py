@@ -3,10 +3,10 @@
 
 from __future__ import annotations
 
-from trivet.build.builder import BUILDERS
-from trivet.grid.throwaway import PLACES, TOOLS
-from trivet.grid.way_out import address
-from trivet.scratch.database import PACKAGES, SERVERS
+from trivet.containers.throwaway import PLACES, TOOLS
+from trivet.containers.way_out import address
+from trivet.machines.scratch.database import PACKAGES, SERVERS
+from trivet.release.build.builder import BUILDERS
 
 
 def test_no_two_containers_share_an_address_a_name_or_a_lock() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.backup.prove import examiner, release_of
+from trivet.changes.backup.prove import examiner, release_of
 
 
 @pytest.mark.parametrize(

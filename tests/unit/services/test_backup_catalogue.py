@@ -9,7 +9,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.services.backup.catalogue import (
+from trivet.node.services.backup.catalogue import (
     DAY,
     Backup,
     Database,

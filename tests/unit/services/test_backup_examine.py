@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 
-from trivet.services.backup.catalogue import Files
-from trivet.services.backup.database import _Copy
-from trivet.services.backup.examine import different, files
-from trivet.services.backup.rows import counted
+from trivet.node.services.backup.catalogue import Files
+from trivet.node.services.backup.database import _Copy
+from trivet.node.services.backup.examine import different, files
+from trivet.node.services.backup.rows import counted
 
 CONTENT = {"/srv/shared/a": b"one", "/srv/shared/media/ü b": b"two"}
 

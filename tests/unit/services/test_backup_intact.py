@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.backup import intact
+from trivet.node.common.errors import AgentError
+from trivet.node.services.backup import intact
 
 START = "#261224 21:43:05 server id 1  end_log_pos 256 CRC32 0x0aeaf888 \tStart: binlog v 4 created 261224 at startup\n"
 LIST = "#261224 21:43:05 server id 1  end_log_pos 299 CRC32 0xe1e97f51 \tGtid list [0-1-{}]\n"

@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.backup import restore
-from trivet.services.backup.catalogue import DAY, LATEST, Backup, Database, Files
-from trivet.services.backup.store import Snapshot
+from trivet.node.common.errors import AgentError
+from trivet.node.services.backup import restore
+from trivet.node.services.backup.catalogue import DAY, LATEST, Backup, Database, Files
+from trivet.node.services.backup.store import Snapshot
 
 BACKUP = Backup(
     "a",

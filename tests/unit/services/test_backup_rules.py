@@ -13,19 +13,19 @@ from typing import Any
 
 import pytest
 
-from trivet.health.config import Member, NodeConfig
-from trivet.health.external import Deadline, NoAnswer
-from trivet.health.facts import Drain, HostFacts, LeaseMode, Vote
-from trivet.services.backup import binary_logs, command
-from trivet.services.backup.collect import collect, parse
-from trivet.services.backup.facts import BackupFacts
-from trivet.services.backup.fitness import WRITER, judged
-from trivet.services.backup.notes import LAST, SHIPPED
-from trivet.services.backup.rules import troubles, under_way
-from trivet.services.database.facts import DatabaseFacts
-from trivet.services.files.contract import MOUNT
-from trivet.services.proxy.facts import WRITER_BACKEND, ProxiesFacts, ProxyServer
-from trivet.services.registry import terms_of
+from trivet.node.contracts.files import MOUNT
+from trivet.node.contracts.registry import terms_of
+from trivet.node.health.config import Member, NodeConfig
+from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.health.facts import Drain, HostFacts, LeaseMode, Vote
+from trivet.node.services.backup import binary_logs, command
+from trivet.node.services.backup.collect import collect, parse
+from trivet.node.services.backup.facts import BackupFacts
+from trivet.node.services.backup.fitness import WRITER, judged
+from trivet.node.services.backup.notes import LAST, SHIPPED
+from trivet.node.services.backup.rules import troubles, under_way
+from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts, ProxyServer
 
 NOW = 1_800_000_000.0
 HOUR = 3600.0

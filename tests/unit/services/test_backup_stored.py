@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.backup import make, stored
-from trivet.services.backup.catalogue import DAY, Backup, Database, Files, Proof
-from trivet.services.backup.notes import PROVEN, UNPROVEN
-from trivet.services.backup.settings import Settings
-from trivet.services.backup.store import Snapshot
+from trivet.node.common.errors import AgentError
+from trivet.node.services.backup import make, stored
+from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Proof
+from trivet.node.services.backup.notes import PROVEN, UNPROVEN
+from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.store import Snapshot
 
 NOW = 1_800_000_000.0
 SETTINGS = Settings("production", "/store", "secret")

@@ -12,13 +12,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
-from trivet.node import clients
-from trivet.node.clients import STAYS_SECONDS, Seen, Watch
-from trivet.services.database import clients as database
-from trivet.services.database.collect import facts_of
-from trivet.services.database.facts import HUGE_ROWS, LONG_SECONDS, Client
-from trivet.services.proxy.half_closed import left_by, sessions_of
-from trivet.services.redis import clients as redis
+from trivet.node.common import clients
+from trivet.node.common.clients import STAYS_SECONDS, Seen, Watch
+from trivet.node.services.database import clients as database
+from trivet.node.services.database.collect import facts_of
+from trivet.node.services.database.facts import HUGE_ROWS, LONG_SECONDS, Client
+from trivet.node.services.proxy.half_closed import left_by, sessions_of
+from trivet.node.services.redis import clients as redis
 
 
 def seen(number: int, *, free: bool = True, singleton: bool = False, age: float = 0.0) -> Seen:

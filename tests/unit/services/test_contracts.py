@@ -8,21 +8,17 @@ from pathlib import Path
 
 import pytest
 
-from trivet.services.contract import Contract, Listen, Machines, Peer, Port, Switch, Terms, Unit
-from trivet.services.database import contract as database
-from trivet.services.files import contract as files
-from trivet.services.redis import contract as redis
-from trivet.services.registry import BACKENDS, CONTRACTS, DRAINABLE, HOLDS, SERVICES, opened, terms_of
-from trivet.services.search import contract as search
-from trivet.services.web import contract as web
+from trivet.node.contracts import database, files, redis, search, web
+from trivet.node.contracts.contract import Contract, Listen, Machines, Peer, Port, Switch, Terms, Unit
+from trivet.node.contracts.registry import BACKENDS, CONTRACTS, DRAINABLE, HOLDS, SERVICES, opened, terms_of
 
-FOLDER = Path(__file__).parents[3] / "src/trivet/services"
+FOLDER = Path(__file__).parents[3] / "src/trivet/node/services"
 ALL_TERMS = [term for contract in CONTRACTS for term in contract.terms]
 
 
 def test_every_folder_is_a_service_and_named_as_it() -> None:
-    folders = {path.parent.name for path in FOLDER.glob("*/contract.py")}
-    assert folders == set(SERVICES)
+    folders = {path.parent.name for path in FOLDER.glob("*/__init__.py")}
+    assert folders == {"proxy", *SERVICES}
     assert len(SERVICES) == len(CONTRACTS)
 
 

@@ -15,8 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.services.contract import Name, Place, Port, Term
-from trivet.services.registry import CONTRACTS
+from trivet.node.contracts.contract import Name, Place, Port, Term
+from trivet.node.contracts.registry import CONTRACTS, SERVICES
 
 ROOT = Path(__file__).resolve().parents[3]
 PORTS = [port for contract in CONTRACTS for port in contract.all_ports]
@@ -37,9 +37,7 @@ def files() -> Iterator[tuple[Path, str]]:
     for folder in SEARCHED:
         for path in sorted((ROOT / folder).rglob("*")):
             if path.is_file() and path.suffix != ".pyc" and path.name not in NOT_SEARCHED:
-                if path.parent.name == "services" and path.name == "debian.py":
-                    continue
-                if path.name == "contract.py" and path.parents[1].name == "services":
+                if path.match("node/contracts/*") and path.stem in ("debian", *SERVICES):
                     continue
                 text = path.read_text(encoding="utf-8", errors="replace")
                 yield path, python_code(text) if path.suffix == ".py" else without_comments(text)

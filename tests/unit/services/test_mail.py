@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from trivet.node.errors import AgentError
-from trivet.services.host import mail
+from trivet.node.common.errors import AgentError
+from trivet.node.services.host import mail
 
 LOG = """connect to relay.test[127.0.0.9]:2600: Connection refused
 D4500D810A: to=<a@example.com>, relay=none, delay=0.2, delays=0.1/0.1/0/0, dsn=4.4.1, status=deferred (connect to relay.test[127.0.0.9]:2600: Connection refused)

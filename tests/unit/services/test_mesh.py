@@ -5,13 +5,13 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.health.cluster import Cluster
-from trivet.health.expectation import Expectation, NodeExpectation
-from trivet.health.facts import NodeFacts, Unreachable, by_name
-from trivet.health.findings import State
-from trivet.services.mesh.collect import unheard
-from trivet.services.mesh.facts import MeshFacts
-from trivet.services.mesh.rules import findings
+from trivet.node.health.cluster import Cluster
+from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.facts import NodeFacts, Unreachable, by_name
+from trivet.node.health.findings import State
+from trivet.node.services.mesh.collect import unheard
+from trivet.node.services.mesh.facts import MeshFacts
+from trivet.node.services.mesh.rules import findings
 
 NOW = 1_800_000_000.0
 NODES = {"node-1": "192.0.2.1", "node-2": "192.0.2.2", "node-3": "192.0.2.3"}

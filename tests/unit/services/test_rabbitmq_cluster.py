@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from trivet.health.external import NoAnswer, NotRunning
-from trivet.services.rabbitmq import broker, cluster, questions
-from trivet.services.rabbitmq.broker import Refused
-from trivet.services.rabbitmq.cluster import MARK, Member, Report, broker_name, why_not_form
-from trivet.services.rabbitmq.definitions import Definitions
+from trivet.node.health.external import NoAnswer, NotRunning
+from trivet.node.services.rabbitmq import broker, cluster, questions
+from trivet.node.services.rabbitmq.broker import Refused
+from trivet.node.services.rabbitmq.cluster import MARK, Member, Report, broker_name, why_not_form
+from trivet.node.services.rabbitmq.definitions import Definitions
 
 NODES = ("node-1", "node-2", "node-3")
 NOTHING = {name: Report(name, "none", up=False, members=()) for name in NODES}

@@ -7,12 +7,12 @@ from dataclasses import replace
 
 import pytest
 
-from trivet.health.config import Member as NodeMember
-from trivet.health.config import NodeConfig
-from trivet.health.facts import HostFacts, NodeFacts, by_name
-from trivet.node.symptom import KILL, START, View
-from trivet.services.rabbitmq.facts import Queues, RabbitmqFacts
-from trivet.services.rabbitmq.repair import GROW, JOIN, REPAIR, TAKE_PART
+from trivet.node.common.symptom import KILL, START, View
+from trivet.node.health.config import Member as NodeMember
+from trivet.node.health.config import NodeConfig
+from trivet.node.health.facts import HostFacts, NodeFacts, by_name
+from trivet.node.services.rabbitmq.facts import Queues, RabbitmqFacts
+from trivet.node.services.rabbitmq.repair import GROW, JOIN, REPAIR, TAKE_PART
 
 NODES = ("node-1", "node-2", "node-3")
 BROKERS = tuple(f"rabbit@{name}" for name in NODES)

@@ -8,14 +8,14 @@ from typing import Any
 
 import pytest
 
-from trivet.health.cluster import Cluster
-from trivet.health.expectation import Expectation, NodeExpectation
-from trivet.health.facts import Drain, HostFacts, NodeFacts, by_name
-from trivet.health.findings import State
-from trivet.services.proxy.facts import ProxiesFacts, ProxyServer
-from trivet.services.rabbitmq.collect import parse
-from trivet.services.rabbitmq.facts import Queues, RabbitmqFacts
-from trivet.services.rabbitmq.rules import findings
+from trivet.node.health.cluster import Cluster
+from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.facts import Drain, HostFacts, NodeFacts, by_name
+from trivet.node.health.findings import State
+from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
+from trivet.node.services.rabbitmq.collect import parse
+from trivet.node.services.rabbitmq.facts import Queues, RabbitmqFacts
+from trivet.node.services.rabbitmq.rules import findings
 
 NODES = ("node-1", "node-2", "node-3")
 BROKERS = tuple(f"rabbit@{name}" for name in NODES)

@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 
 from tests.unit import agent_views as views
-from trivet.health.external import NoAnswer
-from trivet.health.http import Response
-from trivet.node.errors import AgentError
-from trivet.node.flag_files import FlagFiles
-from trivet.services.proxy.haproxy import DRAINED_ANSWER, TAKING_ANSWER
-from trivet.services.web import reload as web
+from trivet.node.common.errors import AgentError
+from trivet.node.common.flag_files import FlagFiles
+from trivet.node.health.external import NoAnswer
+from trivet.node.health.http import Response
+from trivet.node.services.proxy.haproxy import DRAINED_ANSWER, TAKING_ANSWER
+from trivet.node.services.web import reload as web
 
 UNIT = "php8.4-fpm.service"
 

@@ -10,8 +10,8 @@ import tarfile
 
 import pytest
 
+from trivet.changes.sync.foreign import ForeignDump
 from trivet.errors import InputError
-from trivet.sync.foreign import ForeignDump
 
 
 def fitted(text: bytes, *own: str, partial: bool = False) -> bytes:

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from trivet.changes.sync.keys import given_keys, keys_of, opens, with_keys
 from trivet.errors import InputError
-from trivet.sync.keys import given_keys, keys_of, opens, with_keys
 
 FIRST, SECOND = "a" * 32, "base64" + base64.b64encode(b"\xfe" * 32).decode()
 SEALED = (

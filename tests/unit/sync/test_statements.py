@@ -9,12 +9,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from trivet.changes.sync.exchange import Contents, exchange, names_beside
+from trivet.changes.sync.own import merge
+from trivet.changes.sync.schema import Column, read
+from trivet.changes.sync.statements import steps, unruled
 from trivet.errors import InputError
-from trivet.project.cleaning import Method, Place, Rules, TableRule, preset
-from trivet.sync.exchange import Contents, exchange, names_beside
-from trivet.sync.own import merge
-from trivet.sync.schema import Column, read
-from trivet.sync.statements import steps, unruled
+from trivet.release.project.cleaning import Method, Place, Rules, TableRule, preset
 
 TYPES = ("varchar", "text", "int", "date", "blob", "decimal")
 NAMES = st.sampled_from("abcdef")

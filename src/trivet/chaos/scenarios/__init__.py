@@ -9,7 +9,7 @@ from fnmatch import fnmatchcase
 from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenarios import data, network, outage, power, resources, services
 from trivet.errors import InputError
-from trivet.services import former
+from trivet.node.contracts import former
 
 GROUPS = (services, power, outage, network, resources, data)
 

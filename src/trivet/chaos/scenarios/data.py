@@ -5,9 +5,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.chaos.faults import DATA, Faults
+from trivet.chaos.faults.catalogue import FAULTS
+from trivet.chaos.faults.kinds import DATA
 from trivet.chaos.scenario import Scenario
-from trivet.services.parts import parts
 
 GROUP = DATA
 ORDER = ("database", "redis", "files")
@@ -15,6 +15,5 @@ ORDER = ("database", "redis", "files")
 
 def scenarios() -> Iterator[Scenario]:
     """Galera's state file, a stale mark of a transfer, two primaries of each Redis, a damaged copy, a split-brain."""
-    faults = parts("faults", Faults)
     for service in ORDER:
-        yield from faults[service].damages()
+        yield from FAULTS[service].damages()

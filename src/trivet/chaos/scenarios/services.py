@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from trivet.chaos.faults import FROZEN_SECONDS, SERVICES, STOPPED_SECONDS, Daemon, Faults
+from trivet.chaos.faults.catalogue import FAULTS
+from trivet.chaos.faults.kinds import FROZEN_SECONDS, SERVICES, STOPPED_SECONDS, Daemon
 from trivet.chaos.scenario import Act, Aim, Goal, Ground, Scenario, possible
-from trivet.services.parts import parts
 
 GROUP = SERVICES
 
@@ -23,12 +23,11 @@ ORDER = ("web", "proxy", "gateway", "database", "redis", "search", "rabbitmq", "
 
 def scenarios() -> Iterator[Scenario]:
     """Every kind for every unit of a service, and for the processes that have none."""
-    faults = parts("faults", Faults)
     for service in ORDER:
-        for daemon in faults[service].daemons:
+        for daemon in FAULTS[service].daemons:
             yield from _of_daemon(daemon)
     for service in ORDER:
-        yield from faults[service].processes()
+        yield from FAULTS[service].processes()
 
 
 def _of_daemon(daemon: Daemon) -> Iterator[Scenario]:

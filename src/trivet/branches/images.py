@@ -1,0 +1,318 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Templates: the containers that those of environments are copied from, made once and kept for a month.
+
+Their names have the checksum of all that goes into them: another Trivet makes others beside them. The first machine of
+a grid makes them; another one gets a copy when it is to have the first environment of the kind.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import secrets
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, replace
+from datetime import date
+from pathlib import Path
+
+from trivet.branches.containers import MADE, TEMPLATES, Limits, client, copy_template_to, make_template
+from trivet.containers.image import Recipe, ensure_image, is_old
+from trivet.containers.locks import locked
+from trivet.containers.shell import attempt, run
+from trivet.errors import InputError
+from trivet.machines.ansible import run_in_container
+from trivet.machines.lab.search_packages import SEARCH_DIRECTORY, ensure_search_package
+from trivet.model.grid import FIRST
+from trivet.node.contracts.database import DATA_DIRECTORY, SOCKET
+from trivet.node.contracts.debian import Release
+from trivet.node.contracts.redis import DATA_DIRECTORY as REDIS_DIRECTORY
+from trivet.node.contracts.registry import BACKENDS
+from trivet.node.contracts.search import ENGINE, HTTP_PORT
+from trivet.paths import collection_root
+from trivet.release.build.recipe import MAGENTO_EXTENSIONS
+from trivet.release.project.services import Service
+
+Progress = Callable[[str], None]
+
+SERVE = "/usr/local/sbin/serve"
+"""What a container of a service runs, as its process 1 but one."""
+REDIS_SETTINGS = "/etc/redis/environment.conf"
+TOOLS = ("iproute2", "netbase", "procps", "tini")
+USER = "app"
+
+
+def local_port(backend: str) -> int:
+    """The port at which an application of a node finds a service: in an environment the service itself has it."""
+    port = BACKENDS[backend].local
+    assert port is not None, f"{backend} is reached by applications"
+    return port.default
+
+
+DATABASE_PORT, REDIS_PORT = local_port("db_writer"), local_port("redis_cache_primary")
+PREFIX = "trivet-template-"
+LOCKS = Path("/run/trivet-templates")
+SOURCES = (".py", ".yml", ".j2")
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceImage:
+    """What a service of an environment is made of. Its release of Debian has a say in some of it.
+
+    Attributes:
+        name: of the template.
+        port: that it listens on in its network.
+        script: that starts it; the container ends with it.
+        ready: command of the container that succeeds when the service answers.
+        package: the search engine whose package no repository of Debian has.
+    """
+
+    name: str
+    port: int
+    limits: Limits
+    packages: Callable[[Release], tuple[str, ...]]
+    script: Callable[[Release], str]
+    ready: Callable[[Release], tuple[str, ...]]
+    package: str = ""
+
+    def recipe(self, release: Release) -> Recipe:
+        """The recipe of its image."""
+        written = f"printf '%s' {_quoted(self.script(release))} >$1{SERVE}"
+        commands = (written, f"chmod 755 $1{SERVE}", ": > $1/etc/machine-id")
+        packages = tuple(sorted({*TOOLS, *self.packages(release)}))
+        return Recipe(self.name, packages, commands, release=release.name)
+
+
+DATABASE = ServiceImage(
+    name="database",
+    port=DATABASE_PORT,
+    limits=Limits(384),
+    packages=lambda release: ("mariadb-client", "mariadb-server"),
+    script=lambda release: (
+        f"""#!/bin/sh
+install -d -o mysql -g mysql {SOCKET.default.parent}
+exec mariadbd --user=mysql --datadir={DATA_DIRECTORY.default} --socket={SOCKET.default} --bind-address=0.0.0.0 \\
+  --port={DATABASE_PORT} --skip-name-resolve --innodb-buffer-pool-size=96M --innodb-log-file-size=48M \\
+  --performance-schema=OFF --character-set-server=utf8mb4 --collation-server=utf8mb4_unicode_ci \\
+  --loose-character-set-collations= --transaction-isolation=READ-COMMITTED \\
+  --max-allowed-packet=64M --max-connections=100
+"""
+    ),
+    ready=lambda release: ("mariadb", "--batch", "--execute", "SELECT 1"),
+)
+REDIS = ServiceImage(
+    name="redis",
+    port=REDIS_PORT,
+    limits=Limits(160),
+    packages=lambda release: (f"{release.redis_engine}-server", f"{release.redis_engine}-tools"),
+    script=lambda release: (
+        f"""#!/bin/sh
+umask 077
+install -d -o {release.redis_engine} -g {release.redis_engine} {REDIS_DIRECTORY.default}
+cd {REDIS_DIRECTORY.default}
+exec setpriv --reuid {release.redis_engine} --regid {release.redis_engine} --init-groups \\
+  {release.redis_engine}-server - <{REDIS_SETTINGS}
+"""
+    ),
+    ready=lambda release: (
+        "sh",
+        "-c",
+        f"{release.redis_engine}-cli -p {REDIS_PORT} ping | grep -q -e PONG -e NOAUTH",
+    ),
+)
+SEARCH = ServiceImage(
+    name="search",
+    port=HTTP_PORT.default,
+    limits=Limits(768),
+    packages=lambda release: (f"openjdk-{release.java}-jre-headless", "adduser"),
+    script=lambda release: (
+        f"""#!/bin/sh
+export JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1
+exec setpriv --reuid {ENGINE.default} --regid {ENGINE.default} --init-groups \\
+  /usr/share/{ENGINE.default}/bin/{ENGINE.default}
+"""
+    ),
+    ready=lambda release: ("bash", "-c", f"exec 3<>/dev/tcp/127.0.0.1/{HTTP_PORT.default}"),
+    package=ENGINE.default,
+)
+KINDS = {
+    **dict.fromkeys(("mysql", "mariadb"), DATABASE),
+    **dict.fromkeys(("redis", "redis-persistent", "valkey", "valkey-persistent"), REDIS),
+    **dict.fromkeys(("opensearch", "elasticsearch"), SEARCH),
+}
+
+
+def image_of(service: Service) -> ServiceImage:
+    """What a service is made of.
+
+    Raises:
+        InputError: Integration has no such service.
+    """
+    if service.type not in KINDS:
+        raise InputError(
+            f"services.yaml: {service.id}: Integration has no {service.label}; it has {', '.join(sorted(KINDS))}",
+            "take it out of the services of this branch",
+        )
+    return KINDS[service.type]
+
+
+def ensure_service(image: ServiceImage, release: Release, member: str, progress: Progress) -> str:
+    """Have the template of a service on a machine of the grid; its name."""
+    recipe = _with_package(image, release, progress)
+    name = _template(image.name, recipe.digest)
+    with _alone(image.name, progress):
+        if not _is_there(name):
+            _made(name, recipe, image.limits, progress)
+            _finish(name)
+    return _brought(name, member, progress)
+
+
+def _with_package(image: ServiceImage, release: Release, progress: Progress) -> Recipe:
+    """The recipe, with a package of the search engine that no repository of Debian has."""
+    plain = image.recipe(release)
+    if not image.package:
+        return plain
+    file = _package_file(image.package, release.opensearch, progress)
+    etc = f"/etc/{image.package}"
+    settings = (
+        f"path.data: /var/lib/{image.package}\\npath.logs: /var/log/{image.package}\\nnetwork.host: 0.0.0.0\\n"
+        f"http.port: {image.port}\\ndiscovery.type: single-node\\nnode.store.allow_mmap: false\\n"
+        "indices.breaker.total.use_real_memory: false\\n"
+    )
+    java = (
+        "-Xms256m\\n-Xmx256m\\n-XX:MaxDirectMemorySize=96m\\n8-13:-XX:-UseConcMarkSweepGC\\n-XX:-UseG1GC\\n"
+        "-XX:+UseParallelGC\\n-XX:ParallelGCThreads=1\\n-XX:TieredStopAtLevel=1\\n-XX:ReservedCodeCacheSize=64m\\n"
+    )
+    commands = (
+        f"cp {file} $1/tmp/engine.deb",
+        "chroot $1 dpkg -i /tmp/engine.deb",
+        "rm $1/tmp/engine.deb",
+        f"printf '%b' '{settings}' >$1{etc}/{image.package}.yml",
+        f"mkdir -p $1{etc}/jvm.options.d",
+        f"printf '%b' '{java}' >$1{etc}/jvm.options.d/environment.options",
+    )
+    return replace(plain, commands=(*commands, *plain.commands))
+
+
+def _package_file(engine: str, version: str, progress: Progress) -> Path:
+    """The package of a search engine: as the role ``grid`` brought it, else built as for a lab."""
+    brought = sorted(SEARCH_DIRECTORY.glob(f"{engine}_{version}-*.deb"))
+    return brought[-1] if brought else ensure_search_package(progress, version)
+
+
+def application_recipe(release: Release) -> Recipe:
+    """The image under the template of applications: what nodes have of PHP and nginx, and systemd."""
+    php = [f"php{release.php}-{name}" for name in ("cli", "fpm", *MAGENTO_EXTENSIONS)]
+    packages = (
+        "dbus",
+        "nginx",
+        "procps",
+        "python3",
+        "systemd",
+        "systemd-sysv",
+        "iproute2",
+        "netbase",
+        "mariadb-client",
+    )
+    commands = (
+        f"chroot $1 useradd --system --create-home --home-dir /var/lib/{USER} --shell /bin/bash {USER}",
+        "chroot $1 systemctl disable systemd-networkd systemd-resolved || true",
+        "chroot $1 systemctl mask systemd-binfmt.service systemd-networkd-wait-online.service"
+        " systemd-logind.service apt-daily.timer apt-daily-upgrade.timer man-db.timer e2scrub_all.timer || true",
+        ": > $1/etc/machine-id",
+    )
+    needed = tuple(sorted({*packages, *php, "ca-certificates", "openssh-client", "rsync"}))
+    return Recipe("application", needed, commands, release=release.name)
+
+
+def ensure_application(release: Release, member: str, progress: Progress) -> str:
+    """Have the template of applications on a machine of the grid, configured by the roles that configure a node; its
+    name.
+    """
+    recipe = application_recipe(release)
+    name = _template(recipe.name, recipe.digest, _configured_by())
+    with _alone(recipe.name, progress):
+        if not _is_there(name):
+            _configured(name, recipe, progress)
+    return _brought(name, member, progress)
+
+
+def _template(kind: str, *made_of: str) -> str:
+    """The name of a template. It is another one every month: so each gets Debian's updates, and old ones are known."""
+    parts = " ".join([*made_of, f"{date.today():%Y-%m}"])
+    return f"{PREFIX}{kind}-{hashlib.sha256(parts.encode()).hexdigest()[:12]}"
+
+
+def _brought(name: str, member: str, progress: Progress) -> str:
+    """Have a template of this machine on another one of the grid, too; its name."""
+    if member == FIRST or _is_there(name, member):
+        return name
+    with _alone(f"{member}-{name}", progress):
+        if not _is_there(name, member):
+            progress(f"copying {name} to {member}")
+            attempt([*client(member), "delete", "--force", name, "--project", TEMPLATES])
+            copy_template_to(name, member)
+            _finish(name, member)
+    return name
+
+
+def _configured(name: str, recipe: Recipe, progress: Progress) -> None:
+    _made(name, recipe, Limits(1024), progress)
+    progress("configuring the template of applications by the roles of the nodes")
+    run(["incus", "start", name, "--project", TEMPLATES])
+    # The container listens at every address that it has: each copy of it has another one.
+    variables = {
+        "trivet_node_id": 1,
+        "trivet_address": "0.0.0.0",
+        "base_debian_release": recipe.release,
+        "application_user": USER,
+        "application_secret": secrets.token_hex(16),
+    }
+    run_in_container(name, "integration/application.yml", variables)
+    run(["incus", "stop", name, "--project", TEMPLATES, "--timeout", "60"], timeout=120)
+    _finish(name)
+
+
+def _alone(kind: str, progress: Progress) -> AbstractContextManager[None]:
+    """Have no other push make such a template meanwhile: it would take a half-made one for a dead command's."""
+    return locked(LOCKS / kind, lambda: progress(f"waiting for another push that makes the template {kind}"))
+
+
+def _configured_by() -> str:
+    """A checksum of the roles and of the agent that configure the template."""
+    package = Path(__file__).resolve().parents[1]
+    folders = [
+        *(collection_root() / "roles" / role for role in ("agent", "nginx", "php_fpm")),
+        collection_root() / "playbooks" / "integration",
+        package / "node",
+    ]
+    summed = hashlib.sha256()
+    for path in sorted(path for folder in folders for path in folder.rglob("*") if path.suffix in SOURCES):
+        summed.update(f"{path.name}\n".encode() + path.read_bytes())
+    return summed.hexdigest()
+
+
+def _made(name: str, recipe: Recipe, limits: Limits, progress: Progress) -> None:
+    """Make a container of a recipe's image; what a killed command left of it goes first."""
+    attempt(["incus", "delete", "--force", name, "--project", TEMPLATES])
+    make_template(name, ensure_image(progress, recipe), limits)
+
+
+def _finish(name: str, member: str = FIRST) -> None:
+    """Have a template used from now on, and remove old ones."""
+    run([*client(member), "config", "set", name, "--project", TEMPLATES, f"{MADE}=true"])
+    # The environments that were copied from an old one do not need it.
+    for template in json.loads(
+        run([*client(member), "list", f"^{PREFIX}", "--project", TEMPLATES, "--format", "json"])
+    ):
+        if is_old(template["created_at"]):
+            attempt([*client(member), "delete", "--force", template["name"], "--project", TEMPLATES])
+
+
+def _is_there(name: str, member: str = FIRST) -> bool:
+    asked = attempt([*client(member), "config", "get", name, "--project", TEMPLATES, MADE])
+    return asked.returncode == 0 and asked.stdout.strip() == "true"
+
+
+def _quoted(text: str) -> str:
+    return "'" + text.replace("'", "'\\''") + "'"

@@ -1,0 +1,317 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a release runs with in an environment: the description of an instance, and the accounts that it needs.
+
+Touches nothing.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from trivet.changes.deploy.database import Account, password, user_name
+from trivet.changes.deploy.plan import Data
+from trivet.errors import InputError
+from trivet.model import Environment
+from trivet.node.contracts import application as contract
+from trivet.node.contracts import rabbitmq
+from trivet.node.contracts.debian import release_where
+from trivet.node.contracts.files import MOUNT
+from trivet.node.contracts.web import PHP_VERSION
+from trivet.node.services.application.instance import Instance, Mount
+from trivet.node.services.application.schedule import Cron
+from trivet.release.build import Release
+from trivet.release.project import Project, cron
+from trivet.release.project.application import Application
+from trivet.release.project.services import Service
+from trivet.release.project.variables import for_php
+from trivet.release.runtime import access, nginx, php, places, routes, sites, variables
+from trivet.release.runtime.access import Login, Reach, database_name, rights_of
+from trivet.release.runtime.generated import with_own_folders
+from trivet.release.runtime.mail import smtp_host
+from trivet.release.runtime.places import Places
+from trivet.release.runtime.versions import check_versions
+
+MASTER_FILE, POOL_FILE = "/etc/trivet/php-fpm/master.conf", "/etc/trivet/php-fpm/pool.conf"
+"""Written by the role ``php_fpm``: what a master and its pool get of their node."""
+UNNAMED = "0" * 8
+"""Stands for what is not known before everything else is: the name follows from the rest."""
+
+
+@dataclass(frozen=True, slots=True)
+class Composed:
+    """What a deploy brings to the nodes beside the code."""
+
+    instance: Instance
+    accounts: tuple[Account, ...]
+    beside: tuple[Release, ...] = ()
+    """The releases of the project's other applications."""
+
+    @property
+    def data(self) -> Data:
+        """Where it keeps its data."""
+        databases = (name for account in self.accounts for name in account.rights)
+        mounts = (mount.source for mount in self.instance.mounts if mount.shared)
+        return Data(self.instance.application, frozenset(databases), frozenset(mounts))
+
+
+def compose(
+    environment: Environment,
+    project: Project,
+    application: Application,
+    release: Release,
+    files: Path,
+    custom: Mapping[str, str],
+    reach: Reach | None = None,
+    beside: Sequence[tuple[Application, Release]] = (),
+) -> Composed:
+    """Describe the instance of a release in an environment.
+
+    Args:
+        files: folder with the project's files.
+        custom: variables of the environment, by names as the platform has them.
+        reach: where its services are found; by default as on a node.
+        beside: the project's other applications, which go live with it.
+
+    Raises:
+        InputError: the environment does not have what the application asks for.
+    """
+    check_runtime(environment, project, application)
+    given = _Given(environment, project, files, custom, reach, (application.name, *(item.name for item, _ in beside)))
+    others = []
+    for item, its in beside:
+        check_runtime(environment, project, item, proxied=False)
+        others.append(_named(given, item, its, ()))
+    accounts = [account for name in (application, *(item for item, _ in beside)) for account in _accounts(given, name)]
+    instance = _named(given, application, release, tuple(others))
+    return Composed(instance, tuple(accounts), tuple(its for _, its in beside))
+
+
+@dataclass(frozen=True, slots=True)
+class _Given:
+    """What all applications of a deploy have in common; ``served`` are their names, the first answers by default."""
+
+    environment: Environment
+    project: Project
+    files: Path
+    custom: Mapping[str, str]
+    reach: Reach | None
+    served: tuple[str, ...]
+
+
+def _named(given: _Given, application: Application, release: Release, beside: tuple[Instance, ...]) -> Instance:
+    """The instance. Each deploy has a new one: what its hook generates must not be what customers get meanwhile.
+
+    One of another application, which the deploy may leave as it is, has the name that follows from what it runs with.
+    """
+    draft = _instance(given, application, release, f"{release.name}-{UNNAMED}", beside)
+    is_new = application.name == given.served[0] or any(contract.is_own(item.source) for item in draft.mounts)
+    runs_with = [draft.to_dict(), time.time_ns() if is_new else 0]
+    made = hashlib.sha256(json.dumps(runs_with, sort_keys=True).encode()).hexdigest()[:8]
+    return _instance(given, application, release, f"{release.name}-{made}", beside)
+
+
+def check_runtime(
+    environment: Environment, project: Project, application: Application, *, proxied: bool = True
+) -> None:
+    """Refuse an application that the nodes cannot run.
+
+    Args:
+        proxied: whether it is the one whose health page every HAProxy asks for.
+
+    Raises:
+        InputError: naming file and key.
+    """
+    if application.runtime != "php":
+        raise InputError(
+            f"{application.file}: type is {application.runtime}:{application.version}; "
+            f"applications of Staging and Production run on PHP"
+        )
+    if (here := environment.terms[PHP_VERSION]) != application.version:
+        other = release_where(lambda release: release.php == application.version)
+        raise InputError(
+            f"{application.file}: type is php:{application.version}, and {environment.name} has php:{here}"
+            + (f"; PHP {application.version} is that of Debian {other.version}" if other else ""),
+            f"set php_fpm_version in the inventory, or write `type: php:{here}`",
+        )
+    related = {item.service for item in application.relationships}
+    check_versions((one for one in project.services if one.id in related), environment.terms, environment.name)
+    if not environment.terms[rabbitmq.ENABLED] and (queue := _relates_to(project, application, "rabbitmq")):
+        raise InputError(
+            f"{application.file}: the relationship {queue} is a RabbitMQ, and {environment.name} has none",
+            f"set rabbitmq_enabled: true in the inventory, and run trivet converge {environment.label}",
+        )
+    asked = environment.application.health_page if environment.application and proxied else None
+    if asked is not None and asked != (own := project.own(application.name).health_page):
+        raise InputError(
+            f".trivet.yaml: health_page of {application.name} is {own}, and every HAProxy of {environment.name} asks "
+            f"for {asked}",
+            f"set trivet_application.health_page to {own} and run trivet converge {environment.label}",
+        )
+
+
+def _relates_to(project: Project, application: Application, kind: str) -> str | None:
+    """The first relationship to a kind of service."""
+    kinds = {service.id: service.type for service in project.services}
+    return next((item.name for item in application.relationships if kinds.get(item.service) == kind), None)
+
+
+def _instance(
+    given: _Given, application: Application, release: Release, name: str, beside: tuple[Instance, ...]
+) -> Instance:
+    environment, project, custom = given.environment, given.project, given.custom
+    where = _places(environment, application, release, name)
+    # A branch environment is one machine: what its hook generates is on its disk already.
+    former = {item.target: item.source for item in places.mounts(application, where)}
+    mounted = application
+    if given.reach is None:
+        mounted = with_own_folders(application, given.files, custom, release.parts)
+    inside = application.root.strip("/")
+    ini = given.files / inside / "php.ini"
+    addresses = sites.addresses(given.served)
+    is_first = application.name == given.served[0]
+    own = project.own(application.name)
+    logins = _logins(environment, project, application)
+    of_process = variables.variables(
+        project,
+        application,
+        environment=environment.branch,
+        project_id=environment.name,
+        tree=release.tree,
+        services=access.accesses(project, application, environment.terms, logins, given.reach, addresses),
+        domains=environment.domains,
+        custom=custom,
+        entropy=password(_key(environment), "project", "entropy"),
+        smtp_host=smtp_host(environment.variables),
+    )
+    user = str(environment.variables["trivet_application"]["user"])
+    return Instance(
+        name=name,
+        release=release.name,
+        application=application.name,
+        user=user,
+        archive_sha256=release.sha256,
+        health_page=own.health_page,
+        domain=environment.domain if is_first else _domain(given, application),
+        nginx="\n".join((routes.redirects(project.routes, environment.domains), nginx.server(mounted, where))),
+        mounts=tuple(
+            Mount(
+                item.source,
+                item.target,
+                shared=item.source.startswith(f"{environment.terms[MOUNT]}/"),
+                begins_as=former.get(item.target, "") if contract.is_own(item.source) else "",
+            )
+            for item in places.mounts(mounted, where)
+        ),
+        files={
+            "php-fpm.conf": php.pool(
+                application, where, user=user, master_file=MASTER_FILE, pool_file=POOL_FILE, spare=is_first
+            ),
+            "php/99-application.ini": php.ini(
+                application,
+                ini.read_text(encoding="utf-8") if ini.is_file() else None,
+                for_php(custom),
+            ),
+        },
+        environment={**of_process, "TRIVET_NODES": str(len(environment.nodes))},
+        warm_up=own.warm_up,
+        crons=tuple(
+            Cron(
+                # All applications of an environment have one schedule.
+                name=item.name if is_first else f"{application.name}-{item.name}",
+                command=item.command,
+                times=cron.times(item.spec, f"{application.name}/{item.name}"),
+                any_day=cron.any_day(item.spec),
+                timeout_seconds=item.timeout_seconds,
+                shutdown_seconds=item.shutdown_timeout_seconds,
+                timezone=application.timezone,
+            )
+            for item in application.crons
+        ),
+        workers=application.workers,
+        sites=sites.sites(project.routes, given.served, name) if is_first else {},
+        address=addresses[application.name],
+        beside=beside,
+        hooks={hook: application.hooks[hook] for hook in contract.HOOKS if hook in application.hooks},
+    )
+
+
+def _domain(given: _Given, application: Application) -> str:
+    """The first host that leads to an application; the environment's own where none does."""
+    found = (item.host for item in routes.upstreams(given.project.routes) if item.application == application.name)
+    return next((host for host in found if "*" not in host), given.environment.domain)
+
+
+def _places(environment: Environment, application: Application, release: Release, name: str) -> Places:
+    shared = Path(environment.terms[MOUNT])
+    local = contract.LOCAL.default / application.name
+    # The application that the inventory names has the volume as its own; others have a folder of it.
+    main = environment.application is not None and environment.application.name == application.name
+    return Places(
+        release=str(contract.RELEASES.default / release.name / "app"),
+        shared=str(shared if main else shared / application.name),
+        local=str(local),
+        temporary=str(local / "tmp"),
+        socket=str(contract.SOCKETS.default / f"{name}.sock"),
+        home=contract.HOME,
+        generated=str(contract.GENERATED.default / name),
+        settings=str(shared / contract.OWN / name),
+    )
+
+
+def _key(environment: Environment) -> str:
+    key = (environment.variables.get("trivet_secrets") or {}).get("application_key")
+    if not key:
+        raise InputError(
+            f"{environment.name} has no secret application_key, from which accounts get their passwords",
+            f"trivet converge {environment.label} generates it",
+        )
+    return str(key)
+
+
+REDIS = ("redis", "redis-persistent", "valkey", "valkey-persistent")
+DATABASES = ("mysql", "mariadb")
+
+
+def _logins(environment: Environment, project: Project, application: Application) -> dict[tuple[str, str], Login]:
+    """By what the application enters each endpoint that it relates to, by service and endpoint."""
+    known = {service.id: service for service in project.services}
+    secrets = environment.variables["trivet_secrets"]
+    found = {}
+    for item in application.relationships:
+        service = known.get(item.service)
+        if service is not None and service.type in DATABASES:
+            account = _account(environment, application, service, item.endpoint)
+            found[item.service, item.endpoint] = Login(account.user, account.password)
+        elif service is not None and service.type in REDIS:
+            found[item.service, item.endpoint] = Login(password=secrets["redis_password"])
+        elif service is not None and service.type == "rabbitmq":
+            login = Login(environment.terms[rabbitmq.USER], secrets["rabbitmq_password"])
+            found[item.service, item.endpoint] = login
+    return found
+
+
+def _accounts(given: _Given, application: Application) -> tuple[Account, ...]:
+    """One account for each endpoint of a database that the application relates to."""
+    known = {service.id: service for service in given.project.services}
+    made: dict[str, Account] = {}
+    for relationship in application.relationships:
+        service = known.get(relationship.service)
+        if service is None or service.type not in DATABASES:
+            continue
+        account = _account(given.environment, application, service, relationship.endpoint)
+        made[account.user] = account
+    return tuple(made.values())
+
+
+def _account(environment: Environment, application: Application, service: Service, endpoint: str) -> Account:
+    rights = {
+        database_name(application.name, service.id, schema): right
+        for schema, right in rights_of(service, endpoint).items()
+    }
+    user = user_name(application.name, service.id, endpoint)
+    return Account(user, password(_key(environment), application.name, service.id, endpoint), rights)

@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What stands against an upgrade to another release of Debian, and what an operator should know of it. Pure.
+
+What the versions of a service allow beside each other is in its ``turn.py``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from trivet.changes.rotation.plan import Refusal
+from trivet.changes.rotation.steps import TURNS
+from trivet.changes.rotation.turn import Upgrade
+from trivet.model import Environment
+from trivet.node.contracts.debian import RELEASES
+from trivet.node.contracts.registry import SERVICES, present
+
+
+def judge_upgrade(environment: Environment, release: str, releases: Mapping[str, str]) -> Iterator[Refusal | str]:
+    """Why the nodes cannot go to a release one after the other; and notes, in words.
+
+    Args:
+        releases: the Debian that each node has, by its name.
+    """
+    order = list(RELEASES)
+    if newer := [name for name, has in releases.items() if order.index(has) > order.index(release)]:
+        yield Refusal(f"{' and '.join(newer)} {'have' if len(newer) > 1 else 'has'} a newer Debian than {release}")
+        return
+    if environment.web_nodes:
+        yield Refusal(
+            f"web nodes are made anew instead: {' and '.join(node.name for node in environment.web_nodes)} would keep "
+            f"the old Debian",
+            f"trivet scale-in {environment.label} --web {len(environment.web_nodes)}, and trivet scale-out afterwards",
+        )
+    before = RELEASES[min(releases.values(), key=order.index, default=release)]
+    absent = {*SERVICES} - {*present(environment.terms)}
+    for service, turn in TURNS.items():
+        if service not in absent:
+            yield from turn.judge_upgrade(Upgrade(environment, before, RELEASES[release]))
+    yield "a node that is upgraded stays so: have a backup that is proven"

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the target keeps of its own: rows such as its addresses and payment modes, and settings by the rules. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from trivet.changes.sync.schema import Schema, literal, quoted
+from trivet.errors import InputError
+from trivet.release.project.cleaning import FILE
+
+ALL = "all"
+"""In the place of a condition."""
+SETTINGS = "core_config_data"
+"""Magento's table of settings."""
+NO_CHECKS = "SET SESSION foreign_key_checks = OFF"
+
+
+def condition(said: str) -> str:
+    """The SQL condition that a rule means."""
+    return "TRUE" if said == ALL else said
+
+
+def leave(table: str, said: str) -> str:
+    """SQL for a table that the target does not have yet: what would have been replaced goes all the same.
+
+    Whole tables stay as they came: a shop without administrators would be nobody's.
+    """
+    return "DO 0" if said == ALL else f"{NO_CHECKS}; DELETE FROM {quoted(table)} WHERE {condition(said)}"
+
+
+def merge(table: str, said: str, data: Schema, own: Schema, source: str) -> str:
+    """SQL that puts rows of the target in the place of those that came.
+
+    Where only some rows are taken, the database numbers them anew: their numbers may be taken.
+
+    Args:
+        said: the rule: a condition, or ``all``.
+        data: what came.
+        own: what the target has.
+        source: database with the target's rows.
+    """
+    both = [column for name, column in data[table].items() if name in own[table] and not column.generated]
+    names = ", ".join(quoted(column.name) for column in both if said == ALL or not column.counted)
+    return (
+        f"{NO_CHECKS}; DELETE FROM {quoted(table)} WHERE {condition(said)};"
+        f" INSERT INTO {quoted(table)} ({names}) SELECT {names} FROM {quoted(source)}.{quoted(table)}"
+    )
+
+
+def settings(values: Mapping[str, str], url: str, data: Schema) -> str:
+    """SQL that sets values of Magento's settings for the whole shop.
+
+    Args:
+        values: by path; ``{url}`` in them is the target's main address.
+        url: that address.
+
+    Raises:
+        InputError: the database has no such table.
+    """
+    if SETTINGS not in data:
+        raise InputError(f"{FILE}: target.settings: the database has no table `{SETTINGS}`: it is no Magento")
+    rows = ", ".join(
+        f"('default', 0, {literal(path)}, {literal(value.replace('{url}', url))})" for path, value in values.items()
+    )
+    return (
+        f"INSERT INTO {SETTINGS} (scope, scope_id, path, value) VALUES {rows}"
+        " ON DUPLICATE KEY UPDATE value = VALUES(value)"
+    )

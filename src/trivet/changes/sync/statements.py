@@ -1,0 +1,171 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Turns a project's rules into SQL, and refuses those that do not fit the database. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import dataclass
+
+from trivet.changes.sync.addresses import may_have, pattern
+from trivet.changes.sync.schema import BINARIES, NUMBERS, TEXTS, Column, Schema, literal, quoted
+from trivet.errors import InputError
+from trivet.release.project.cleaning import Method, Place, Rules, TableRule
+from trivet.release.project.findings import ProjectFinding, near
+
+SALT = "@trivet_salt"
+"""A variable of the session; another one each time, so that nobody can compute whose address became which."""
+HIDDEN = "hidden@example.com"
+NAMES = (
+    *("Ada", "Alan", "Anna", "Ben", "Clara", "Dora", "Emil", "Emma", "Erik", "Fay", "Finn", "Greta", "Hugo", "Ida"),
+    *("Ivan", "Jana", "Jonas", "Karl", "Lena", "Leo", "Lisa", "Marie", "Max", "Mia", "Nils", "Nora", "Olga", "Otto"),
+    *("Paul", "Pia", "Rosa", "Sam", "Sara", "Theo", "Tom", "Una", "Vera", "Viktor", "Wanda", "Zoe"),
+)
+FIRST_TEST_ADDRESS = 192 << 24 | 2 << 8
+"""192.0.2.0 as a number (RFC 5737)."""
+
+
+PERSONAL = re.compile(
+    r"(^|_)(e?mail|(first|last|full|sur|middle)_?name|(tele|mobile|cell)?_?phone|mobile|fax|street|birth(day|date)?|dob"
+    r"|iban|passport|ssn|vat_id|taxvat|remote_ip|remote_addr|ip_addr(ess)?|ip)(_|$)",
+    re.IGNORECASE,
+)
+"""What columns with personal data are called."""
+EMPTIED = "emptied"
+"""What a step does to a whole table."""
+PERSONAL_TYPES = TEXTS | BINARIES | {"date", "datetime"}
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """What is done to a table.
+
+    Attributes:
+        table: its name.
+        sql: the statement.
+        what: it does, in words.
+    """
+
+    table: str
+    sql: str
+    what: str
+
+
+def steps(rules: Rules, schema: Schema) -> tuple[Step, ...]:
+    """The statements that clean a database; they need :data:`SALT`.
+
+    Raises:
+        InputError: a rule does not fit the database; each one is named with its file, line and key.
+    """
+    problems = sorted(_problems(rules, schema))
+    if problems:
+        raise InputError("\n".join(finding.text for finding in problems))
+    present = [(name, rule) for name, rule in rules.tables.items() if name in schema]
+    # Whole tables first: fewer rows are left for the rest.
+    found = [Step(name, _emptying(name, schema[name]), EMPTIED) for name, rule in present if rule.truncate]
+    for name, rule in present:
+        if rule.keep:
+            sql = f"DELETE FROM {quoted(name)} WHERE ({rule.keep}) IS NOT TRUE"
+            found.append(Step(name, sql, f"rows kept where {rule.keep}"))
+    found += [step for name, rule in present if (step := _update(name, rule, schema[name], rules.addresses))]
+    return tuple(found)
+
+
+def _emptying(name: str, columns: Mapping[str, Column]) -> str:
+    """SQL that empties a table. One that keeps its old rows cannot be truncated; no dump has those."""
+    versioned = any(column.versioned for column in columns.values())
+    return f"DELETE FROM {quoted(name)}" if versioned else f"TRUNCATE TABLE {quoted(name)}"
+
+
+def unruled(rules: Rules, schema: Schema) -> tuple[str, ...]:
+    """Columns whose names sound personal, and that no rule has: nothing else would find a name that is left there."""
+    return tuple(
+        f"{table}.{name}"
+        for table, columns in schema.items()
+        if not (table in rules.tables and rules.tables[table].truncate)
+        for name, column in columns.items()
+        if column.type in PERSONAL_TYPES and PERSONAL.search(name)
+        if not (table in rules.tables and name in rules.tables[table].columns)
+    )
+
+
+def _problems(rules: Rules, schema: Schema) -> Iterator[ProjectFinding]:
+    for name, rule in rules.tables.items():
+        if name not in schema:
+            yield from _missing(rule.place, f"the database has no table `{name}`{near(name, schema)}")
+            continue
+        for column, (method, place) in rule.columns.items():
+            known = schema[name].get(column)
+            if known is None:
+                yield from _missing(place, f"table `{name}` has no column `{column}`{near(column, schema[name])}")
+            elif problem := _misfit(method, known):
+                yield ProjectFinding(place.file, place.line, place.key, problem)
+    for name, (_condition, place) in rules.kept.items():
+        if name not in schema:
+            yield from _missing(place, f"the database has no table `{name}`{near(name, schema)}")
+
+
+def _missing(place: Place, message: str) -> Iterator[ProjectFinding]:
+    if not place.optional:
+        yield ProjectFinding(place.file, place.line, place.key, message)
+
+
+def _misfit(method: Method, column: Column) -> str:
+    """Why a method cannot be used for a column; empty when it can."""
+    if column.generated:
+        return "the database computes this column: name those that it is made of"
+    if method is Method.KEEP or (method is Method.NULL and (column.nullable or column.type in TEXTS)):
+        return ""
+    if method is Method.NULL:
+        return "this column cannot be null"
+    if method is Method.IP and column.type in NUMBERS:
+        return ""
+    if column.type not in TEXTS:
+        return f"`{method}` is for text, and this column is {column.type}"
+    least = {Method.EMAIL: 28, Method.IP: 11, Method.TEXT: len(HIDDEN)}.get(method, 0)
+    return f"`{method}` needs {least} characters, and this column has {column.length}" if column.length < least else ""
+
+
+def _update(name: str, rule: TableRule, columns: Mapping[str, Column], addresses: Collection[str]) -> Step | None:
+    """One pass over the table for all of its columns."""
+    methods = {column: method for column, (method, _place) in rule.columns.items() if column in columns}
+    methods = {column: method for column, method in methods.items() if method is not Method.KEEP}
+    if rule.truncate or not methods:
+        return None
+    changes = [
+        f"{quoted(column)} = {replacement(method, columns[column], addresses)}" for column, method in methods.items()
+    ]
+    # Free text is read for each row, and changed in few.
+    only = " OR ".join(may_have(quoted(column)) for column in methods)
+    where = f" WHERE {only}" if set(methods.values()) == {Method.TEXT} else ""
+    what = ", ".join(f"{column}: {method}" for column, method in methods.items())
+    return Step(name, f"UPDATE {quoted(name)} SET {', '.join(changes)}{where}", what)
+
+
+def replacement(method: Method, column: Column, addresses: Collection[str] = ()) -> str:
+    """The SQL expression for a value. What is null or empty stays so.
+
+    Args:
+        addresses: e-mail addresses that may stay in free text.
+    """
+    name = quoted(column.name)
+    if method is Method.NULL:
+        return "NULL" if column.nullable else "''"
+    if method is Method.TEXT:
+        return f"REGEXP_REPLACE({name}, {literal(pattern(addresses))}, '{HIDDEN}')"
+    digest = f"SHA2(CONCAT({SALT}, LOWER({name})), 256)"
+    number = f"CONV(LEFT({digest}, 7), 16, 10)"
+    if method is Method.IP and column.type in NUMBERS:
+        return f"IF({name} IS NULL, NULL, {FIRST_TEST_ADDRESS + 1} + {number} % 254)"
+    made = _MADE[method](digest, number)
+    return f"IF({name} = '', '', LEFT({made}, {column.length}))"
+
+
+_MADE: Mapping[Method, Callable[[str, str], str]] = {
+    Method.EMAIL: lambda digest, _number: f"CONCAT(LEFT({digest}, 16), '@example.com')",
+    Method.NAME: lambda _digest, number: f"ELT(1 + {number} % {len(NAMES)}, {', '.join(map(literal, NAMES))})",
+    Method.PHONE: lambda _digest, number: f"CONCAT('+1 555 ', LPAD({number} % 10000000, 7, '0'))",
+    Method.ADDRESS: lambda _digest, number: f"CONCAT(1 + {number} % 200, ' Sample Street')",
+    Method.IP: lambda _digest, number: f"CONCAT('192.0.2.', 1 + {number} % 254)",
+    Method.HASH: lambda digest, _number: f"LEFT({digest}, 32)",
+}

@@ -1,0 +1,186 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Images of system containers, built by mmdebstrap and imported once. The base image: Debian, systemd, SSH, Python."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import tarfile
+import tempfile
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from io import BytesIO
+from pathlib import Path
+from typing import Any
+
+from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_packages
+from trivet.containers.shell import attempt, run
+from trivet.errors import GridError
+from trivet.node.contracts import debian
+
+# As root, mmdebstrap 1.5 makes every mount it sees private, so it sees a namespace of its own: in the machine's, Incus
+# could mount nothing more into containers that run.
+MMDEBSTRAP = ("unshare", "--mount", "mmdebstrap")
+PACKAGES = (
+    "ca-certificates",
+    "dbus",
+    "ifupdown",
+    "iproute2",
+    "iputils-ping",
+    "netbase",
+    "openssh-server",
+    "procps",
+    "python3",
+    "python3-apt",
+    "systemd",
+    "systemd-sysv",
+    "udev",
+)
+
+
+PREFIX = "trivet-"
+"""Of the aliases of images."""
+KEPT = timedelta(days=31)
+"""How old an image may be when something is made of it: then it is built anew, with Debian's updates."""
+
+# A node of a grid is made again, not repaired: its package installations need not survive a power cut half-way.
+DPKG_OPTIONS = ("force-unsafe-io",)
+
+
+@dataclass(frozen=True, slots=True)
+class Recipe:
+    """What goes into an image.
+
+    Attributes:
+        name: The images of a kind are told apart by it.
+        packages: Debian packages.
+        commands: Commands on the tree, which is ``$1``, after the packages are in.
+        sources: Lines of apt's sources beside Debian's own.
+        release: Name of the release of Debian.
+    """
+
+    name: str
+    packages: tuple[str, ...]
+    commands: tuple[str, ...]
+    sources: tuple[str, ...] = ()
+    release: str = debian.DEFAULT.name
+
+    @property
+    def digest(self) -> str:
+        """Twelve hex digits that change when what goes into the image changes."""
+        parts = [self.release, self.packages, self.commands, self.sources, DPKG_OPTIONS, debian_mirror()]
+        return hashlib.sha256(json.dumps(parts).encode()).hexdigest()[:12]
+
+    @property
+    def alias(self) -> str:
+        """The image's name in Incus."""
+        return f"{PREFIX}{self.name}-{self.digest}"
+
+
+NODE_COMMANDS = (
+    # Every node makes its own keys and machine id at its first start.
+    "rm -f $1/etc/ssh/ssh_host_*",
+    ": > $1/etc/machine-id",
+    "chroot $1 systemctl disable systemd-networkd systemd-resolved || true",
+    "chroot $1 systemctl mask systemd-binfmt.service systemd-networkd-wait-online.service",
+)
+
+
+def node_image(release: str) -> Recipe:
+    """The recipe of a node's image, by the name of its release of Debian."""
+    return Recipe(release, PACKAGES, NODE_COMMANDS, release=release)
+
+
+def ensure_image(progress: Callable[[str], None], recipe: Recipe) -> str:
+    """Alias of an image, built and imported when it is missing or old. Other old ones are removed then.
+
+    An old one serves on where it cannot be built anew: a deploy at night must not wait for Debian's mirror.
+
+    Raises:
+        GridError: There is none, and it cannot be built.
+    """
+    alias = recipe.alias
+    known = {name: image for image in _images() for name in _aliases(image)}
+    if alias in known and not is_old(known[alias]["uploaded_at"]):
+        return alias
+    root = CACHE_DIRECTORY / "images" / f"{alias}.tar"
+    if not root.exists() or _is_old_file(root):
+        progress(f"building the image {recipe.name} (about 30 s)")
+        try:
+            _build(root, recipe)
+        except GridError as error:
+            if alias not in known:
+                raise
+            progress(f"W: the image {recipe.name} lacks a month of updates and cannot be built anew: {error.message}")
+            return alias
+    _remove_old(known)
+    progress(f"importing the image {recipe.name}")
+    with tempfile.TemporaryDirectory() as folder:
+        metadata = Path(folder) / "metadata.tar"
+        _write_metadata(metadata, recipe.release)
+        run(["incus", "image", "import", str(metadata), str(root), "--alias", alias], timeout=300)
+    return alias
+
+
+def is_old(made: str) -> bool:
+    """Whether something was made so long ago, by Incus' own word, that it lacks updates of Debian."""
+    return datetime.now(UTC) - datetime.fromisoformat(made) > KEPT
+
+
+def _images() -> list[dict[str, Any]]:
+    return list(json.loads(run(["incus", "image", "list", "--format", "json"])))
+
+
+def _aliases(image: dict[str, Any]) -> list[str]:
+    """Those that Trivet gave it."""
+    return [alias["name"] for alias in image["aliases"] if alias["name"].startswith(PREFIX)]
+
+
+def _remove_old(known: Mapping[str, dict[str, Any]]) -> None:
+    """What was made of an image does not need it any more."""
+    for alias, image in known.items():
+        if is_old(image["uploaded_at"]):
+            attempt(["incus", "image", "delete", alias])
+    for file in (CACHE_DIRECTORY / "images").glob(f"{PREFIX}*.tar"):
+        if _is_old_file(file):
+            file.unlink(missing_ok=True)
+
+
+def _is_old_file(file: Path) -> bool:
+    return datetime.now(UTC) - datetime.fromtimestamp(file.stat().st_mtime, UTC) > KEPT
+
+
+def _build(root: Path, recipe: Recipe) -> None:
+    root.parent.mkdir(parents=True, exist_ok=True)
+    mirror, security = debian_mirror()
+    staged = root.with_suffix(".part.tar")
+    run(
+        [
+            *MMDEBSTRAP,
+            "--variant=minbase",
+            "--include=" + ",".join(recipe.packages),
+            *(f"--dpkgopt={option}" for option in DPKG_OPTIONS),
+            *(f"--customize-hook={command}" for command in recipe.commands),
+            recipe.release,
+            str(staged),
+            f"deb {mirror} {recipe.release} main",
+            f"deb {mirror} {recipe.release}-updates main",
+            f"deb {security} {recipe.release}-security main",
+            *recipe.sources,
+        ],
+        timeout=900,
+        environment={**os.environ, **proxy_of_packages()},
+    )
+    staged.replace(root)
+
+
+def _write_metadata(path: Path, release: str) -> None:
+    text = (
+        f"architecture: x86_64\ncreation_date: 1700000000\nproperties:\n  os: Debian\n  release: {release}\n".encode()
+    )
+    with tarfile.open(path, "w") as archive:
+        entry = tarfile.TarInfo("metadata.yaml")
+        entry.size = len(text)
+        archive.addfile(entry, BytesIO(text))

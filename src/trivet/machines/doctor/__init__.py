@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Knows beforehand what would go wrong on a machine: one look at each, and rules on what was seen."""
+
+from __future__ import annotations
+
+from trivet.machines.doctor.examine import Examination, examine, look_at, refuse
+from trivet.machines.doctor.facts import Machine
+from trivet.machines.doctor.rules import Problem, packages
+
+__all__ = ["Examination", "Machine", "Problem", "examine", "look_at", "packages", "refuse"]

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The notes on the shared volume, and the flag of this node."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from trivet.node.common.errors import AgentError
+from trivet.node.contracts.application import STORE
+from trivet.node.contracts.backup import FOLDER
+from trivet.node.contracts.files import MOUNT
+from trivet.node.health.collector import Collect
+from trivet.node.health.config import NodeConfig
+from trivet.node.health.external import Deadline, NoAnswer, run
+from trivet.node.services.backup.database import FLAG, flags
+from trivet.node.services.backup.facts import BackupFacts
+from trivet.node.services.backup.notes import FAILED, LAST, PROVEN, RUNNING, SHIPPED, UNPROVEN
+from trivet.node.services.backup.settings import load
+
+NOTES = (LAST, FAILED, PROVEN, UNPROVEN, SHIPPED, RUNNING)
+READ = f"""
+test -d "$1" || mountpoint -q "$2" || exit
+for name in {" ".join(NOTES)}; do cat "$1/$name.json" 2>/dev/null || echo null; echo; done
+"""
+"""Fails while the volume is away: that there are no notes says nothing then."""
+
+
+def collect(config: NodeConfig, deadline: Deadline) -> BackupFacts:
+    """Gather what is known of the backups."""
+    folder = config.terms[MOUNT] / STORE / FOLDER
+    # A program of its own: a volume that hangs must not hang the collector with it.
+    read = run(["sh", "-c", READ, "sh", str(folder), str(config.terms[MOUNT])], deadline)
+    if read.code != 0:
+        raise NoAnswer(f"{config.terms[MOUNT]} is not mounted")
+    lines = read.stdout.split("\n")
+    flag = flags().get(FLAG)
+    try:
+        settings = load()
+        notes = [json.loads(line) or {} for line in lines if line.strip()]
+    except (AgentError, ValueError) as problem:
+        raise NoAnswer(str(problem)) from problem
+    return parse(settings.hours, settings.proof_hours, flag.owner if flag else "", *notes)
+
+
+def parse(hours: float, proof_hours: float, made_by: str, *notes: Mapping[str, Any]) -> BackupFacts:
+    """Facts from the notes in the order of NOTES, each empty where there is none."""
+    last, failed, proven, unproven, shipped, running = notes
+    return BackupFacts(
+        hours=hours,
+        proof_hours=proof_hours,
+        last=last.get("id", ""),
+        last_began=last.get("began") or None,
+        unread=last.get("unread", 0),
+        lacks=tuple(last.get("lacks", ())),
+        first_began=last.get("first"),
+        proven=proven.get("id", ""),
+        proven_began=proven.get("began"),
+        proof_seconds=proven.get("seconds"),
+        failed_at=failed.get("at"),
+        failure=failed.get("reason", ""),
+        unproven=unproven.get("id", ""),
+        problems=tuple(unproven.get("problems", ())),
+        log_at=shipped.get("at"),
+        made_by=made_by,
+        running_on=running.get("node", ""),
+        running_since=running.get("began"),
+        running_at=running.get("at"),
+        running_step=running.get("step", ""),
+    )
+
+
+COLLECT = Collect(facts=BackupFacts, full=collect, members_only=True)

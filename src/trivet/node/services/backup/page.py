@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Asks the application of a restored backup for its health page: its release, its data, and nobody's customers.
+
+Runs in a container that is thrown away and reaches nothing, after ``examine`` has put database and files there.
+"""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import json
+import os
+import subprocess
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from trivet.node.common.command import run_command
+from trivet.node.common.errors import AgentError
+from trivet.node.contracts.application import HOME, STORE
+from trivet.node.services.application.instance import Instance
+from trivet.node.services.backup.catalogue import Backup
+from trivet.node.services.backup.restored import Restored
+
+VARIABLE = "MAGENTO_CLOUD_"
+PORT = 8899
+PAGE_SECONDS = 60.0
+START_SECONDS = 30.0
+SAID_BYTES = 200
+
+
+def wanted(path: Path, root: Path, backup: Backup) -> bool:
+    """Whether the page needs a file, whatever its size: the release of the backup, and what it runs with."""
+    if not backup.instance:
+        return False
+    release = backup.instance.rpartition("-")[0]
+    folder = root / STORE
+    return path in (folder / "releases" / f"{release}.tar.zst", folder / "instances" / f"{backup.instance}.json")
+
+
+def ask(backup: Backup, server: Restored) -> dict[str, Any]:
+    """Have the application answer, with the restored database.
+
+    Args:
+        server: has the data, and does not run.
+
+    Returns:
+        ``page``, its path, empty when the backup has no release that can be tried here; and ``problems`` in words.
+    """
+    root = Path(backup.files.root)
+    description = root / STORE / "instances" / f"{backup.instance}.json"
+    archive = root / STORE / "releases" / f"{(backup.instance or '').rpartition('-')[0]}.tar.zst"
+    if not (description.is_file() and archive.is_file()):
+        return {"page": "", "problems": []}
+    instance = Instance.from_dict(json.loads(description.read_text(encoding="utf-8")))
+    if not instance.environment.get(f"{VARIABLE}DOCUMENT_ROOT"):
+        return {"page": "", "problems": []}
+    try:
+        _unpack(instance, archive)
+        with server.running(_ports(instance, "mysql")), _caches(instance):
+            problem = _answer(instance)
+    except AgentError as error:
+        problem = str(error)
+    return {"page": instance.health_page, "problems": [problem] if problem else []}
+
+
+def _unpack(instance: Instance, archive: Path) -> None:
+    """Have the code where it thinks it is, and its writable folders in it."""
+    run_command(["tar", "--extract", "--zstd", "--file", str(archive), "--directory", "/", "--no-same-owner"], 900.0)
+    for mount in instance.mounts:
+        source, target = Path(mount.source), Path(HOME) / Path(mount.target).relative_to(HOME)
+        source.mkdir(parents=True, exist_ok=True)
+        target.parent.mkdir(parents=True, exist_ok=True)
+        run_command(["rm", "-rf", str(target)], 60.0)
+        target.symlink_to(source)
+
+
+def _relationships(instance: Instance, scheme: str) -> list[Mapping[str, Any]]:
+    text = base64.b64decode(instance.environment.get(f"{VARIABLE}RELATIONSHIPS", "e30="))
+    return [item for items in json.loads(text).values() for item in items if item["scheme"] == scheme]
+
+
+def _ports(instance: Instance, scheme: str) -> list[int]:
+    return sorted({int(item["port"]) for item in _relationships(instance, scheme)})
+
+
+@contextlib.contextmanager
+def _caches(instance: Instance) -> Iterator[None]:
+    """An empty Redis at each port where the application looks for one."""
+    servers = {int(item["port"]): item["password"] for item in _relationships(instance, "redis")}
+    with contextlib.ExitStack() as running:
+        for port, password in servers.items():
+            secret = ["--requirepass", password] if password else []
+            command = ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", "", *secret]
+            running.enter_context(_started(command))
+        yield
+
+
+@contextlib.contextmanager
+def _started(command: list[str], environment: Mapping[str, str] | None = None) -> Iterator[None]:
+    process = subprocess.Popen(
+        command, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+    )
+    try:
+        yield
+    finally:
+        process.terminate()
+        process.wait()
+
+
+def _answer(instance: Instance) -> str:
+    """What is wrong with the page; empty when it is well."""
+    folder = instance.environment[f"{VARIABLE}DOCUMENT_ROOT"]
+    command = ["php", "-d", "variables_order=EGPCS", "-S", f"127.0.0.1:{PORT}", "-t", folder]
+    request = urllib.request.Request(
+        f"http://127.0.0.1:{PORT}{instance.health_page}", headers={"Host": instance.domain}
+    )
+    with _started(command, {**os.environ, **instance.environment}):
+        until = time.monotonic() + START_SECONDS
+        while True:
+            try:
+                with urllib.request.urlopen(request, timeout=PAGE_SECONDS):
+                    return ""
+            except urllib.error.HTTPError as error:
+                said = error.read(SAID_BYTES).decode(errors="replace").strip()
+                return f"{instance.health_page} answers {error.code}: {said}"
+            except OSError as error:
+                if time.monotonic() > until:
+                    return f"{instance.health_page} does not answer: {error}"
+                time.sleep(0.2)

@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The search engine's cluster as this node's member sees it; Elasticsearch and OpenSearch answer alike."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from trivet.node.contracts.search import ENGINE, HTTP_PORT
+from trivet.node.health.collector import Collect
+from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG, NodeConfig
+from trivet.node.health.external import Deadline, NoAnswer, NotRunning, http_get, unit_state
+from trivet.node.health.facts import Flag
+from trivet.node.health.flags import flag_of
+from trivet.node.services.search.facts import SearchFacts
+
+
+def collect(config: NodeConfig, deadline: Deadline) -> SearchFacts:
+    """Gather the facts of the search engine on this node."""
+    unit = unit_state(f"{config.terms[ENGINE]}.service", deadline)
+    try:
+        root = _get(config, "/", deadline)
+        # local: the question is what this member knows, also while it finds no cluster manager.
+        health = _get(config, "/_cluster/health?local=true&level=indices", deadline)
+        settings = _get(config, "/_cluster/settings?flat_settings=true&local=true", deadline)
+        facts = parse(root, health, settings, unit)
+        return _explained(facts, config, deadline) if _is_stuck(facts) else facts
+    except NoAnswer as problem:
+        return SearchFacts(error=str(problem), down=isinstance(problem, NotRunning), unit=unit)
+
+
+def _is_stuck(facts: SearchFacts) -> bool:
+    """Whether shards are unassigned, and nothing that is under way explains it."""
+    return facts.unassigned_shards > 0 and facts.nodes > 1 and not (facts.delayed_shards or facts.initializing_shards)
+
+
+def _explained(facts: SearchFacts, config: NodeConfig, deadline: Deadline) -> SearchFacts:
+    """Ask the cluster why it places a shard nowhere; as they are when it has no time for that, or another reason."""
+    try:
+        explanation = _get(config, "/_cluster/allocation/explain", deadline)
+    except NoAnswer:
+        return facts
+    return replace(facts, full_nodes=full_nodes_in(explanation), older_nodes=older_nodes_in(explanation))
+
+
+def full_nodes_in(explanation: Mapping[str, Any]) -> tuple[str, ...]:
+    """The nodes that the explanation of an allocation excludes for their disk."""
+    return tuple(sorted(node for node, deciders in _refusals(explanation).items() if "disk_threshold" in deciders))
+
+
+def older_nodes_in(explanation: Mapping[str, Any]) -> tuple[str, ...]:
+    """The nodes that wait for their upgrade, where that alone keeps a replica from being placed.
+
+    No node takes a copy of a shard from a newer one.
+    """
+    refusals = _refusals(explanation)
+    only_that = all(deciders and deciders <= {"node_version", "same_shard"} for deciders in refusals.values())
+    if explanation.get("primary") is not False or not only_that:
+        return ()
+    return tuple(sorted(node for node, deciders in refusals.items() if "node_version" in deciders))
+
+
+def _refusals(explanation: Mapping[str, Any]) -> dict[str, set[str]]:
+    """By node, the rules of the engine that keep the shard from it."""
+    return {
+        str(node.get("node_name")): {
+            str(decider.get("decider")) for decider in node.get("deciders", []) if decider.get("decision") == "NO"
+        }
+        for node in explanation.get("node_allocation_decisions", [])
+    }
+
+
+def _get(config: NodeConfig, path: str, deadline: Deadline) -> dict[str, Any]:
+    response = http_get(config.address, config.terms[HTTP_PORT], path, deadline)
+    if response.status != 200:
+        raise NoAnswer(f"{path} answered {response.status}")
+    try:
+        data = json.loads(response.body)
+    except ValueError as problem:
+        raise NoAnswer(f"{path} answered no JSON") from problem
+    if not isinstance(data, dict):
+        raise NoAnswer(f"{path} answered no object")
+    return data
+
+
+def parse(root: Mapping[str, Any], health: Mapping[str, Any], settings: Mapping[str, Any], unit: str) -> SearchFacts:
+    """Facts from the three answers."""
+    allocation, flag = allocation_of(settings)
+    return SearchFacts(
+        unit=unit,
+        status=str(health.get("status", "")),
+        single_copies=tuple(
+            name
+            for name, index in sorted(health.get("indices", {}).items())
+            if index.get("number_of_replicas") == 0 and not name.startswith(".")
+        ),
+        cluster_uuid=str(root.get("cluster_uuid", "")),
+        node_name=str(root.get("name", "")),
+        version=str(root.get("version", {}).get("number", "")),
+        nodes=int(health.get("number_of_nodes", 0)),
+        initializing_shards=int(health.get("initializing_shards", 0)),
+        relocating_shards=int(health.get("relocating_shards", 0)),
+        unassigned_shards=int(health.get("unassigned_shards", 0)),
+        delayed_shards=int(health.get("delayed_unassigned_shards", 0)),
+        pending_tasks=int(health.get("number_of_pending_tasks", 0)),
+        allocation=allocation,
+        allocation_flag=flag,
+    )
+
+
+def allocation_of(settings: Mapping[str, Any]) -> tuple[str, Flag | None]:
+    """Which shards may be placed anew, and who limited it; from the flat settings of the cluster."""
+    layers = [settings.get(layer, {}) for layer in ("transient", "persistent")]
+    allocation = next((str(layer[SEARCH_ALLOCATION]) for layer in layers if layer.get(SEARCH_ALLOCATION)), "all")
+    text = layers[-1].get(SEARCH_ALLOCATION_FLAG)
+    if allocation == "all" or not text:
+        return allocation, None
+    try:
+        return allocation, flag_of(json.loads(text))
+    except ValueError:
+        return allocation, None
+
+
+COLLECT = Collect(facts=SearchFacts, full=collect, members_only=True)

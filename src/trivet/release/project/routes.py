@@ -1,0 +1,374 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""``routes.yaml``: which URL is answered by what (Adobe's guide, routes/*.md; Platform.sh's documentation)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass, field, replace
+from typing import Any
+
+from trivet.release.project import keys
+from trivet.release.project.application import EXPIRES, Application
+from trivet.release.project.findings import Report, near
+from trivet.release.project.patterns import unknown
+from trivet.release.project.reader import Leaf, Table
+from trivet.release.project.section import Section, as_written
+from trivet.user_input import host as host_name
+from trivet.user_input import is_host
+
+TYPES = ("upstream", "redirect")
+CODES = (301, 302, 307, 308)
+DEFAULT_URL = "https://{default}/"
+PRODUCTION = ("production", "master", "main")
+NEVER_IN_KEY = ("accept-encoding", "connection", "cookie", "proxy-authorization", "te", "upgrade")
+"""Headers that the platform refuses: they are of a connection, or have a key of their own."""
+_HEADER = re.compile(r"[A-Za-z0-9-]+")
+_URL = re.compile(r"(?P<scheme>https?)://(?P<host>[^/]+)(?P<path>/.*)?")
+_PLACEHOLDER = re.compile(r"\$?\{[^{}/]*\}")
+PLACEHOLDERS = ("{default}", "{all}")
+
+
+@dataclass(frozen=True)
+class PathRedirect:
+    """A redirect of a path within a route.
+
+    Attributes:
+        prefix: whether deeper paths are redirected too; a prefix ends at a slash.
+        append_suffix: whether what follows the prefix is kept.
+        expires: how long the answer may be kept, as written here or for all redirects of the route; else empty.
+    """
+
+    path: str
+    to: str
+    regexp: bool
+    prefix: bool
+    append_suffix: bool
+    code: int
+    expires: str
+    line: int
+
+
+@dataclass(frozen=True)
+class Cache:
+    """What of a route is kept, and for whom.
+
+    Attributes:
+        default_ttl_seconds: for answers that do not say how long they may be kept; 0 keeps none of them.
+        cookies: names, or expressions between slashes, that an answer depends on; ``*`` alone: who has any cookie gets
+            no kept answer.
+        headers: of the request, that an answer depends on.
+    """
+
+    default_ttl_seconds: int = 0
+    cookies: tuple[str, ...] = ("*",)
+    headers: tuple[str, ...] = ("Accept", "Accept-Language")
+
+
+@dataclass(frozen=True)
+class Route:
+    """One route.
+
+    Attributes:
+        url: with the domain of the environment; as written where that is not known.
+        original_url: as written.
+        type: ``upstream`` or ``redirect``.
+        upstream: name of the application; empty for a redirect.
+        to: target of a redirect; empty for an upstream.
+        cache: None when nothing is kept.
+        includes: whether pages include others (SSI).
+        line: where it stands; 0 when it follows from others.
+    """
+
+    url: str
+    original_url: str
+    type: str
+    upstream: str = ""
+    to: str = ""
+    primary: bool = False
+    id: str | None = None
+    attributes: dict[str, Any] = field(default_factory=dict)
+    cache: Cache | None = None
+    includes: bool = False
+    redirects: tuple[PathRedirect, ...] = ()
+    line: int = 0
+
+    def to_dict(self) -> dict[str, Any]:
+        """Plain data, ready for JSON."""
+        data = asdict(self)
+        for item in (data, *data["redirects"]):
+            del item["line"]
+        return data
+
+
+def read_routes(table: Table | None, file: str, applications: Sequence[Application], report: Report) -> list[Route]:
+    """The routes as written; what is wrong with them is told.
+
+    Args:
+        table: the file's content; None when it says nothing.
+        file: its path within the project.
+        applications: those that a route may lead to.
+        report: takes what is wrong.
+
+    Returns:
+        Without a route in the file the platform's default: https to the only application.
+    """
+    if table is None or not table.pairs:
+        message = f"no routes are given; {DEFAULT_URL} is served by the only application, and http redirects to it"
+        report.warning(file, 0, "", message)
+        return [Route(DEFAULT_URL, DEFAULT_URL, "upstream", applications[0].name)] if applications else []
+    top = Section(table, file, (), report)
+    routes = [route for pair in top if (route := _route(top, pair.key, applications)) is not None]
+    # A route that could not be read may have been one.
+    if routes and len(routes) == len(list(top)) and not any(route.type == "upstream" for route in routes):
+        report.error(file, routes[0].line, "", "every route is a redirect; at least one needs `type: upstream`")
+    _check_primary(top, routes)
+    _check_hops(file, routes, report)
+    return routes
+
+
+def _route(top: Section, key: str, applications: Sequence[Application]) -> Route | None:
+    match = _URL.fullmatch(key)
+    if match is None:
+        top.error(key, "a route begins with http:// or https://, as `https://{default}/`")
+        return None
+    if (wrong := _wrong_host(match["host"])) is not None:
+        top.error(key, wrong)
+        return None
+    section = top.section(key)
+    section.only(keys.ROUTE)
+    kind = section.text("type")
+    if kind not in TYPES:
+        section.error("type", f"`{kind}` is no type of route; upstream or redirect{near(kind, TYPES)}")
+        return None
+    if "*" in match["host"]:
+        top.note(key, "a wildcard needs a certificate that covers it")
+    upstream = to = ""
+    if kind == "upstream":
+        upstream = _upstream(section, applications)
+    elif not (to := section.text("to")):
+        section.error("to", "a redirect needs `to`, the URL that it leads to")
+    elif (wrong := _wrong_target(to)) is not None:
+        section.error("to", wrong)
+    return Route(
+        url=with_host(key),
+        original_url=key if match["path"] else f"{key}/",
+        type=kind,
+        upstream=upstream,
+        to=to,
+        primary=section.truth("primary", False),
+        id=section.text("id") or None,
+        attributes=as_written(section.section("attributes").table),
+        cache=_cache(section),
+        includes=_includes(section),
+        redirects=_redirects(section.section("redirects")),
+        line=section.line(),
+    )
+
+
+def _wrong_host(host: str) -> str | None:
+    """What is wrong with the host of a route; None when nothing is."""
+    for placeholder in _PLACEHOLDER.findall(host):
+        if placeholder not in PLACEHOLDERS:
+            meant = f"{{{placeholder.strip('${} ').lower()}}}"
+            return f"there is no placeholder `{placeholder}`{near(meant, PLACEHOLDERS)}"
+    name, colon, port = host.partition(":")
+    if colon:
+        return f"a route has no port; write it without `:{port}`"
+    bare = _PLACEHOLDER.sub("x", name).removeprefix("*.")
+    return None if is_host(host_name(bare)) else f"`{name}` is no host name"
+
+
+def _wrong_target(to: str) -> str | None:
+    """What is wrong with the target of a route's redirect; a path would lead to the same route again."""
+    match = _URL.fullmatch(to)
+    if match is None:
+        return f"`{to}` is no URL; write `https://{to.lstrip('/')}`"
+    wrong = [item for item in _PLACEHOLDER.findall(match["host"]) if item not in PLACEHOLDERS]
+    return _wrong_host(match["host"]) if wrong else None
+
+
+def with_host(url: str) -> str:
+    """The URL with its host as browsers ask for it."""
+    match = _URL.fullmatch(url)
+    return f"{match['scheme']}://{host_name(match['host'])}{match['path'] or ''}" if match is not None else url
+
+
+def _upstream(section: Section, applications: Sequence[Application]) -> str:
+    name, _, endpoint = section.text("upstream").partition(":")
+    known = [application.name for application in applications]
+    if not name:
+        section.error("upstream", "`upstream` is missing; write for instance `upstream: 'mymagento:http'`")
+    elif known and name not in known:
+        section.error("upstream", f"there is no application `{name}`{near(name, known)}")
+    elif endpoint not in ("", "http", "php"):
+        section.error("upstream", f"an application has the endpoint `http`, not `{endpoint}`")
+    return name
+
+
+def _cache(route: Section) -> Cache | None:
+    if not route.has("cache") or _is_off(route, "cache"):
+        return None
+    section = route.section("cache")
+    section.only(keys.CACHE)
+    seconds = section.number("default_ttl", 0) or 0
+    if seconds < 0:
+        section.error("default_ttl", f"{seconds} is no number of seconds")
+    found = Cache(seconds, section.texts("cookies", Cache.cookies), section.texts("headers", Cache.headers))
+    for name in found.headers:
+        if not _HEADER.fullmatch(name):
+            section.error("headers", f"`{name}` is no header")
+        elif name.lower() in NEVER_IN_KEY:
+            more = "; write `cookies`" if name.lower() == "cookie" else ""
+            section.error("headers", f"answers cannot be kept by `{name}`{more}")
+    return found if section.truth("enabled", True) else None
+
+
+def _includes(route: Section) -> bool:
+    if not route.has("ssi") or _is_off(route, "ssi"):
+        return False
+    section = route.section("ssi")
+    section.only(keys.SSI)
+    return section.truth("enabled", False)
+
+
+def _is_off(route: Section, key: str) -> bool:
+    """Whether the short form is written, ``cache: false``."""
+    pair = route.table.get(key)
+    return pair is not None and isinstance(pair.value, Leaf) and pair.value.value is False
+
+
+def _redirects(section: Section) -> tuple[PathRedirect, ...]:
+    section.only(keys.REDIRECTS)
+    _check_expires(section)
+    paths = section.section("paths")
+    found = []
+    for pair in paths:
+        entry = paths.section(pair.key)
+        entry.only(keys.REDIRECT)
+        _check_expires(entry)
+        regexp = entry.truth("regexp", False)
+        code = entry.number("code", 302) or 302
+        if code not in CODES:
+            entry.error("code", f"{code} is no redirect; one of {', '.join(str(item) for item in CODES)}")
+        to = entry.text("to")
+        if not entry.has("to"):
+            paths.error(pair.key, "a redirect needs `to`")
+        elif to.startswith(("{", "http")) and (wrong := _wrong_target(to)) is not None:
+            entry.error("to", wrong)
+        for name in unknown(to, pair.key if regexp else None):
+            entry.error("to", f"`${name.removeprefix('$')}` is no group of the path's expression")
+        if not regexp and not pair.key.startswith("/"):
+            paths.error(pair.key, "a path begins with a slash")
+        found.append(
+            PathRedirect(
+                path=pair.key,
+                to=to,
+                regexp=regexp,
+                prefix=not regexp and entry.truth("prefix", True),
+                append_suffix=not regexp and entry.truth("append_suffix", True),
+                code=code,
+                expires=entry.text("expires", section.text("expires")),
+                line=pair.line,
+            )
+        )
+    return tuple(found)
+
+
+def _check_expires(section: Section) -> None:
+    expires = section.text("expires")
+    if expires and not EXPIRES.fullmatch(expires):
+        section.error("expires", f"`{expires}` is no duration; write -1, or a number with ms, s, m, h, d, w, M or y")
+
+
+def _check_primary(top: Section, routes: Sequence[Route]) -> None:
+    primary = [route for route in routes if route.primary]
+    for route in primary[1:]:
+        top.error(route.url, f"only one route is primary, and `{primary[0].url}` is")
+
+
+def _check_hops(file: str, routes: Sequence[Route], report: Report) -> None:
+    """Tell redirects that lead to another redirect, and those that lead back to themselves."""
+    by_host: dict[str, list[Route]] = {}
+    for route in routes:
+        if route.type == "redirect":
+            by_host.setdefault(_host(route.url), []).append(route)
+    for route in routes:
+        for redirect in route.redirects:
+            for other in by_host.get(_host(redirect.to), ()):
+                key = ".".join((route.url, "redirects", "paths", redirect.path))
+                target = f"`{redirect.path}` points to {_host(redirect.to)}, which redirects to {other.to}"
+                if _leads_back(route, redirect, other):
+                    report.error(file, redirect.line, key, f"{target}: a loop")
+                else:
+                    report.warning(file, redirect.line, key, f"{target}: two hops")
+        if route.type == "redirect" and _slashed(route.to) == _slashed(route.url):
+            report.error(file, route.line, route.url, "this redirect leads to itself")
+
+
+def _leads_back(route: Route, redirect: PathRedirect, other: Route) -> bool:
+    """Whether the second hop ends in the path that was redirected; a prefix ends at a slash."""
+    if redirect.regexp or _host(other.to) != _host(route.url):
+        return False
+    path = _path(other.to)
+    return path == redirect.path or (redirect.prefix and path.startswith(redirect.path.rstrip("/") + "/"))
+
+
+def _host(url: str) -> str:
+    match = _URL.match(url)
+    return host_name(match["host"]) if match is not None else ""
+
+
+def _path(url: str) -> str:
+    match = _URL.match(url)
+    return (match["path"] if match is not None else url) or "/"
+
+
+def _slashed(url: str) -> str:
+    return url if _path(url) != "/" or url.endswith("/") else f"{url}/"
+
+
+def resolved(routes: Sequence[Route], domains: Sequence[str], environment: str) -> list[Route]:
+    """The routes with the environment's domains, and those of the scheme that is not given.
+
+    Args:
+        routes: as written.
+        domains: host names of the environment, the main one first; none leaves ``{default}`` and ``{all}`` as they are.
+        environment: its name; outside of production an absolute domain becomes one below the environment's own.
+
+    Only http is given: https is served, too. Only https is given: http redirects to it.
+    """
+    domains = [host_name(domain) for domain in domains]
+    concrete: dict[str, Route] = {}
+    for route in sorted(routes, key=lambda item: "{default}" in item.url):
+        # `{default}` comes last, so that it wins where `{all}` gives the same URL.
+        for url in _urls(with_host(route.original_url), domains, environment):
+            concrete[url] = replace(route, url=url, to=_target(route.to, domains))
+    for url, route in list(concrete.items()):
+        scheme, rest = url.split("://", 1)
+        other = f"{'http' if scheme == 'https' else 'https'}://{rest}"
+        if other in concrete:
+            continue
+        if scheme == "http":
+            concrete[other] = replace(route, url=other, primary=False, line=0)
+        else:
+            original = route.original_url.replace("https://", "http://", 1)
+            concrete[other] = Route(other, original, "redirect", to=url)
+    return sorted(concrete.values(), key=lambda item: (item.url.split("://")[1], item.url))
+
+
+def _urls(url: str, domains: Sequence[str], environment: str) -> list[str]:
+    if not domains:
+        return [url]
+    if "{all}" in url:
+        return [url.replace("{all}", domain) for domain in domains]
+    if "{default}" in url:
+        return [url.replace("{default}", domains[0])]
+    if environment.lower() in PRODUCTION:
+        return [url]
+    host = _host(url)
+    return [url.replace(host, f"{host}.{domains[0]}", 1)]
+
+
+def _target(to: str, domains: Sequence[str]) -> str:
+    return with_host(to.replace("{default}", domains[0]) if domains else to)

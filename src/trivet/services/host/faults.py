@@ -1,8 +1,0 @@
-# SPDX-License-Identifier: GPL-3.0-or-later
-"""How the agent is broken."""
-
-from __future__ import annotations
-
-from trivet.chaos.faults import Daemon, Faults
-
-FAULTS = Faults(daemons=(Daemon("agent", "the agent", "trivet-agent.service"),))

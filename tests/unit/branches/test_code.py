@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from trivet.branches.code import Code
+from trivet.branches.members import Members
+from trivet.branches.state import ACTIVE, INACTIVE, Registry
+from trivet.model.grid import Machines
+
+
+@pytest.fixture
+def code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Code:
+    monkeypatch.setenv("TRIVET_RELEASES", str(tmp_path / "archives"))
+    made = Code(tmp_path / "code", Registry(tmp_path / "environments"), Members(Machines(), tmp_path))
+    for name in ("served", "idle", "coming", "old"):
+        (made.folder / name / "app").mkdir(parents=True)
+    return made
+
+
+def test_code_stays_as_long_as_somebody_serves_or_needs_it(code: Code, tmp_path: Path) -> None:
+    registry = Registry(tmp_path / "environments")
+    for branch, state, release in (("main", ACTIVE, "served"), ("feature", INACTIVE, "idle")):
+        one = registry.new("shop", branch, "shops.example", None)
+        one.state, one.release = state, release
+        registry.save(one)
+    main = registry.get("shop", "main")
+    main.snapshots["before"] = "old"
+    with code.needed(main, ["coming"]):
+        code.forget()
+        assert sorted(path.name for path in code.folder.iterdir()) == ["coming", "old", "served"]
+    assert sorted(path.name for path in code.folder.iterdir()) == ["old", "served"]
+    assert registry.get("shop", "main").needed == []
+
+
+def test_code_stays_while_nobody_knows_who_needs_it(code: Code, tmp_path: Path) -> None:
+    (tmp_path / "environments").mkdir(exist_ok=True)
+    damaged = tmp_path / "environments" / "main-1234567.json"
+    damaged.write_text("")
+    code.forget_everywhere()
+    assert len(list(code.folder.iterdir())) == 4
+    damaged.unlink()
+    code.forget_everywhere()
+    assert list(code.folder.iterdir()) == []
+
+
+def test_code_stays_after_a_failure(code: Code, tmp_path: Path) -> None:
+    registry = Registry(tmp_path / "environments")
+    main = registry.new("shop", "main", "shops.example", None)
+    with pytest.raises(ValueError, match="hook"), code.needed(main, ["coming"]):
+        raise ValueError("hook")
+    code.forget()
+    assert [path.name for path in code.folder.iterdir()] == ["coming"]
+    with code.needed(main, ["served"]):
+        (code.folder / "served").mkdir()
+    assert list(code.folder.iterdir()) == []

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A branch has the variables of its parents, and its own over them."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from trivet.branches.state import BranchEnvironment, Registry
+from trivet.branches.variables import drop, hand_down, have, variables_of, with_variables
+from trivet.release.build import BuildSettings
+
+
+@pytest.fixture
+def family(tmp_path: Path) -> tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment]:
+    registry = Registry(tmp_path)
+    main = registry.new("shop", "main", "shops.example", None)
+    feature = registry.new("shop", "feature", "shops.example", main)
+    detail = registry.new("shop", "feature/detail", "shops.example", feature)
+    have(main, "env:KEY", "main's", sensitive=True)
+    have(main, "env:COLOUR", "red", sensitive=False)
+    have(feature, "env:COLOUR", "blue", sensitive=False)
+    registry.save(main)
+    registry.save(feature)
+    return registry, main, feature, detail
+
+
+def test_what_is_nearer_wins(family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment]) -> None:
+    registry, _main, feature, detail = family
+    found = variables_of(registry.lineage(detail))
+    assert {name: (item.value, item.origin, item.sensitive) for name, item in found.items()} == {
+        "env:KEY": ("main's", "main", True),
+        "env:COLOUR": ("blue", "feature", False),
+    }
+    drop(feature, "env:COLOUR")
+    registry.save(feature)
+    assert variables_of(registry.lineage(detail))["env:COLOUR"].value == "red"
+
+
+def test_builds_have_theirs_over_those_of_the_project(
+    family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
+) -> None:
+    registry, main, feature, detail = family
+    have(main, "build:MODE", "slow", sensitive=False)
+    have(feature, "build:AUTH", "secret", sensitive=True)
+    registry.save(main)
+    registry.save(feature)
+    of_project = BuildSettings(variables={"MODE": "fast", "AUTH": "none"}, secrets={"TOKEN": "hidden"})
+    settings = with_variables(of_project, registry.lineage(detail))
+    assert settings.variables == {"MODE": "slow"}
+    assert settings.secrets == {"TOKEN": "hidden", "AUTH": "secret"}
+
+
+def test_setting_one_twice_changes_nothing(
+    family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
+) -> None:
+    _registry, main, _feature, _detail = family
+    assert not have(main, "env:KEY", "main's", sensitive=True)
+    assert have(main, "env:KEY", "main's", sensitive=False)
+    assert main.sensitive == [] and main.variables["env:KEY"] == "main's"
+
+
+def test_a_child_keeps_what_it_inherited_of_one_that_goes(
+    family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
+) -> None:
+    registry, _main, feature, detail = family
+    before = {name: (item.value, item.sensitive) for name, item in variables_of(registry.lineage(detail)).items()}
+    hand_down(feature, detail)
+    registry.forget(feature)
+    after = {name: (item.value, item.sensitive) for name, item in variables_of(registry.lineage(detail)).items()}
+    assert detail.parent == "main"
+    assert after == before
+
+
+def test_a_circle_of_parents_ends(tmp_path: Path) -> None:
+    registry = Registry(tmp_path)
+    main = registry.new("shop", "main", "shops.example", None)
+    feature = registry.new("shop", "feature", "shops.example", main)
+    main.parent = "feature"
+    registry.save(main)
+    assert [item.branch for item in registry.lineage(feature)] == ["feature", "main"]

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""No more environments are awake than a machine has memory for."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+
+import pytest
+
+from trivet.branches import life, router
+from trivet.branches.life import Integration
+from trivet.branches.memory import fitting
+from trivet.branches.state import ACTIVE, BranchEnvironment
+from trivet.containers import machine
+from trivet.errors import InputError, LeaseHeld
+from trivet.model.grid import FIRST
+
+SERVICES = {"mysql": "mysql", "redis": "redis", "sessions": "redis-persistent", "search": "opensearch"}
+MACHINE_MIB = 4096
+
+
+class Grid(Integration):
+    """A machine of 4 GiB whose containers are figures."""
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__(folder)
+        self.busy: set[str] = set()
+
+    def have(self, branch: str, idle_seconds: float) -> BranchEnvironment:
+        made = self.registry.new("shop", branch, "shops.example", None)
+        made.state, made.services, made.used = ACTIVE, dict(SERVICES), time.time() - idle_seconds
+        self.registry.save(made)
+        return made
+
+    def rest(self, idle: BranchEnvironment, seconds: float = 0.0) -> bool:
+        if idle.branch in self.busy:
+            raise LeaseHeld("somebody is at it")
+        idle.asleep = True
+        self.registry.save(idle)
+        return True
+
+    def awake(self) -> list[str]:
+        return [item.branch for item in self.registry.list() if not item.asleep]
+
+    def room(self) -> list[str]:
+        """Have memory for another one; what is told."""
+        told: list[str] = []
+        self._placed(life.memory_of(SERVICES.values()), None, told.append, "new")
+        return told
+
+
+@pytest.fixture
+def grid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Grid:
+    made = Grid(tmp_path)
+    monkeypatch.setattr(made.members, "memory", lambda _member: (MACHINE_MIB, MACHINE_MIB - 500))
+    monkeypatch.setattr(router, "asked_ago", dict)
+    return made
+
+
+def test_the_one_that_nobody_used_for_longest_sleeps_first(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
+    for branch, seconds in (("a", 4000), ("b", 9000), ("c", 5000)):
+        grid.have(branch, seconds)
+    asked = {grid.registry.get("shop", "b").host: 10.0}
+    monkeypatch.setattr(router, "asked_ago", lambda: asked)
+    assert grid.room() == ["c sleeps: there is no memory for another one beside it"]
+    assert grid.awake() == ["a", "b"]
+    assert grid.room() == []
+
+
+def test_one_that_somebody_is_at_stays_awake(grid: Grid) -> None:
+    for branch, seconds in (("a", 4000), ("b", 9000), ("c", 5000)):
+        grid.have(branch, seconds)
+    grid.busy = {"b"}
+    grid.room()
+    assert grid.awake() == ["a", "b"]
+
+
+def test_who_has_the_memory_is_named_when_all_are_in_use(grid: Grid) -> None:
+    for branch in "abc":
+        grid.have(branch, 5)
+    with pytest.raises(InputError, match="in use are shop:a, shop:b, shop:c") as refused:
+        grid.room()
+    assert refused.value.next_command == "trivet environment sleep shop:a"
+    assert grid.awake() == ["a", "b", "c"]
+
+
+def test_one_alone_may_have_a_machine_that_is_too_small(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(grid.members, "memory", lambda _member: (1024, 500))
+    assert grid.room() == []
+
+
+def test_a_machine_that_does_not_say_puts_nobody_to_sleep(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
+    made = [grid.have(branch, 9000) for branch in "abcdef"]
+    monkeypatch.setattr(grid.members, "memory", lambda _member: (0, 0))
+    assert grid.room() == [] and len(grid.awake()) == 6
+    assert len(fitting(made, 0, lambda _item: 1000)) == 6
+    assert len(fitting(made, 1024, lambda _item: 1000)) == 1
+
+
+def test_a_machine_that_starts_wakes_as_many_as_fit(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
+    for number in range(6):
+        grid.have(f"b{number}", 1000 * number)
+    monkeypatch.setattr(machine, "prepare", lambda *_words: None)
+    monkeypatch.setattr(grid, "wake", lambda project, branch: grid.registry.get(project, branch))
+    told: list[str] = []
+    assert [item.branch for item in grid.wake_all(told.append)] == ["b0", "b1", "b2"]
+    assert grid.awake() == ["b0", "b1", "b2"]
+    assert "b5 sleeps: there is no memory for it beside the others" in told
+    assert grid.registry.get("shop", "b5").next_cron > 0
+    assert grid.registry.get("shop", "b5").member == FIRST

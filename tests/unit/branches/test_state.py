@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+from __future__ import annotations
+
+import json
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from trivet.branches.state import ACTIVE, MAKING, Registry
+from trivet.errors import InputError
+
+
+@pytest.fixture
+def registry(tmp_path: Path) -> Registry:
+    return Registry(tmp_path / "environments")
+
+
+def test_every_environment_has_a_network_of_its_own(registry: Registry) -> None:
+    with ThreadPoolExecutor(max_workers=8) as pool:
+        made = list(pool.map(lambda n: registry.new("shop", f"b{n}", "shops.example", None), range(20)))
+    assert len({item.index for item in made}) == 20
+    assert len({item.bridge for item in made}) == 20
+    assert all(len(item.bridge) <= 15 for item in made)
+
+
+def test_a_network_is_given_again(registry: Registry) -> None:
+    first = registry.new("shop", "one", "shops.example", None)
+    registry.new("shop", "two", "shops.example", None)
+    registry.forget(first)
+    assert registry.new("shop", "three", "shops.example", None).index == first.index
+
+
+def test_a_copy_has_the_secrets_of_its_parent_and_another_has_its_own(registry: Registry) -> None:
+    parent = registry.new("shop", "main", "shops.example", None)
+    copy = registry.new("shop", "feature", "shops.example", parent)
+    stranger = registry.new("outlet", "main", "shops.example", None)
+    assert copy.secrets == parent.secrets and copy.parent == "main"
+    assert not set(stranger.secrets.values()) & set(parent.secrets.values())
+
+
+def test_secrets_are_not_told_and_not_readable(registry: Registry) -> None:
+    made = registry.new("shop", "main", "shops.example", None)
+    told = json.dumps(made.to_dict())
+    assert all(secret not in told for secret in made.secrets.values())
+    files = list(registry.directory.glob("*.json"))
+    assert [file.stat().st_mode & 0o777 for file in files] == [0o600]
+
+
+def test_what_is_saved_is_found_again(registry: Registry) -> None:
+    made = registry.new("shop", "feature/x", "shops.example", None)
+    assert made.state == MAKING
+    made.state, made.release, made.services = ACTIVE, "store-1234567890ab", {"database": "mysql"}
+    registry.save(made)
+    assert registry.get("shop", "feature/x") == made
+    assert registry.list() == [made] and registry.list("outlet") == []
+
+
+def test_one_that_cannot_be_read_hides_no_other(registry: Registry) -> None:
+    one, two = (registry.new("shop", name, "shops.example", None) for name in ("one", "two"))
+    path = registry.directory / f"{two.id}.json"
+    path.write_text(path.read_text()[:-20])
+    assert registry.list() == [one]
+    assert list(registry.damaged()) == [path] and f"{path} cannot be read" in registry.damaged()[path]
+    assert registry.new("shop", "three", "shops.example", None).index not in (one.index, two.index)
+    with pytest.raises(InputError, match=r"cannot be read"):
+        registry.get("shop", "two")
+
+
+def test_what_a_later_trivet_wrote_is_read(registry: Registry) -> None:
+    one = registry.new("shop", "one", "shops.example", None)
+    path = registry.directory / f"{one.id}.json"
+    path.write_text(json.dumps({**json.loads(path.read_text()), "of_a_later_trivet": 1}))
+    assert registry.list() == [one] and not registry.damaged()
+
+
+def test_an_unknown_branch_names_those_that_there_are(registry: Registry) -> None:
+    registry.new("shop", "main", "shops.example", None)
+    with pytest.raises(InputError, match="shop has no environment nope; there is main"):
+        registry.get("shop", "nope")
+
+
+def test_a_damaged_file_is_named(registry: Registry) -> None:
+    registry.new("shop", "main", "shops.example", None)
+    file = next(registry.directory.glob("*.json"))
+    file.write_text("{", encoding="utf-8")
+    with pytest.raises(InputError, match=file.name):
+        registry.find("shop", "main")
+
+
+def test_what_is_removed_leaves_no_file_and_lets_one_in_at_a_time(registry: Registry) -> None:
+    inside, most = 0, 0
+
+    def come_and_go(_number: int) -> None:
+        nonlocal inside, most
+        with registry.turn("shop", "main"):
+            inside += 1
+            most = max(most, inside)
+            registry.forget(registry.new("shop", "main", "shops.example", None))
+            time.sleep(0.001)
+            inside -= 1
+
+    with ThreadPoolExecutor(max_workers=8) as pool:
+        list(pool.map(come_and_go, range(40)))
+    assert most == 1
+    assert list(registry.directory.iterdir()) == []

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+import pytest
+
+from trivet.containers.locks import in_turn
+
+HOLD = """
+import sys, time
+from pathlib import Path
+from trivet.containers.locks import in_turn
+with in_turn(Path(sys.argv[1]), lambda: None):
+    print("in", flush=True)
+    time.sleep(60)
+"""
+
+
+def test_who_comes_first_is_first_and_nothing_stays(tmp_path: Path) -> None:
+    order: list[int] = []
+
+    def come(number: int, waits: threading.Event) -> None:
+        with in_turn(tmp_path / "it", waits.set):
+            order.append(number)
+
+    threads = []
+    with in_turn(tmp_path / "it", lambda: None):
+        for number in range(5):
+            waits = threading.Event()
+            threads.append(threading.Thread(target=come, args=(number, waits)))
+            threads[-1].start()
+            assert waits.wait(5)
+    for thread in threads:
+        thread.join(10)
+    assert order == [0, 1, 2, 3, 4]
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_one_that_was_killed_is_not_waited_for(tmp_path: Path) -> None:
+    with subprocess.Popen([sys.executable, "-c", HOLD, str(tmp_path / "it")], stdout=subprocess.PIPE) as held:
+        assert held.stdout is not None and held.stdout.readline() == b"in\n"
+        waits = threading.Event()
+        entered = threading.Event()
+
+        def come() -> None:
+            with in_turn(tmp_path / "it", waits.set):
+                entered.set()
+
+        thread = threading.Thread(target=come)
+        thread.start()
+        assert waits.wait(5) and not entered.is_set()
+        os.kill(held.pid, signal.SIGKILL)
+    assert entered.wait(5)
+    thread.join(5)
+    with in_turn(tmp_path / "it", lambda: None):
+        assert len(list(tmp_path.iterdir())) == 1
+
+
+def test_who_gives_up_is_not_waited_for(tmp_path: Path) -> None:
+    def give_up() -> None:
+        raise TimeoutError
+
+    with in_turn(tmp_path / "it", lambda: None):
+        with pytest.raises(TimeoutError), in_turn(tmp_path / "it", give_up):
+            time.sleep(0)
+        assert len(list(tmp_path.iterdir())) == 1
