@@ -14,6 +14,7 @@ from trivet.branches.state import INACTIVE, BranchEnvironment, Registry
 from trivet.changes.deploy.source import release_store
 from trivet.containers.locks import in_turn
 from trivet.model.grid import FIRST
+from trivet.node.common.atomic import replace_file
 from trivet.node.contracts.application import HOME
 from trivet.node.services.application.instance import Instance
 from trivet.release.build import Release
@@ -89,9 +90,7 @@ class Code:
         """The code of a release on a machine, with a folder for each mount: nothing can be mounted where nothing is."""
         folders = [f"app/{Path(mount.target).relative_to(HOME)}" for mount in instance.mounts]
         if _folders_of(release) != folders:
-            staged = release.directory / f"{FOLDERS}.new"
-            staged.write_text(json.dumps(folders), encoding="utf-8")
-            staged.replace(release.directory / FOLDERS)
+            replace_file(release.directory / FOLDERS, json.dumps(folders))
         self._members.unpack(member, release.archive, place := self.folder / release.name, folders)
         return place
 

@@ -22,6 +22,7 @@ from trivet.errors import ChangeHalted, GridError
 from trivet.machines.remote import node_command
 from trivet.model import Node
 from trivet.model.grid import FIRST, Machines, Seen
+from trivet.node.common.atomic import replace_file
 from trivet.node.health import formats
 
 INCUS_PORT = 8443
@@ -182,6 +183,4 @@ class Members:
         """Have a machine take no environments, or take them again."""
         names = {name for name in self.evacuated() if name != member} | ({member} if evacuated else set())
         self._file.parent.mkdir(parents=True, exist_ok=True)
-        staged = self._file.with_suffix(".new")
-        staged.write_text(json.dumps(sorted(names)), encoding="utf-8")
-        staged.replace(self._file)
+        replace_file(self._file, json.dumps(sorted(names)))

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from trivet.branches.state import APPLICATION_NUMBER, INACTIVE, BranchEnvironment
 from trivet.errors import GridError
+from trivet.node.common.atomic import replace_file
 from trivet.node.contracts.gateway import HAPROXY_FILE, HAPROXY_SOCKET
 
 FOLDER = Path("/etc/trivet/router")
@@ -60,9 +61,7 @@ def lead(environments: Iterable[BranchEnvironment], folder: Path = FOLDER, contr
         text = "".join(f"{host} {value}\n" for host, value in sorted(entries.items()))
         if path.exists() and path.read_text(encoding="utf-8") == text:
             continue
-        staged = path.with_suffix(".new")
-        staged.write_text(text, encoding="utf-8")
-        staged.replace(path)
+        replace_file(path, text)
         _tell(path, text, control)
         changed = True
     return changed

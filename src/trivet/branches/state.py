@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 import secrets
 import time
@@ -18,6 +17,7 @@ from trivet.branches.names import environment_id, host_name
 from trivet.containers.locks import in_turn
 from trivet.errors import InputError, LeaseHeld
 from trivet.model.grid import FIRST
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.contracts.debian import BOOKWORM, RELEASES, Release
 from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.health import formats
@@ -255,13 +255,7 @@ class Registry:
         """Write its file: it holds secrets, so root alone reads it."""
         self.directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         path = self._file(environment.id)
-        staged = path.with_suffix(".new")
-        handle = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-        with os.fdopen(handle, "w", encoding="utf-8") as stream:
-            stream.write(json.dumps(asdict(environment), indent=2) + "\n")
-            stream.flush()
-            os.fsync(stream.fileno())
-        staged.replace(path)
+        replace_file(path, json.dumps(asdict(environment), indent=2) + "\n", PRIVATE)
 
     def forget(self, environment: BranchEnvironment) -> None:
         """Remove its file."""

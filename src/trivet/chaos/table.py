@@ -9,6 +9,7 @@ from pathlib import Path
 
 from trivet.chaos.row import Customers, Row
 from trivet.errors import InputError
+from trivet.node.common.atomic import replace_file
 from trivet.node.health import formats
 
 COLUMNS = (
@@ -107,9 +108,7 @@ def write(path: Path, rows: Sequence[Row], lab: str) -> Path:
     table = path.with_suffix(".md")
     text = json.dumps({"lab": lab, "rows": [row.to_dict() for row in rows]}, indent=2, ensure_ascii=False)
     for file, content in ((path, text + "\n"), (table, markdown(rows))):
-        fresh = file.with_name(file.name + ".new")
-        fresh.write_text(content, encoding="utf-8")
-        fresh.replace(file)
+        replace_file(file, content)
     return table
 
 

@@ -4,12 +4,12 @@
 from __future__ import annotations
 
 import json
-import os
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
 from trivet.errors import GridError, InputError
+from trivet.node.common.atomic import replace_file
 from trivet.node.contracts import debian
 from trivet.node.health import formats
 from trivet.paths import labs_directory
@@ -133,12 +133,7 @@ class GridState:
     def save(self) -> None:
         """Write it atomically."""
         self.directory.mkdir(parents=True, exist_ok=True)
-        staged = self.directory / f"{FILE}.new"
-        with staged.open("w", encoding="utf-8") as stream:
-            stream.write(json.dumps(asdict(self), indent=2) + "\n")
-            stream.flush()
-            os.fsync(stream.fileno())
-        staged.replace(self.directory / FILE)
+        replace_file(self.directory / FILE, json.dumps(asdict(self), indent=2) + "\n")
 
     @classmethod
     def load(cls, name: str) -> Self:

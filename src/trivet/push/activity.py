@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
+from trivet.node.common.atomic import replace_file
 from trivet.node.health import formats
 from trivet.push.refs import Push
 
@@ -98,9 +99,7 @@ class Activity:
 
     def _save(self) -> None:
         path = self._directory / f"{self.record.id}.json"
-        staged = path.with_suffix(".new")
-        staged.write_text(json.dumps(asdict(self.record), indent=2) + "\n", encoding="utf-8")
-        staged.replace(path)
+        replace_file(path, json.dumps(asdict(self.record), indent=2) + "\n")
 
 
 def activities(directory: Path, environment: str = "") -> list[Record]:

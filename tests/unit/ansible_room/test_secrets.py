@@ -33,7 +33,7 @@ def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
 @pytest.fixture
 def plain_vault(monkeypatch: pytest.MonkeyPatch) -> None:
     """A vault that does not encrypt: ansible-vault takes a second each time."""
-    monkeypatch.setattr(secrets, "_vault", lambda verb, path: path.read_text() if verb == "view" else "")
+    monkeypatch.setattr(secrets, "_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text)
 
 
 def test_secrets_are_generated_once_and_encrypted(environment: Environment) -> None:

@@ -18,7 +18,7 @@ from trivet.model import Environment, Node
 
 @pytest.fixture
 def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
-    monkeypatch.setattr(secrets, "_vault", lambda verb, path: path.read_text() if verb == "view" else "")
+    monkeypatch.setattr(secrets, "_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text)
     folder = tmp_path / "group_vars" / "all"
     folder.mkdir(parents=True)
     (folder / "secrets.yml").write_text("trivet_secrets: {redis_password: hidden}\n")

@@ -27,7 +27,7 @@ def contracts(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture
 def plain_vault(monkeypatch: pytest.MonkeyPatch) -> None:
     """A vault that does not encrypt."""
-    monkeypatch.setattr(secrets, "_vault", lambda verb, path: path.read_text() if verb == "view" else "")
+    monkeypatch.setattr(secrets, "_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text)
 
 
 def environment(folder: Path, terms: Terms) -> Environment:

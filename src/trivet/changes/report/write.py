@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -18,6 +17,7 @@ from trivet.changes.report.figures import figures_of
 from trivet.changes.report.measured import measure
 from trivet.changes.report.page import render
 from trivet.errors import TrivetError
+from trivet.node.common.atomic import replace_file
 from trivet.probe.report import ProbeReport
 from trivet.results import ResultKind, leave
 
@@ -70,7 +70,5 @@ def _name(change: Change) -> str:
 
 def _replace(path: Path, text: str) -> None:
     """Whole or not at all: nobody is to send half a report."""
-    fresh = path.with_name(f".{path.name}.{os.getpid()}")
     # What a service or a request said may hold surrogates, which UTF-8 cannot.
-    fresh.write_text(text, encoding="utf-8", errors="backslashreplace")
-    fresh.replace(path)
+    replace_file(path, text.encode(errors="backslashreplace"))

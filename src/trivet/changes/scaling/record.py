@@ -7,7 +7,6 @@ Ansible reads the file as a part of the inventory, so that the roles know by gro
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -17,6 +16,7 @@ import yaml
 
 from trivet.errors import InputError
 from trivet.model import Environment
+from trivet.node.common.atomic import replace_file
 
 FILE_NAME = "web-nodes.yml"
 HEADER = """\
@@ -130,13 +130,7 @@ class Record:
                 "trivet_web_given": host.given,
             }
         text = HEADER + yaml.safe_dump({"all": {"children": {"trivet_web": {"children": groups}}}}, sort_keys=False)
-        # Ansible leaves files of this suffix alone, should a torn one be left behind.
-        staged = self.path.with_name(f".{FILE_NAME}.bak")
         try:
-            with staged.open("w", encoding="utf-8") as stream:
-                stream.write(text)
-                stream.flush()
-                os.fsync(stream.fileno())
-            staged.replace(self.path)
+            replace_file(self.path, text)
         except OSError as error:
             raise InputError(f"{self.path} cannot be written: {error}") from error

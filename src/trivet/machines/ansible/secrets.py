@@ -16,6 +16,7 @@ from trivet.errors import InputError, TrivetError
 from trivet.machines.ansible.settings import QUIET, ansible_environment, program
 from trivet.machines.ansible.written import yaml_of
 from trivet.model.environment import Environment
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.contracts.registry import secrets_of
 
 PLATFORM_SECRETS = ("redis_password", "agent_channel_secret")
@@ -103,25 +104,18 @@ def write_vault(path: Path, content: Mapping[str, Any]) -> None:
     """
     text = yaml_of(content, path, "---\n")
     path.parent.mkdir(parents=True, exist_ok=True)
-    staged = path.with_name(path.name + ".new")
-    handle = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-    try:
-        with os.fdopen(handle, "w", encoding="utf-8") as stream:
-            stream.write(text)
-        _vault("encrypt", staged)
-        staged.replace(path)
-    finally:
-        staged.unlink(missing_ok=True)
+    replace_file(path, _vault("encrypt", path, text), PRIVATE)
 
 
-def _vault(verb: str, path: Path) -> str:
+def _vault(verb: str, path: Path, text: str = "") -> str:
+    """The plain content of a file (``view``), or a text encrypted for it (``encrypt``). Plain text stays in pipes."""
     completed = subprocess.run(
-        [program("ansible-vault"), verb, str(path)],
+        [program("ansible-vault"), verb, str(path) if verb == "view" else "--output=-"],
         env={**os.environ, **ansible_environment(), **QUIET},
         capture_output=True,
-        text=True,
+        encoding="utf-8",
         check=False,
-        stdin=subprocess.DEVNULL,
+        input=text,
         timeout=60,
     )
     if completed.returncode != 0:

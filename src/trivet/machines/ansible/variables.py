@@ -13,6 +13,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible.secrets import read_vault, secrets_file, write_vault
 from trivet.machines.ansible.written import yaml_of
 from trivet.model.environment import Environment
+from trivet.node.common.atomic import replace_file
 from trivet.release.project.variables import NAME
 from trivet.user_input import LARGEST_BYTES, LARGEST_MIB
 
@@ -172,6 +173,4 @@ def _content(path: Path, key: str) -> dict[str, Any]:
 def _write(path: Path, content: Mapping[str, Any]) -> None:
     text = yaml_of(content, path, HEAD)
     path.parent.mkdir(parents=True, exist_ok=True)
-    staged = path.with_name(f".{path.name}.new")
-    staged.write_text(text, encoding="utf-8")
-    staged.replace(path)
+    replace_file(path, text)

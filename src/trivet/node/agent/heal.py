@@ -44,6 +44,7 @@ from trivet.node.agent.repair import (
     memory_to_dict,
 )
 from trivet.node.agent.systemd import notify, watchdog_seconds
+from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.common.symptom import View
@@ -471,11 +472,9 @@ def load_memory(path: Path) -> Memory:
 
 def save_memory(path: Path, memory: Memory) -> None:
     """Keep the attempts over a restart of this process: otherwise they would never end."""
-    staged = path.with_name(f".{path.name}.new")
     with contextlib.suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True)
-        staged.write_text(json.dumps(memory_to_dict(memory)), encoding="utf-8")
-        staged.replace(path)
+        replace_file(path, json.dumps(memory_to_dict(memory)), sync=False)
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:

@@ -10,6 +10,8 @@ import time
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+from trivet.node.common.atomic import replace_file
+
 UNKNOWN_OWNER = "unknown"
 """Stands for the owner of a flag that does not say who set it."""
 
@@ -59,13 +61,8 @@ class FlagFiles:
         since = present.since if present and present.owner == owner else now
         flag = Flag(owner=owner, since=since, expires=now + seconds)
         path = self.directory / name
-        staged = path.with_name(f".{name}.new")
         self.directory.mkdir(parents=True, exist_ok=True)
-        with staged.open("w", encoding="utf-8") as file:
-            json.dump(asdict(flag), file)
-            file.flush()
-            os.fsync(file.fileno())
-        staged.replace(path)
+        replace_file(path, json.dumps(asdict(flag)))
         return flag
 
     def clear(self, name: str) -> bool:

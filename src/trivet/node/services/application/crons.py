@@ -18,13 +18,14 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import hooks, instance
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.application.releases import Store, replaced
+from trivet.node.services.application.releases import Store
 from trivet.node.services.application.schedule import Cron
 
 LOCK, HOLDER, CLAIMS, PAUSED, DONE = "cron.lock", "cron-node", "crons", "cron-paused", "cron-done"
@@ -208,7 +209,7 @@ class CronNode:
                 yield False
                 return
             # A file of its own: who reads it must not end the lock by closing what he read.
-            replaced(self._store.directory / HOLDER, self._config.name)
+            replace_file(self._store.directory / HOLDER, self._config.name, PRIVATE)
             yield True
 
     def _while_held(self) -> None:
@@ -218,7 +219,7 @@ class CronNode:
             now = int(time.time()) // 60
             if self._run_due(max(done, now - LONGEST_WAIT_MINUTES), now):
                 done = now
-                replaced(self._store.directory / DONE, str(now))
+                replace_file(self._store.directory / DONE, str(now), PRIVATE)
             self._forget()
             while time.time() < (now + 1) * 60:
                 time.sleep(POLL_SECONDS)

@@ -16,6 +16,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, BinaryIO
 
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
@@ -102,8 +103,10 @@ class Store:
     def record(self, instance: Instance) -> None:
         """Have every node that comes back take this instance before it serves."""
         self.ready()
-        replaced(self.directory / "instances" / f"{instance.name}.json", json.dumps(instance.to_dict()))
-        replaced(self.directory / RECORD, json.dumps({"instance": instance.name, "release": instance.release}))
+        replace_file(self.directory / "instances" / f"{instance.name}.json", json.dumps(instance.to_dict()), PRIVATE)
+        replace_file(
+            self.directory / RECORD, json.dumps({"instance": instance.name, "release": instance.release}), PRIVATE
+        )
 
     def recorded(self) -> Instance | None:
         """The instance of the environment; None when there is none yet.
@@ -256,17 +259,6 @@ def _remove_half_made() -> None:
         for path in RELEASES.default.glob(".*"):
             if NAME.fullmatch(path.name.removeprefix(".")):
                 shutil.rmtree(path, ignore_errors=True)
-
-
-def replaced(path: Path, text: str) -> None:
-    """Write a file of root's, whole or not at all."""
-    staged = path.with_name(f".{path.name}.{os.getpid()}")
-    handle = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-    with os.fdopen(handle, "w", encoding="utf-8") as stream:
-        stream.write(text)
-        stream.flush()
-        os.fsync(stream.fileno())
-    staged.replace(path)
 
 
 def facts_of_store(store: Store) -> dict[str, Any]:

@@ -15,11 +15,11 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import BUILT
 from trivet.node.services.application import ece_tools, generated, hooks, magento, scenario, settings, sql
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.application.releases import replaced
 
 NOTE = ".made-of"
 OF_EACH_BUILD = frozenset({"generated", "var", f"{BUILT}/var", "vendor/composer", "vendor/autoload.php"})
@@ -143,4 +143,4 @@ def _noted(found: Instance) -> dict[str, str]:
 
 
 def _note(found: Instance, made_of: Mapping[str, str]) -> None:
-    replaced(generated.folder_of(found) / NOTE, json.dumps(made_of))
+    replace_file(generated.folder_of(found) / NOTE, json.dumps(made_of), PRIVATE)

@@ -20,6 +20,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
@@ -27,7 +28,7 @@ from trivet.node.contracts.application import HOME, LOCAL, is_own
 from trivet.node.services.application import magento
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.merge import Merge, Overlay
-from trivet.node.services.application.releases import Store, replaced
+from trivet.node.services.application.releases import Store
 
 VIEWS = LOCAL.default / ".views"
 BEGAN = "began"
@@ -55,7 +56,7 @@ def open_view(found: Instance) -> None:
     close_view(found)
     folder = VIEWS / found.name
     folder.mkdir(mode=0o700, parents=True)
-    replaced(folder / BEGAN, json.dumps(time.time()))
+    replace_file(folder / BEGAN, json.dumps(time.time()), PRIVATE)
     for number, mount in _shared(found):
         _lay_over(Path(mount.source), folder / str(number))
 

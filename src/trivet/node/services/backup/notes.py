@@ -15,11 +15,11 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.backup import FOLDER
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application.releases import Store as Releases
-from trivet.node.services.application.releases import replaced
 
 LAST, FAILED, PROVEN, UNPROVEN, SHIPPED = "last", "failed", "proven", "unproven", "shipped"
 """The last backup, why one failed since, the newest one that is proven, the last one that is known to be damaged, and
@@ -61,7 +61,7 @@ class Notes:
 
     def write(self, name: str, content: dict[str, Any]) -> None:
         """Have a note, in the place of the one before."""
-        replaced(self._folder / f"{name}.json", json.dumps(content))
+        replace_file(self._folder / f"{name}.json", json.dumps(content), PRIVATE)
 
     def remove(self, name: str) -> None:
         """Have none of that name."""
@@ -122,7 +122,7 @@ class Notes:
             except BlockingIOError:
                 yield False
                 return
-            replaced(self._folder / f"{what}.node", self._name)
+            replace_file(self._folder / f"{what}.node", self._name, PRIVATE)
             yield True
 
     def doing(self, what: str) -> str:

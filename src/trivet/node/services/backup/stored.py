@@ -12,6 +12,7 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.health import formats
@@ -117,9 +118,7 @@ def _known(store: Store, snapshot: str, name: str) -> dict[str, object]:
     found = _object(text)
     with contextlib.suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-        staged = path.with_suffix(".new")
-        staged.write_text(text, encoding="utf-8")
-        staged.replace(path)
+        replace_file(path, text, sync=False)
     return found
 
 

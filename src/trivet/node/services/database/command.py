@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common import clients as client_loops
+from trivet.node.common.atomic import replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts import database as contract
@@ -329,11 +330,7 @@ def allow_bootstrap(path: Path, said: MemberReport) -> None:
     else:
         # Damaged. The position itself comes from InnoDB: the unit recovers it before every start.
         text = f"# GALERA saved state\nversion: 2.1\nuuid:    {said.uuid}\nseqno:   -1\n{flag}\n"
-    staged = path.with_name(f".{path.name}.trivet")
-    staged.write_text(text, encoding="utf-8")
-    os.chown(staged, owner.st_uid, owner.st_gid)
-    staged.chmod(0o660)
-    staged.replace(path)
+    replace_file(path, text, 0o660, owner=(owner.st_uid, owner.st_gid))
 
 
 def server_runs(processes: Path = Path("/proc")) -> bool:

@@ -57,6 +57,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import GATEWAY_DIRECTORY
 
@@ -424,9 +425,7 @@ def write_state(state: Mapping[str, Any]) -> None:
     if not any(state.values()):
         path.unlink(missing_ok=True)
         return
-    staged = path.with_suffix(".new")
-    staged.write_text(json.dumps(state, indent=1), encoding="utf-8")
-    staged.replace(path)
+    replace_file(path, json.dumps(state, indent=1), sync=False)
 
 
 def write_release(number: int, released: bool) -> None:

@@ -18,6 +18,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts import gateway
 from trivet.node.contracts.registry import BACKENDS
@@ -300,9 +301,7 @@ def run_save(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str,
     Without it the new process takes every server for a good one until its first check: replicas for primaries.
     """
     places = configured_places(CONFIGURATION.read_text(encoding="utf-8"))
-    staged = STATE_FILE.with_suffix(".new")
-    staged.write_text(still_true(Runtime().ask("show servers state"), places), encoding="utf-8")
-    staged.replace(STATE_FILE)
+    replace_file(STATE_FILE, still_true(Runtime().ask("show servers state"), places), sync=False)
     return {"saved": str(STATE_FILE)}
 
 

@@ -7,11 +7,11 @@ import json
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 
+from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import LOCAL
 from trivet.node.services.application import hooks, schema, sql
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.application.releases import replaced
 from trivet.node.services.application.shell import relationships
 from trivet.node.services.application.upgrade import pending, stamp
 from trivet.node.services.application.upgrade.pending import Pending, Statement
@@ -109,7 +109,11 @@ def follow_up(found: Instance) -> int:
 
 
 def _keep(found: Instance, live: sql.Database, statements: Sequence[Statement]) -> None:
-    replaced(found.directory / DUE, json.dumps({"database": asdict(live), "statements": list(map(asdict, statements))}))
+    replace_file(
+        found.directory / DUE,
+        json.dumps({"database": asdict(live), "statements": list(map(asdict, statements))}),
+        PRIVATE,
+    )
 
 
 def _due(found: Instance) -> tuple[sql.Database, list[Statement]]:
