@@ -14,10 +14,10 @@ from trivet.api.inside import Inside
 from trivet.api.sync import writer_of
 from trivet.changes.run.recorded import recorded
 from trivet.changes.sync.foreign import ForeignDump
-from trivet.changes.sync.schema import quoted
 from trivet.changes.sync.target import OnNode, TargetDatabase
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
 from trivet.machines.remote import Nodes
+from trivet.node.common.sql import identifier
 from trivet.node.health.facts import LeaseMode
 from trivet.signals import ended_by_signals, shielded
 
@@ -106,7 +106,7 @@ class Load:
     def _fill(self, database: str, lines: Iterable[bytes]) -> None:
         try:
             # In the dump's first line, so that the server counts lines as the file does.
-            self.inside.load(self.relationship, itertools.chain([f"USE {quoted(database)}; ".encode()], lines))
+            self.inside.load(self.relationship, itertools.chain([f"USE {identifier(database)}; ".encode()], lines))
         except RemoteError as error:
             raise RemoteError(
                 f"{self.name}: {error.message}", "the database is as it was: mend the cause, and load it again"

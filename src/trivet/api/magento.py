@@ -16,11 +16,11 @@ from trivet.changes.run.recorded import recorded
 from trivet.changes.sync.domains import PATHS, Setting, moved, moves_of
 from trivet.changes.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
 from trivet.changes.sync.own import SETTINGS
-from trivet.changes.sync.schema import literal, quoted
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible.variables import set_variable
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
+from trivet.node.common.sql import identifier, literal
 from trivet.node.health.facts import LeaseMode
 from trivet.node.services.application import magento
 from trivet.node.services.application.shell import NO_RELEASE
@@ -181,7 +181,7 @@ def _table(inside: Inside) -> str:
             f"the database of {inside.environment.name} has no table {SETTINGS}: it is no Magento's",
             f"trivet db load {inside.environment.label} FILE --replace",
         )
-    return quoted(min(names, key=len))
+    return identifier(min(names, key=len))
 
 
 def _rows(inside: Inside, table: str, condition: str) -> list[Setting]:

@@ -10,6 +10,8 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from trivet.node.common.sql import identifier, literal
+
 PRIVILEGES: Mapping[str, str] = {
     "ro": "SELECT",
     "rw": "SELECT, INSERT, UPDATE, DELETE",
@@ -69,25 +71,29 @@ def accounts_script(accounts: Sequence[Account]) -> str:
 
 
 def _database_script(name: str) -> str:
-    missing = f"NOT EXISTS (SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = '{name}')"
-    made = f"CREATE DATABASE IF NOT EXISTS `{name}` CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
+    missing = f"NOT EXISTS (SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = {literal(name)})"
+    made = f"CREATE DATABASE IF NOT EXISTS {identifier(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
     return _only_if(missing, made)
 
 
 def _account_script(account: Account) -> str:
-    who = f"'{account.user}'@'%'"
-    known = f"SELECT 1 FROM mysql.global_priv WHERE User = '{account.user}' AND Host = '%'"
-    secret = f"JSON_VALUE(Priv, '$.authentication_string') = PASSWORD('{account.password}')"
-    names = ", ".join(f"'{name}'" for name in sorted(account.rights))
-    surplus = f"SELECT Db FROM mysql.db WHERE User = '{account.user}' AND Host = '%' AND Db NOT IN ({names})"
+    who = f"{literal(account.user)}@'%'"
+    known = f"SELECT 1 FROM mysql.global_priv WHERE User = {literal(account.user)} AND Host = '%'"
+    secret = f"JSON_VALUE(Priv, '$.authentication_string') = PASSWORD({literal(account.password)})"
+    names = ", ".join(literal(name) for name in sorted(account.rights))
+    surplus = f"SELECT Db FROM mysql.db WHERE User = {literal(account.user)} AND Host = '%' AND Db NOT IN ({names})"
     return "\n".join(
         [
-            _only_if(f"NOT EXISTS ({known})", f"CREATE USER IF NOT EXISTS {who} IDENTIFIED BY '{account.password}'"),
+            _only_if(
+                f"NOT EXISTS ({known})", f"CREATE USER IF NOT EXISTS {who} IDENTIFIED BY {literal(account.password)}"
+            ),
             *(_right(who, name, right) for name, right in sorted(account.rights.items())),
-            _only_if(f"NOT EXISTS ({known} AND {secret})", f"ALTER USER {who} IDENTIFIED BY '{account.password}'"),
+            _only_if(
+                f"NOT EXISTS ({known} AND {secret})", f"ALTER USER {who} IDENTIFIED BY {literal(account.password)}"
+            ),
             f"""BEGIN NOT ATOMIC
   FOR surplus IN ({surplus}) DO
-    EXECUTE IMMEDIATE CONCAT('REVOKE ALL PRIVILEGES ON `', surplus.Db, '`.* FROM ', {_quoted(who)});
+    EXECUTE IMMEDIATE CONCAT('REVOKE ALL PRIVILEGES ON `', surplus.Db, '`.* FROM ', {literal(who)});
   END FOR;
 END//""",
         ]
@@ -97,17 +103,17 @@ END//""",
 def _right(who: str, database: str, right: str) -> str:
     """Give a right on a database, then take what goes beyond it; nothing where it is exactly that one."""
     beyond = ADMINISTRATION | (WRITING if right == "ro" else frozenset())
-    statements = [f"GRANT {PRIVILEGES[right]} ON `{database}`.* TO {who}"]
+    statements = [f"GRANT {PRIVILEGES[right]} ON {identifier(database)}.* TO {who}"]
     if right == "admin":
         wanted = ADMINISTRATION | WRITING | {"SELECT"}
     else:
         wanted = (WRITING | {"SELECT"}) - beyond
-        statements.append(f"REVOKE {', '.join(sorted(beyond))} ON `{database}`.* FROM {who}")
+        statements.append(f"REVOKE {', '.join(sorted(beyond))} ON {identifier(database)}.* FROM {who}")
     there = (
         "SELECT COUNT(*) FROM information_schema.SCHEMA_PRIVILEGES"
-        f" WHERE GRANTEE = {_quoted(who)} AND TABLE_SCHEMA = '{database}'"
+        f" WHERE GRANTEE = {literal(who)} AND TABLE_SCHEMA = {literal(database)}"
     )
-    listed = ", ".join(f"'{item}'" for item in sorted(wanted))
+    listed = ", ".join(literal(item) for item in sorted(wanted))
     differs = f"({there}) <> {len(wanted)} OR ({there} AND PRIVILEGE_TYPE IN ({listed})) <> {len(wanted)}"
     return _only_if(differs, *statements)
 
@@ -115,7 +121,3 @@ def _right(who: str, database: str, right: str) -> str:
 def _only_if(condition: str, *statements: str) -> str:
     body = "".join(f"    {statement};\n" for statement in statements)
     return f"BEGIN NOT ATOMIC\n  IF {condition} THEN\n{body}  END IF;\nEND//"
-
-
-def _quoted(text: str) -> str:
-    return "'" + text.replace("'", "''") + "'"

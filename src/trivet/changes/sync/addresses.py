@@ -7,7 +7,8 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from trivet.changes.sync.schema import BINARIES, TEXTS, Schema, literal, quoted
+from trivet.changes.sync.schema import BINARIES, TEXTS, Schema
+from trivet.node.common.sql import identifier, literal
 
 NOBODYS = ("@example.com", "@example.net", "@example.org", "@example", "@invalid", "@test", "@localhost")
 """Domains that no person has an address at (RFC 2606)."""
@@ -79,6 +80,6 @@ def questions(schema: Schema, addresses: Iterable[str]) -> Iterator[Question]:
         if not names:
             continue
         counts = ", ".join(
-            f"COALESCE(SUM({may_have(name)} AND {name} REGEXP {expression}), 0)" for name in map(quoted, names)
+            f"COALESCE(SUM({may_have(name)} AND {name} REGEXP {expression}), 0)" for name in map(identifier, names)
         )
-        yield Question(table, names, f"SELECT {counts} FROM {quoted(table)}")
+        yield Question(table, names, f"SELECT {counts} FROM {identifier(table)}")

@@ -8,9 +8,10 @@ from collections.abc import Callable
 from typing import Protocol
 
 from trivet.changes.sync.addresses import questions
-from trivet.changes.sync.schema import QUESTION, Schema, literal, read
+from trivet.changes.sync.schema import QUESTION, Schema, read
 from trivet.changes.sync.statements import EMPTIED, SALT, steps
 from trivet.errors import InputError
+from trivet.node.common.sql import literal
 from trivet.release.project.cleaning import FILE, Rules
 
 STATEMENT_SECONDS = 7200.0

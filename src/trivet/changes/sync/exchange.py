@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from trivet.changes.sync.schema import literal, quoted
+from trivet.node.common.sql import identifier, literal
 from trivet.node.services.database.tables import ALL
 
 LONGEST_NAME = 64
@@ -58,12 +58,12 @@ def names_beside(database: str) -> tuple[str, str]:
 
 def make_empty(name: str) -> str:
     """SQL that makes a database without anything in it, whatever was there."""
-    return f"{drop(name)}; CREATE DATABASE {quoted(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
+    return f"{drop(name)}; CREATE DATABASE {identifier(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
 
 
 def drop(name: str) -> str:
     """SQL that removes a database. Harmless when there is none."""
-    return f"DROP DATABASE IF EXISTS {quoted(name)}"
+    return f"DROP DATABASE IF EXISTS {identifier(name)}"
 
 
 def exchange(serving: str, old: Contents, away: str, new: Sequence[str], source: str) -> str:
@@ -76,13 +76,15 @@ def exchange(serving: str, old: Contents, away: str, new: Sequence[str], source:
         new: tables that come.
         source: the database that they come from.
     """
-    moves = [f"{quoted(serving)}.{quoted(name)} TO {quoted(away)}.{quoted(name)}" for name in old.tables]
-    moves += [f"{quoted(source)}.{quoted(name)} TO {quoted(serving)}.{quoted(name)}" for name in new]
+    moves = [
+        f"{identifier(serving)}.{identifier(name)} TO {identifier(away)}.{identifier(name)}" for name in old.tables
+    ]
+    moves += [f"{identifier(source)}.{identifier(name)} TO {identifier(serving)}.{identifier(name)}" for name in new]
     lines = [
         f"SET SESSION lock_wait_timeout = {LOCK_SECONDS};",
-        *(f"DROP TRIGGER {quoted(serving)}.{quoted(name)};" for name in old.triggers),
+        *(f"DROP TRIGGER {identifier(serving)}.{identifier(name)};" for name in old.triggers),
         *([f"RENAME TABLE {', '.join(moves)};"] if moves else []),
-        *(f"DROP VIEW {quoted(serving)}.{quoted(name)};" for name in old.views),
+        *(f"DROP VIEW {identifier(serving)}.{identifier(name)};" for name in old.views),
         END,
     ]
     return "\n".join(lines) + "\n"

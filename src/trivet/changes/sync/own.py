@@ -5,8 +5,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from trivet.changes.sync.schema import Schema, literal, quoted
+from trivet.changes.sync.schema import Schema
 from trivet.errors import InputError
+from trivet.node.common.sql import identifier, literal
 from trivet.release.project.cleaning import FILE
 
 ALL = "all"
@@ -26,7 +27,7 @@ def leave(table: str, said: str) -> str:
 
     Whole tables stay as they came: a shop without administrators would be nobody's.
     """
-    return "DO 0" if said == ALL else f"{NO_CHECKS}; DELETE FROM {quoted(table)} WHERE {condition(said)}"
+    return "DO 0" if said == ALL else f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(said)}"
 
 
 def merge(table: str, said: str, data: Schema, own: Schema, source: str) -> str:
@@ -41,10 +42,10 @@ def merge(table: str, said: str, data: Schema, own: Schema, source: str) -> str:
         source: database with the target's rows.
     """
     both = [column for name, column in data[table].items() if name in own[table] and not column.generated]
-    names = ", ".join(quoted(column.name) for column in both if said == ALL or not column.counted)
+    names = ", ".join(identifier(column.name) for column in both if said == ALL or not column.counted)
     return (
-        f"{NO_CHECKS}; DELETE FROM {quoted(table)} WHERE {condition(said)};"
-        f" INSERT INTO {quoted(table)} ({names}) SELECT {names} FROM {quoted(source)}.{quoted(table)}"
+        f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(said)};"
+        f" INSERT INTO {identifier(table)} ({names}) SELECT {names} FROM {identifier(source)}.{identifier(table)}"
     )
 
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from trivet.node.common.sql import literal
 from trivet.node.services.database.tables import WITH_ROWS
 
 QUESTION = f"""
@@ -63,13 +64,3 @@ def read(rows: str) -> Schema:
         table, name, kind, length, *flags = row.split("\t")
         found.setdefault(table, {})[name] = Column(name, kind, int(length), *(flag == "1" for flag in flags))
     return found
-
-
-def quoted(name: str) -> str:
-    """A name as SQL takes it."""
-    return "`" + name.replace("`", "``") + "`"
-
-
-def literal(text: str) -> str:
-    """A text as SQL takes it."""
-    return "'" + text.replace("\\", "\\\\").replace("'", "''") + "'"

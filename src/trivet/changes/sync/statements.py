@@ -8,8 +8,9 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 
 from trivet.changes.sync.addresses import may_have, pattern
-from trivet.changes.sync.schema import BINARIES, NUMBERS, TEXTS, Column, Schema, literal, quoted
+from trivet.changes.sync.schema import BINARIES, NUMBERS, TEXTS, Column, Schema
 from trivet.errors import InputError
+from trivet.node.common.sql import identifier, literal
 from trivet.release.project.cleaning import Method, Place, Rules, TableRule
 from trivet.release.project.findings import ProjectFinding, near
 
@@ -65,7 +66,7 @@ def steps(rules: Rules, schema: Schema) -> tuple[Step, ...]:
     found = [Step(name, _emptying(name, schema[name]), EMPTIED) for name, rule in present if rule.truncate]
     for name, rule in present:
         if rule.keep:
-            sql = f"DELETE FROM {quoted(name)} WHERE ({rule.keep}) IS NOT TRUE"
+            sql = f"DELETE FROM {identifier(name)} WHERE ({rule.keep}) IS NOT TRUE"
             found.append(Step(name, sql, f"rows kept where {rule.keep}"))
     found += [step for name, rule in present if (step := _update(name, rule, schema[name], rules.addresses))]
     return tuple(found)
@@ -74,7 +75,7 @@ def steps(rules: Rules, schema: Schema) -> tuple[Step, ...]:
 def _emptying(name: str, columns: Mapping[str, Column]) -> str:
     """SQL that empties a table. One that keeps its old rows cannot be truncated; no dump has those."""
     versioned = any(column.versioned for column in columns.values())
-    return f"DELETE FROM {quoted(name)}" if versioned else f"TRUNCATE TABLE {quoted(name)}"
+    return f"DELETE FROM {identifier(name)}" if versioned else f"TRUNCATE TABLE {identifier(name)}"
 
 
 def unruled(rules: Rules, schema: Schema) -> tuple[str, ...]:
@@ -133,13 +134,14 @@ def _update(name: str, rule: TableRule, columns: Mapping[str, Column], addresses
     if rule.truncate or not methods:
         return None
     changes = [
-        f"{quoted(column)} = {replacement(method, columns[column], addresses)}" for column, method in methods.items()
+        f"{identifier(column)} = {replacement(method, columns[column], addresses)}"
+        for column, method in methods.items()
     ]
     # Free text is read for each row, and changed in few.
-    only = " OR ".join(may_have(quoted(column)) for column in methods)
+    only = " OR ".join(may_have(identifier(column)) for column in methods)
     where = f" WHERE {only}" if set(methods.values()) == {Method.TEXT} else ""
     what = ", ".join(f"{column}: {method}" for column, method in methods.items())
-    return Step(name, f"UPDATE {quoted(name)} SET {', '.join(changes)}{where}", what)
+    return Step(name, f"UPDATE {identifier(name)} SET {', '.join(changes)}{where}", what)
 
 
 def replacement(method: Method, column: Column, addresses: Collection[str] = ()) -> str:
@@ -148,7 +150,7 @@ def replacement(method: Method, column: Column, addresses: Collection[str] = ())
     Args:
         addresses: e-mail addresses that may stay in free text.
     """
-    name = quoted(column.name)
+    name = identifier(column.name)
     if method is Method.NULL:
         return "NULL" if column.nullable else "''"
     if method is Method.TEXT:

@@ -11,11 +11,12 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from typing import IO, Protocol
 
 from trivet.changes.sync.exchange import END, Contents, contents_question, drop, exchange, make_empty, names_beside
-from trivet.changes.sync.schema import broken_views, literal, quoted
+from trivet.changes.sync.schema import broken_views
 from trivet.containers.shell import started
 from trivet.errors import RemoteError
 from trivet.machines.remote import Nodes, node_command
 from trivet.model import Node
+from trivet.node.common.sql import identifier, literal
 from trivet.node.contracts.database import SOCKET
 from trivet.node.health.external import silent_end
 from trivet.node.services.application.shell import IN_FRAGMENTS
@@ -119,9 +120,9 @@ class TargetDatabase:
         """The name of an empty database beside this one, which an account may fill within the context."""
         hosts = self._sql(f"SELECT Host FROM mysql.user WHERE User = {literal(user)}").splitlines()
         accounts = ", ".join(f"{literal(user)}@{literal(host)}" for host in hosts)
-        rights = f"ALL PRIVILEGES ON {quoted(self._next)}.*"
-        collation = self._sql(f"USE {quoted(self._name)}; SELECT @@collation_database").strip()
-        alike = f"ALTER DATABASE {quoted(self._next)} COLLATE {collation}"
+        rights = f"ALL PRIVILEGES ON {identifier(self._next)}.*"
+        collation = self._sql(f"USE {identifier(self._name)}; SELECT @@collation_database").strip()
+        alike = f"ALTER DATABASE {identifier(self._next)} COLLATE {collation}"
         self._sql(f"{make_empty(self._next)}; {alike}; GRANT {rights} TO {accounts}")
         try:
             yield self._next
@@ -132,8 +133,8 @@ class TargetDatabase:
         """SQL of all but the tables of what is beside the database. Its triggers go: they would hold their tables."""
         found = self._contents(self._next)
         extras = self._extras(self._next, found.views, "--routines", "--events")
-        self._script("".join(f"DROP TRIGGER {quoted(name)};\n" for name in found.triggers), self._next)
-        return extras.replace(f"{quoted(self._next)}.", "")
+        self._script("".join(f"DROP TRIGGER {identifier(name)};\n" for name in found.triggers), self._next)
+        return extras.replace(f"{identifier(self._next)}.", "")
 
     def exchange(self, extras: str) -> None:
         """Have the database be what was loaded; the old one is kept. When that fails, the old one is back.
@@ -159,7 +160,7 @@ class TargetDatabase:
             self._swap(now, self._next, self._before, self._old_extras)
         else:
             # No table was moved yet: some triggers may be gone.
-            drops = "".join(f"DROP TRIGGER {quoted(name)};\n" for name in now.triggers)
+            drops = "".join(f"DROP TRIGGER {identifier(name)};\n" for name in now.triggers)
             self._script(drops + self._old_extras, self._name)
         self.kept = ""
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from trivet.node.common.errors import AgentError
+from trivet.node.common.sql import identifier
 from trivet.node.services.application import hooks, magento
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.shell import READ_BY_ALL, client_options
@@ -97,11 +98,6 @@ def database_in(settings: Mapping[str, Any], user: str) -> Database:
         return Database(access["dbname"], user, options, settings["db"].get("table_prefix") or "")
     except (KeyError, TypeError) as problem:
         raise AgentError(f"{magento.SETTINGS} names no database") from problem
-
-
-def identifier(name: str) -> str:
-    """The name of a table as SQL has it."""
-    return "`" + name.replace("`", "``") + "`"
 
 
 def script(statements: list[str]) -> str:

@@ -16,6 +16,7 @@ from typing import Any, Protocol
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.common.sql import identifier, literal
 from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.health.config import MARIADB_SOCKET
 from trivet.node.health.external import silent_end
@@ -88,10 +89,10 @@ def load_beside(server: Server, database: str, tables: Sequence[str], into: str,
     if missing:
         raise AgentError(f"{database} has no table {', '.join(missing)} in the backup")
     wanted = list(tables) or list(there)
-    if live(f"SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = {quoted(into)}"):
+    if live(f"SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = {literal(into)}"):
         raise AgentError(f"there is a database {into} already: drop it, or name another one")
     rows = {name: _rows(server.ask, database, name, there[name]) for name in wanted}
-    live(f"CREATE DATABASE {named(into)}")
+    live(f"CREATE DATABASE {identifier(into)}")
     tell(f"loading {len(wanted)} tables of {database} into {into}")
     dump = [*DUMP, f"--socket={server.socket}", "--skip-triggers", "--dump-history"]
     copied([*dump, "--no-data", database, *wanted], into)
@@ -109,7 +110,7 @@ def _engines(ask: Ask, database: str) -> dict[str, str]:
     """Tables of a database, and the engine of each; empty for a sequence."""
     answer = ask(
         "SELECT IF(TABLE_TYPE = 'SEQUENCE', '', COALESCE(ENGINE, '')), TABLE_NAME FROM information_schema.TABLES"
-        f" WHERE {ALL} AND TABLE_SCHEMA = {quoted(database)} ORDER BY TABLE_NAME"
+        f" WHERE {ALL} AND TABLE_SCHEMA = {literal(database)} ORDER BY TABLE_NAME"
     )
     return {name: engine for engine, _, name in (line.partition("\t") for line in lines(answer))}
 
@@ -117,7 +118,7 @@ def _engines(ask: Ask, database: str) -> dict[str, str]:
 def _rows(ask: Ask, database: str, table: str, engine: str) -> int:
     if not engine or engine in FOREIGN:
         return 0
-    return int(ask(f"SELECT COUNT(*) FROM {named(database)}.{named(table)}"))
+    return int(ask(f"SELECT COUNT(*) FROM {identifier(database)}.{identifier(table)}"))
 
 
 def _replicated(database: str, engines: dict[str, str], tell: Tell) -> dict[str, str]:
@@ -142,7 +143,9 @@ def _replicated(database: str, engines: dict[str, str], tell: Tell) -> dict[str,
 
 def _change_engine(database: str, table: str, engine: str) -> None:
     # InnoDB refuses options that are another engine's, unless it is told to pass over them.
-    live(f"SET SESSION innodb_strict_mode = OFF; ALTER TABLE {named(database)}.{named(table)} ENGINE = {engine}")
+    live(
+        f"SET SESSION innodb_strict_mode = OFF; ALTER TABLE {identifier(database)}.{identifier(table)} ENGINE = {engine}"
+    )
 
 
 def copied(dump: Sequence[str], into: str, *, go_on: bool = False) -> None:
@@ -202,16 +205,6 @@ def live(statement: str) -> str:
     return done.stdout
 
 
-def quoted(text: str) -> str:
-    """A text as a literal of SQL."""
-    return "'" + text.replace("\\", "\\\\").replace("'", "''") + "'"
-
-
-def named(name: str) -> str:
-    """A name as SQL has it."""
-    return "`" + name.replace("`", "``") + "`"
-
-
 def definitions(database: str) -> Path:
     """Where triggers, routines, events and views are noted that belong to the tables of a database."""
     return DIRECTORY.default / f"{database}.sql"
@@ -228,10 +221,10 @@ def _define(ask: Ask, socket: str, database: str, path: Path) -> None:
     server = [*DUMP, f"--socket={socket}", "--no-data", "--no-create-info"]
     dumped = run_command([*server, "--triggers", "--routines", "--events", database], LOAD_SECONDS).stdout
     dumped = ASLEEP.sub(r"\1ENABLE ", dumped)
-    names = json.dumps(lines(ask(DEFINED.format(quoted(database)))))
+    names = json.dumps(lines(ask(DEFINED.format(literal(database)))))
     path.parent.mkdir(parents=True, exist_ok=True, mode=0o711)
     path.touch(mode=0o600)
-    path.write_text(f"{LIST}{names}\n{dumped}\n{ask(VIEWS.format(quoted(database)))}", encoding="utf-8")
+    path.write_text(f"{LIST}{names}\n{dumped}\n{ask(VIEWS.format(literal(database)))}", encoding="utf-8")
 
 
 def _make_defined(database: str, noted: Path) -> list[str]:
@@ -242,7 +235,7 @@ def _make_defined(database: str, noted: Path) -> list[str]:
         first = stream.readline()
     # An earlier Trivet noted no names.
     wanted = json.loads(first[len(LIST) :]) if first.startswith(LIST) else []
-    there = lines(live(DEFINED.format(quoted(database))))
+    there = lines(live(DEFINED.format(literal(database))))
     return [item.replace("\t", " ") for item in wanted if item not in there]
 
 
@@ -262,23 +255,26 @@ def exchange(database: str, restored: str, kept: str) -> dict[str, Any]:
     if not came:
         raise AgentError(f"{restored} has no tables")
     kept = _free(kept)
-    live(f"CREATE DATABASE IF NOT EXISTS {named(kept)}")
+    live(f"CREATE DATABASE IF NOT EXISTS {identifier(kept)}")
     _define(live, str(MARIADB_SOCKET), database, definitions(kept))
     moves = [
-        *(f"{named(database)}.{named(table)} TO {named(kept)}.{named(table)}" for table in present),
-        *(f"{named(restored)}.{named(table)} TO {named(database)}.{named(table)}" for table in came),
+        *(f"{identifier(database)}.{identifier(table)} TO {identifier(kept)}.{identifier(table)}" for table in present),
+        *(
+            f"{identifier(restored)}.{identifier(table)} TO {identifier(database)}.{identifier(table)}"
+            for table in came
+        ),
     ]
     try:
-        question = f"SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = {quoted(database)}"
+        question = f"SELECT TRIGGER_NAME FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = {literal(database)}"
         for trigger in lines(live(question)):
-            live(f"DROP TRIGGER {named(database)}.{named(trigger)}")
+            live(f"DROP TRIGGER {identifier(database)}.{identifier(trigger)}")
         live(f"SET SESSION lock_wait_timeout = {LOCK_SECONDS}; RENAME TABLE {', '.join(moves)}")
     except AgentError:
         # Without an answer it may have been done all the same.
         if _tables(restored):
             _make_defined(database, definitions(kept))
             raise
-    live(f"DROP DATABASE {named(restored)}")
+    live(f"DROP DATABASE {identifier(restored)}")
     noted, missing = definitions(restored), []
     if noted.exists():
         missing = _make_defined(database, noted)

@@ -13,8 +13,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.node.common.errors import AgentError
+from trivet.node.common.sql import identifier
 from trivet.node.services.application import hooks
-from trivet.node.services.application.sql import Database, identifier, script
+from trivet.node.services.application.sql import Database, script
 from trivet.node.services.application.upgrade.effect import Effect, effect_of
 from trivet.node.services.application.upgrade.pending import Statement
 
