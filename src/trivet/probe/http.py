@@ -12,16 +12,19 @@ import asyncio
 import functools
 import socket
 import ssl
-from collections.abc import Generator
 from dataclasses import dataclass
 from typing import Self
 from urllib.parse import urlsplit
+
+import h11
 
 from trivet.probe.failures import FailureKind, RequestFailed
 
 MAXIMUM_HEAD_BYTES = 64 * 1024
 MAXIMUM_BODY_BYTES = 8 * 1024 * 1024
 TLS_SHUTDOWN_SECONDS = 2.0
+ANY_REQUEST = h11.Request(method="GET", target="/", headers=[("Host", "any")])
+"""h11 reads a response only after a request. All that a probe sends are answered in the same form."""
 
 
 class Malformed(Exception):
@@ -99,118 +102,51 @@ class ResponseParser:
 
     def __init__(self) -> None:
         self.head: dict[str, str] = {}
-        self._buffer = bytearray()
-        self._ended = False
-        self._steps = self._parse()
-        next(self._steps)
+        self._cookies: list[str] = []
+        self._status = 0
+        self._body = bytearray()
+        self._http = h11.Connection(h11.CLIENT, max_incomplete_event_size=MAXIMUM_HEAD_BYTES)
+        self._http.send(ANY_REQUEST)
+        self._http.send(h11.EndOfMessage())
 
     def feed(self, data: bytes) -> Response | None:
         """The response once it is complete. Raises Malformed, also for bytes after the response's end."""
-        self._buffer += data
-        return self._advance()
+        try:
+            return self._advance(data) if data else None
+        except h11.RemoteProtocolError as error:
+            raise Malformed(f"not an HTTP/1.1 response: {str(error)[:120]}") from None
 
     def end(self) -> Response | None:
         """The peer has closed: the response if that is how its body ends, else None."""
-        self._ended = True
-        return self._advance()
-
-    def _advance(self) -> Response | None:
         try:
-            next(self._steps)
-        except StopIteration as finished:
-            response: Response = finished.value
-            if self._buffer:
-                raise Malformed("more bytes than the response announced") from None
-            return response
-        return None
+            return self._advance(b"", closed=True)
+        except h11.RemoteProtocolError:
+            return None
 
-    def _parse(self) -> Generator[None, None, Response]:
-        yield
-        status = 100
-        while 100 <= status < 200:
-            version, status, headers, cookies = _parse_head((yield from self._until(b"\r\n\r\n")))
-        self.head = headers
-        persistent = version == "HTTP/1.1"
-        if status in (204, 304):
-            body = b""
-        elif "chunked" in headers.get("transfer-encoding", "").lower():
-            body = yield from self._chunks()
-        elif "content-length" in headers:
-            body = yield from self._exactly(_number(headers["content-length"], 10))
-        else:
-            persistent = False
-            while not self._ended:
-                self._limit(len(self._buffer))
-                yield
-            body = yield from self._exactly(len(self._buffer))
-        tokens = {token.strip().lower() for token in headers.get("connection", "").split(",")}
-        return Response(status, headers, cookies, body, persistent and "close" not in tokens)
+    def _advance(self, data: bytes, *, closed: bool = False) -> Response | None:
+        self._http.receive_data(data)
+        while isinstance(event := self._http.next_event(), h11.InformationalResponse | h11.Response | h11.Data):
+            if isinstance(event, h11.Response):
+                self._take_head(event)
+            elif isinstance(event, h11.Data):
+                self._body += event.data
+            if max(len(self._body), int(self.head.get("content-length", 0))) > MAXIMUM_BODY_BYTES:
+                raise Malformed(f"body is larger than {MAXIMUM_BODY_BYTES} bytes")
+        if not isinstance(event, h11.EndOfMessage):
+            return None
+        if self._http.trailing_data[0]:
+            raise Malformed("more bytes than the response announced")
+        reusable = self._http.their_state is h11.DONE and not closed
+        return Response(self._status, self.head, tuple(self._cookies), bytes(self._body), reusable)
 
-    def _until(self, mark: bytes) -> Generator[None, None, bytes]:
-        searched = 0
-        while (position := self._buffer.find(mark, searched)) < 0:
-            if len(self._buffer) > MAXIMUM_HEAD_BYTES:
-                raise Malformed("head of the response is too long")
-            searched = max(0, len(self._buffer) - len(mark) + 1)
-            yield
-        found = bytes(self._buffer[:position])
-        del self._buffer[: position + len(mark)]
-        return found
-
-    def _exactly(self, count: int) -> Generator[None, None, bytes]:
-        self._limit(count)
-        while len(self._buffer) < count:
-            yield
-        found = bytes(self._buffer[:count])
-        del self._buffer[:count]
-        return found
-
-    def _chunks(self) -> Generator[None, None, bytes]:
-        body = bytearray()
-        while size := _number((yield from self._until(b"\r\n")).partition(b";")[0].decode("latin-1"), 16):
-            self._limit(len(body) + size)
-            body += yield from self._exactly(size)
-            if (yield from self._exactly(2)) != b"\r\n":
-                raise Malformed("a chunk does not end where it said")
-        while (yield from self._until(b"\r\n")):
-            pass  # trailer fields are of no use here
-        return bytes(body)
-
-    @staticmethod
-    def _limit(count: int) -> None:
-        if count > MAXIMUM_BODY_BYTES:
-            raise Malformed(f"body is larger than {MAXIMUM_BODY_BYTES} bytes")
-
-
-def _number(text: str, base: int) -> int:
-    """A non-negative number of the protocol; int() alone would also take signs and underscores."""
-    digits = text.strip()
-    if not digits.isascii() or not digits.isalnum():
-        raise Malformed(f"not a length: {text[:20]!r}")
-    try:
-        return int(digits, base)
-    except ValueError:
-        raise Malformed(f"not a length: {text[:20]!r}") from None
-
-
-def _parse_head(head: bytes) -> tuple[str, int, dict[str, str], tuple[str, ...]]:
-    status_line, *lines = head.decode("latin-1").split("\r\n")
-    version, _, rest = status_line.partition(" ")
-    code = rest.partition(" ")[0]
-    if not version.startswith("HTTP/1.") or len(code) != 3 or not (code.isascii() and code.isdigit()):
-        raise Malformed(f"not an HTTP/1.1 status line: {status_line[:80]!r}")
-    headers: dict[str, str] = {}
-    cookies: list[str] = []
-    for line in lines:
-        name, separator, value = line.partition(":")
-        if not separator:
-            raise Malformed(f"not a header: {line[:80]!r}")
-        name, value = name.strip().lower(), value.strip()
-        if name == "set-cookie":
-            cookies.append(value)
-        else:
-            headers[name] = f"{headers[name]}, {value}" if name in headers else value
-    return version, int(code), headers, tuple(cookies)
+    def _take_head(self, response: h11.Response) -> None:
+        self._status = response.status_code
+        for field in response.headers:
+            name, value = (part.decode("latin-1") for part in field)
+            if name == "set-cookie":
+                self._cookies.append(value)
+            else:
+                self.head[name] = f"{self.head[name]}, {value}" if name in self.head else value
 
 
 class Connection(asyncio.Protocol):
