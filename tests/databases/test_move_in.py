@@ -17,7 +17,7 @@ import pytest
 from tests.databases.conftest import Begin, Scratch, Server
 from tests.unit.environments import environment
 from tests.unit.sync.test_keys import FIRST, SEALED, SECOND
-from trivet.api import inside, magento
+from trivet.api import magento
 from trivet.api.dumps import without_definers
 from trivet.api.inside import Inside
 from trivet.api.load import Load
@@ -25,6 +25,7 @@ from trivet.api.upload import Uploaded, upload
 from trivet.changes.sync.foreign import ForeignDump
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, RemoteError
+from trivet.machines.inside import application as inside
 from trivet.machines.remote import NodeCommand
 from trivet.node.services.application.shell import CLIENTS
 

@@ -12,7 +12,7 @@ import pytest
 
 from tests.databases.conftest import Begin, Scratch
 from tests.scratch.test_sync import Here, World
-from trivet.api import sync
+from trivet.changes.sync import run as sync
 from trivet.node.contracts.registry import terms_of
 
 SHOP = """

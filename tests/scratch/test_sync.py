@@ -16,10 +16,11 @@ from typing import Any
 
 import pytest
 
-from trivet.api import sync
 from trivet.api.inside import DumpChoice, Inside
-from trivet.api.sync import SyncPlan, _Sync, cleaning_rules
+from trivet.api.sync import SyncPlan, cleaning_rules
 from trivet.changes.run.recorded import Recorded
+from trivet.changes.sync import run as sync
+from trivet.changes.sync.run import _Sync
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, TrivetError
 from trivet.machines.scratch import ScratchDatabase, scratch_database

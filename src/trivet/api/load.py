@@ -11,9 +11,9 @@ from typing import IO
 
 from trivet.api.dumps import plain, without_definers
 from trivet.api.inside import Inside
-from trivet.api.sync import writer_of
 from trivet.changes.run.recorded import recorded
 from trivet.changes.sync.foreign import ForeignDump
+from trivet.changes.sync.run import writer_of
 from trivet.changes.sync.target import OnNode, TargetDatabase
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
 from trivet.machines.remote import Nodes

@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from trivet.api.inside import SHELL, Inside
 from trivet.errors import InputError, RemoteError
+from trivet.machines.inside.application import SHELL, Inside
 
 RSYNC = (
     *("rsync", "--recursive", "--links", "--hard-links", "--times", "--omit-dir-times", "--omit-link-times"),

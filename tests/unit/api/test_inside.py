@@ -12,11 +12,11 @@ from typing import Any
 import pytest
 
 from tests.unit.environments import environment
-from trivet.api import inside
 from trivet.api.inside import Inside
 from trivet.api.upload import Uploaded, upload
 from trivet.changes.sync.addresses import in_name
 from trivet.errors import InputError, RemoteError
+from trivet.machines.inside import application as inside
 from trivet.machines.remote import NodeCommand
 
 

@@ -143,9 +143,8 @@ def _replicated(database: str, engines: dict[str, str], tell: Tell) -> dict[str,
 
 def _change_engine(database: str, table: str, engine: str) -> None:
     # InnoDB refuses options that are another engine's, unless it is told to pass over them.
-    live(
-        f"SET SESSION innodb_strict_mode = OFF; ALTER TABLE {identifier(database)}.{identifier(table)} ENGINE = {engine}"
-    )
+    name = f"{identifier(database)}.{identifier(table)}"
+    live(f"SET SESSION innodb_strict_mode = OFF; ALTER TABLE {name} ENGINE = {engine}")
 
 
 def copied(dump: Sequence[str], into: str, *, go_on: bool = False) -> None:
