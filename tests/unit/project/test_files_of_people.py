@@ -239,3 +239,13 @@ def test_settings_of_php_in_another_encoding_are_refused(tmp_path: Path) -> None
 def test_commands_may_have_typography_in_quotes_and_comments(tmp_path: Path, character: str) -> None:
     hook = f"hooks:\n  deploy: |\n    # it{character}s\n    echo 'Lamps{character}'\n"
     assert errors(tmp_path, app=APPLICATION + hook) == []
+
+
+def test_php_ini_with_a_size_that_php_misreads_is_told(tmp_path: Path) -> None:
+    lines = ["; memory_limit = 1GB", "memory_limit = 2GB ; more", 'post_max_size="64 MB"', "upload_max_filesize = 64M"]
+    (tmp_path / ".magento.app.yaml").write_text(APPLICATION)
+    (tmp_path / "php.ini").write_text("\r\n".join(lines))
+    assert [(item.line, item.message) for item in check(tmp_path).warnings if item.file == "php.ini"] == [
+        (2, "PHP reads `2GB` as 2 bytes; write `2g`"),
+        (3, "PHP reads `64 MB` as 64 bytes; write `64m`"),
+    ]

@@ -15,6 +15,7 @@ from trivet.release.project.findings import Report, near
 from trivet.release.project.reader import Leaf, Table, plain
 from trivet.release.project.section import TRUTHS, Section, as_text, as_written
 from trivet.release.project.services import disk, older
+from trivet.release.project.sizes import SIZE, misread_by_php, size_instead
 from trivet.user_input import called, unseen
 
 RUNTIMES = ("php", "nodejs")
@@ -24,9 +25,6 @@ FLAVORS = ("none", "composer", "default")
 SOURCES = ("shared", "local", "service", "tmp", "storage", "instance")
 LONGEST_CRON_SECONDS = 86400
 EXPIRES = re.compile(r"-1|\d+(ms|[smhdwMy])?")
-SIZE = re.compile(r"\d+[kKmMgG]?")
-"""As nginx writes one, and PHP."""
-_BYTES = re.compile(r"(?P<size>\d+)\s*(?P<unit>[kKmMgG])(?:i?[bB])?")
 
 
 @dataclass(frozen=True)
@@ -447,13 +445,8 @@ def _request_buffering(section: Section) -> dict[str, Any]:
     if size := section.text("max_request_size"):
         found["max_request_size"] = size
         if not SIZE.fullmatch(size):
-            section.error("max_request_size", f"`{size}` is no size{_size_instead(size)}")
+            section.error("max_request_size", f"`{size}` is no size{size_instead(size)}")
     return found
-
-
-def _size_instead(size: str) -> str:
-    match = _BYTES.fullmatch(size)
-    return f"; write `{match['size']}{match['unit'].lower()}`" if match is not None else ", such as `250m`"
 
 
 def _variables(section: Section) -> dict[str, str]:
@@ -467,8 +460,8 @@ def _variables(section: Section) -> dict[str, str]:
 def _ini(section: Section) -> dict[str, str]:
     settings = _variables(section)
     for name, value in settings.items():
-        if (match := _BYTES.fullmatch(value)) is not None and not SIZE.fullmatch(value):
-            section.warning(name, f"PHP reads `{value}` as {match['size']} bytes{_size_instead(value)}")
+        if message := misread_by_php(value):
+            section.warning(name, message)
     return settings
 
 

@@ -13,7 +13,7 @@ from trivet.release.project.application import Application, Relationship
 from trivet.release.project.applications import read_applications
 from trivet.release.project.cleaning import FILE as CLEANING_FILE
 from trivet.release.project.cleaning import Rules, read_cleaning
-from trivet.release.project.files import check_text, php_ini, prefix_of, table_of, was_read
+from trivet.release.project.files import check_php_ini, php_ini, prefix_of, table_of, was_read
 from trivet.release.project.findings import ProjectFinding, Report, near
 from trivet.release.project.own import FILE as OWN_FILE
 from trivet.release.project.own import Own, read_own
@@ -87,7 +87,7 @@ def check(directory: Path, *, environment: str = "production", domains: Sequence
     owns = read_own(table_of(directory, OWN_FILE, report), [item.name for item in applications], report)
     read_cleaning(table_of(directory, CLEANING_FILE, report), report)
     for application in applications:
-        check_text(directory, php_ini(application.root), report)
+        check_php_ini(directory, php_ini(application.root), report)
     # What is said of a service that could not be read is a consequence, and is not told as well.
     told = {pair.key for pair in table or ()} - {service.id for service in services}
     if was_read(services_file, report):

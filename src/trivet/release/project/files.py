@@ -7,6 +7,7 @@ from pathlib import Path
 
 from trivet.release.project.findings import Report
 from trivet.release.project.reader import Table, Value, mapping, read_any
+from trivet.release.project.sizes import misread_by_php
 from trivet.user_input import NoTextError, decoded
 
 PREFIXES = (".magento", ".platform")
@@ -49,13 +50,17 @@ def php_ini(root: str) -> str:
     return f"{root.strip('/')}/php.ini".lstrip("/")
 
 
-def check_text(directory: Path, name: str, report: Report) -> None:
-    """Tell a file that is no text in UTF-8."""
+def check_php_ini(directory: Path, name: str, report: Report) -> None:
+    """Tell a file that is no text in UTF-8, and sizes that PHP misreads."""
     path = directory / name
     try:
-        if path.is_file():
-            decoded(path.read_bytes())
+        text = decoded(path.read_bytes()) if path.is_file() else ""
     except NoTextError as problem:
         report.error(name, problem.line, "", problem.what)
     except OSError as problem:
         report.error(name, 0, "", f"cannot be read: {problem.strerror}")
+    else:
+        for number, line in enumerate(text.split("\n"), 1):
+            key, _, value = line.partition(";")[0].partition("=")
+            if message := misread_by_php(value.strip().strip("\"'")):
+                report.warning(name, number, key.strip(), message)
