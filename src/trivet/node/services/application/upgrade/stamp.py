@@ -22,25 +22,37 @@ def fits(found: Instance, database: sql.Database) -> bool:
     Raises:
         AgentError: it does not say.
     """
-    return (
-        database.ask(f"SELECT flag_data FROM {database.table('flag')} WHERE flag_code = '{CODE}'") == f"{_of(found)}\n"
-    )
+    return _read(database) == f"{_of(found)}\n"
 
 
 @contextlib.contextmanager
 def renewed(found: Instance) -> Iterator[None]:
-    """Around a hook that runs ``setup:upgrade``. One that fails leaves no stamp."""
-    _write(found, f"DELETE FROM {{}} WHERE flag_code = '{CODE}'")
+    """Around a hook that runs ``setup:upgrade``. One that fails leaves no stamp.
+
+    Raises:
+        AgentError: the stamp that is there cannot be removed; the hook has not run.
+    """
+    _remove(found)
     yield
-    _write(found, f"INSERT INTO {{}} (flag_code, flag_data) VALUES ('{CODE}', '{_of(found)}')")
+    # Without a stamp the next deploy upgrades, and says why.
+    with contextlib.suppress(AgentError):
+        database = sql.database_in(sql.settings_of(found), found.user)
+        database.ask(f"INSERT INTO {database.table('flag')} (flag_code, flag_data) VALUES ('{CODE}', '{_of(found)}')")
 
 
 def _of(found: Instance) -> str:
     return f'"{schema.setup_checksum(found.code)}"'
 
 
-def _write(found: Instance, statement: str) -> None:
-    # A Magento that is not installed has no such table. Without a stamp the next deploy upgrades, and says why.
-    with contextlib.suppress(AgentError):
+def _read(database: sql.Database) -> str:
+    return database.ask(f"SELECT flag_data FROM {database.table('flag')} WHERE flag_code = '{CODE}'")
+
+
+def _remove(found: Instance) -> None:
+    try:
         database = sql.database_in(sql.settings_of(found), found.user)
-        database.ask(statement.format(database.table("flag")))
+        _read(database)
+    except AgentError:
+        # Magento is not installed yet, or its settings are those of another place until the hook has run.
+        return
+    database.ask(f"DELETE FROM {database.table('flag')} WHERE flag_code = '{CODE}'")

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""No hook upgrades a database that would keep the stamp of before."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+
+import pytest
+
+from trivet.node.common.errors import AgentError
+from trivet.node.services.application import sql
+from trivet.node.services.application.upgrade import stamp
+
+
+@pytest.mark.parametrize(
+    ("refused", "done"),
+    [("DELETE", ["SELECT", "error"]), ("SELECT", ["hook", "INSERT"]), ("INSERT", ["SELECT", "DELETE", "hook"])],
+)
+def test_only_a_stamp_that_stays_stops_the_hook(refused, done, tmp_path, monkeypatch):
+    seen = []
+
+    def ask(statement):
+        if statement.startswith(refused):
+            raise AgentError("refused")
+        seen.append(statement.split()[0])
+
+    monkeypatch.setattr(sql, "settings_of", lambda _found: {})
+    monkeypatch.setattr(sql, "database_in", lambda *_given: SimpleNamespace(ask=ask, table=str))
+    try:
+        with stamp.renewed(SimpleNamespace(user="shop", code=tmp_path)):
+            seen.append("hook")
+    except AgentError:
+        seen.append("error")
+    assert seen == done
