@@ -11,7 +11,7 @@ import pytest
 
 from tests.databases.conftest import Begin
 from trivet.node.common.errors import AgentError
-from trivet.node.services.backup.intact import intact, lead_on
+from trivet.node.services.backup.intact import counts_anew, intact, lead_on
 from trivet.node.services.backup.restored import Restored
 
 LATEST = float("inf")
@@ -66,3 +66,11 @@ def test_logs_need_no_changes_that_the_node_of_the_backup_made_alone(logs: list[
     server.replay(logs, "0-1-2,1001-1-3", LATEST)
     assert server.ask("SELECT COUNT(*) FROM s.t").strip() == "4"
     assert server.ask("SELECT _utf8mb4 x'c3bc'").strip() == "ü"
+
+
+def test_logs_that_count_from_one_after_the_backup_are_found_out(logs: list[Path]) -> None:
+    before, after = time.time() - 3600, time.time()
+    assert counts_anew(logs, "1-1-500", before) and counts_anew(logs, "0-1-500", before)
+    assert not counts_anew(logs, "0-1-2", after), "the cluster's own first change"
+    assert not counts_anew(logs, "1001-1-3", before), "the cluster had not counted yet"
+    assert not counts_anew(logs[1:], "0-1-2", before)

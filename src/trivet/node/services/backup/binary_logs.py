@@ -16,7 +16,7 @@ from trivet.node.contracts.backup import BINARY_LOG
 from trivet.node.health.config import MARIADB_DIRECTORY
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup.database import cluster_uuid
-from trivet.node.services.backup.intact import lead_on
+from trivet.node.services.backup.intact import NEWEST, counts_anew, lead_on
 from trivet.node.services.backup.notes import GAP, LAST, SHIPPED, Notes
 from trivet.node.services.backup.settings import Settings
 from trivet.node.services.backup.store import Store
@@ -51,7 +51,7 @@ def ship(node: str, store: Store, notes: Notes) -> dict[str, object]:
         # Nothing was written: the store has this moment as well.
         return _noted(notes, {**before, "at": began})
     last = notes.read(LAST) or {}
-    if last.get("position") and not lead_on(logs(), last["position"]):
+    if last.get("position") and not _go_on(last["position"], last.get("ended", began)):
         # As after a whole copy of another member. In the store they would take the place of logs that do go on.
         notes.write(GAP, {"backup": last["id"], "node": node})
         return {"why": f"the binary logs of {node} do not go on from {last['id']}: the next backup is due"}
@@ -77,6 +77,11 @@ def ship(node: str, store: Store, notes: Notes) -> dict[str, object]:
             "node": node,
         },
     )
+
+
+def _go_on(position: str, ended: float) -> bool:
+    own = logs()
+    return lead_on(own, position) and not counts_anew(own[-NEWEST:], position, ended)
 
 
 def _noted(notes: Notes, content: dict[str, object]) -> dict[str, object]:

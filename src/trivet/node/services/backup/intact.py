@@ -99,6 +99,30 @@ def lead_on(logs: Sequence[Path], position: str) -> bool:
     return not _begins_later(logs[0], position) and not any(_lacks(path, former, position) for former, path in newest)
 
 
+def counts_anew(logs: Sequence[Path], position: str, ended: float) -> bool:
+    """Whether a log begins with the cluster's change number 1 although a backup before it had counted further.
+
+    A member may do that once all were down. Its numbers then do not tell which changes a backup has.
+
+    Args:
+        position: the GTID of the backup.
+        ended: when the backup ended, epoch seconds.
+    """
+    if b"0" not in _numbers(position.encode()):
+        return False
+    for path in logs:
+        with _read(path) as text:
+            first = next(filter(None, map(_CHANGE.search, text.read(HEAD_BYTES).splitlines())), None)
+        event = _EVENT.match(first.string) if first and (_domain(first[1]), first[2]) == (b"0", b"1") else None
+        if event and _moment_of(event) > ended:
+            return True
+    return False
+
+
+def _moment_of(event: re.Match[bytes]) -> float:
+    return timegm(time.strptime(event[1].decode(), "%y%m%d %H:%M:%S"))
+
+
 def _begins_later(path: Path, position: str) -> bool:
     """Whether changes after a position came before a log."""
     known = _numbers(position.encode())
@@ -162,7 +186,7 @@ def _end(path: Path) -> _End:
     with _read(path) as lines:
         for line in lines:
             if event := _EVENT.match(line):
-                found.moment = timegm(time.strptime(event[1].decode(), "%y%m%d %H:%M:%S"))
+                found.moment = _moment_of(event)
                 # MariaDB 11 gives no end for the events between the start of a change and its commit.
                 found.size = int(event[2]) or found.size
                 begun = _CHANGE.search(line) or begun

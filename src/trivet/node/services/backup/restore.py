@@ -21,7 +21,7 @@ from trivet.node.services.backup import binary_logs
 from trivet.node.services.backup.catalogue import LATEST, Backup, before
 from trivet.node.services.backup.database import STREAM
 from trivet.node.services.backup.files import CLOCKS_SECONDS
-from trivet.node.services.backup.intact import intact
+from trivet.node.services.backup.intact import counts_anew, intact
 from trivet.node.services.backup.notes import FAILED, LAST, NEVER, SHIPPED, Notes
 from trivet.node.services.backup.restored import ACCOUNT, GALERA_FILES, Restored
 from trivet.node.services.backup.store import Snapshot, Store
@@ -154,6 +154,9 @@ def _logs_for(config: NodeConfig, store: Store, backup: Backup, until: float | N
         # One that ends before the backup began is not needed, whatever became of it.
         needed = [path for path in _fetched(store, snapshot) if path.stat().st_mtime > backup.began - CLOCKS_SECONDS]
         try:
+            if counts_anew(needed, backup.database.position, backup.ended):
+                node = snapshot.tags.get("node", "a node")
+                raise AgentError(f"{node} numbered its changes anew after {backup.id}: restore by --backup alone")
             return intact(needed, until, tell, backup.database.position)
         except AgentError as problem:
             problems.append(problem)
