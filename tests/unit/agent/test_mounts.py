@@ -8,8 +8,9 @@ from trivet.node.common.mounts import is_mounted
 LINE = "36 35 98:0 /mnt1 {place} rw,noatime master:1 - ext3 /dev/root rw,errors=continue\n"
 
 
-def test_the_root_is_mounted() -> None:
+def test_the_root_is_mounted_and_a_plain_folder_is_not(tmp_path: Path) -> None:
     assert is_mounted(Path("/"))
+    assert not is_mounted(tmp_path)
 
 
 def test_a_folder_mounted_over_itself_is_known_by_the_kernels_list_alone(tmp_path: Path) -> None:

@@ -3,9 +3,9 @@
 
 from __future__ import annotations
 
-import ast
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -182,8 +182,10 @@ def test_the_kernel_takes_the_rules() -> None:
     assert taken.returncode == 0, taken.stderr
 
 
-def test_the_program_of_the_split_brain_is_python() -> None:
-    ast.parse(SPLIT)
+def test_the_program_of_the_split_brain_has_no_mistake_that_a_linter_finds() -> None:
+    words = [sys.executable, "-m", "ruff", "check", "--isolated", "--quiet", "--select=F", "-"]
+    done = subprocess.run(words, input=SPLIT, capture_output=True, text=True)
+    assert (done.returncode, done.stdout) == (0, "")
 
 
 def test_scenarios_are_chosen_by_name_pattern_and_group() -> None:

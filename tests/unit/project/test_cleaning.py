@@ -64,4 +64,4 @@ def test_what_is_wrong_is_told_with_its_place(tmp_path: Path, text: str, told: s
 
 
 def test_the_demonstration_shop_has_rules() -> None:
-    assert cleaning_rules(shop_directory())
+    assert cleaning_rules(shop_directory()).after == ("php bin/store index:rebuild",)

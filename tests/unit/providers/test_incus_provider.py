@@ -39,8 +39,10 @@ def test_a_machine_that_is_there_or_gone_can_be_made_anew(
     present: dict[str, Instance], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(LabState, "load", lambda _name: STATE)
-    monkeypatch.setattr(instances, "listed", lambda: present)
+    answers = [present]
+    monkeypatch.setattr(instances, "listed", answers.pop)
     provider_for(ENVIRONMENT).check_create("lab-1", "6", "10.0.0.11")
+    assert answers == [], "Incus was not asked"
 
 
 def test_the_name_of_another_labs_machine_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:

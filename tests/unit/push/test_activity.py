@@ -109,8 +109,9 @@ def test_nobody_waits_without_an_end(tmp_path: Path, monkeypatch: pytest.MonkeyP
 
 
 def test_another_environment_is_not_waited_for(tmp_path: Path) -> None:
-    with Queue(tmp_path, "a", 1, print).turn("1"), Queue(tmp_path, "b", 1, print).turn("2"):
-        pass
+    told: list[str] = []
+    with Queue(tmp_path, "a", 1, told.append).turn("1"), Queue(tmp_path, "b", 1, told.append).turn("2"):
+        assert told == []
 
 
 def test_who_was_overtaken_while_waiting_is_refused(tmp_path: Path) -> None:

@@ -24,6 +24,8 @@ def service(label: str) -> Service:
 )
 def test_debian_13_has_what_magento_asks_for(label: str) -> None:
     check_versions([service(label)], terms_of({}), "shop")
+    with pytest.raises(InputError, match=":99, and shop has"):
+        check_versions([service(f"{label.partition(':')[0]}:99")], terms_of({}), "shop")
 
 
 @pytest.mark.parametrize(
@@ -49,4 +51,6 @@ def test_an_older_engine_by_setting_is_told_with_the_setting() -> None:
 
 def test_what_another_program_answers_for_is_not_compared() -> None:
     check_versions([service("opensearch:3")], terms_of({"search_engine": "elasticsearch"}), "shop")
+    with pytest.raises(InputError, match="shop has elasticsearch 7"):
+        check_versions([service("elasticsearch:8")], terms_of({"search_engine": "elasticsearch"}), "shop")
     check_versions([service("mysql"), service("elasticsearch:8")], terms_of(BOOKWORM), "shop")
