@@ -10,6 +10,8 @@ acknowledgement was, and the broker says so (``redelivered``). What came twice f
 from __future__ import annotations
 
 import contextlib
+import multiprocessing
+import signal
 import threading
 import time
 from collections import Counter
@@ -223,6 +225,24 @@ def fetch(login: Login, queue: str, count: int, seconds: float) -> list[bytes]:
             connection.close()
         time.sleep(PAUSE_SECONDS)
     return found
+
+
+def die_with(login: Login, queue: str, count: int, turn: int) -> None:
+    """Have a consumer take so many messages, and be killed before it acknowledges one."""
+    consumer = multiprocessing.get_context("fork").Process(target=_take_and_die, args=(login, queue, count, turn))
+    consumer.start()
+    consumer.join()
+    assert consumer.exitcode == -signal.SIGKILL, f"the consumer did not get {count} messages"
+
+
+def _take_and_die(login: Login, queue: str, count: int, turn: int) -> None:
+    signal.alarm(120)
+    while True:
+        with contextlib.suppress(*FAILURES), login.connect(turn) as connection:
+            for number, _ in enumerate(connection.channel().consume(queue), 1):
+                if number == count:
+                    signal.raise_signal(signal.SIGKILL)
+        time.sleep(PAUSE_SECONDS)
 
 
 def _close(connection: pika.BlockingConnection | None) -> None:

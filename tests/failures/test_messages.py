@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from tests.failures.commands import Run, healthy, incus, on, trivet
-from tests.failures.messages import Load, Login, fetch, send
+from tests.failures.messages import Load, Login, die_with, fetch, send
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import secrets_file
 from trivet.machines.ansible.settings import ansible_environment
@@ -121,7 +121,7 @@ def _free_port() -> int:
 
 
 def test_a_message_accepted_by_one_node_is_read_from_another_after_the_first_was_killed(
-    ways: Ways, lab: LabState, figures: dict[str, object]
+    ways: Ways, lab: LabState
 ) -> None:
     first, second = lab.nodes[0].name, lab.nodes[1].name
     send(ways.brokers[first], "accepted", MESSAGES)
@@ -133,30 +133,33 @@ def test_a_message_accepted_by_one_node_is_read_from_another_after_the_first_was
     finally:
         incus("start", first)
     healthy_after = wait_until_healthy(lab.name)
-    figures["RabbitMQ: accepted on one node, which is killed"] = {
-        "accepted": len(MESSAGES),
-        "read": len(found),
-        "read_after_seconds": round(seconds, 1),
-        "healthy_after_seconds": round(healthy_after, 1),
-    }
+    print(f"read after {seconds:.1f} s, healthy after {healthy_after:.1f} s")
     assert sorted(found) == sorted(MESSAGES)
 
 
-def test_a_rolling_change_loses_and_doubles_no_message(ways: Ways, lab: LabState, figures: dict[str, object]) -> None:
+def test_a_rolling_change_loses_and_doubles_no_message(ways: Ways, lab: LabState) -> None:
+    """Beside the load, a thousand messages go to thirty consumers that die, before the change and during it."""
+    waiting = [str(number).encode() for number in range(1000)]
+    send(ways.proxies, "returned", waiting)
     with Load(ways.proxies, "rolling", RATE).running() as messages:
-        time.sleep(5)
-        run = Run("restart", lab.name, "--yes")
+        for turn in range(5):
+            die_with(ways.proxies, "returned", len(waiting), turn)
+        run = Run("restart", lab.name, "--all", "--yes")
+        for turn in range(25):
+            time.sleep(6)
+            die_with(ways.proxies, "returned", len(waiting), turn)
         code = run.ended(1800)
         time.sleep(5)
-    figures["RabbitMQ: a rolling restart under load"] = messages.to_dict()
+    print(messages.to_dict())
     assert code == 0, run.error
     assert messages.accepted
     assert messages.lost == set()
     assert messages.doubled == set()
+    assert sorted(fetch(ways.proxies, "returned", len(waiting), 120)) == sorted(waiting)
     assert healthy(lab.name)
 
 
-def test_all_nodes_off_and_on(ways: Ways, lab: LabState, figures: dict[str, object]) -> None:
+def test_all_nodes_off_and_on(ways: Ways, lab: LabState) -> None:
     names = [node.name for node in lab.nodes]
     send(ways.proxies, "kept", MESSAGES)
     for name in names:
@@ -167,9 +170,5 @@ def test_all_nodes_off_and_on(ways: Ways, lab: LabState, figures: dict[str, obje
     for name in names:
         assert on(name, "systemctl is-active rabbitmq-server").strip() == "active"
     found = fetch(ways.proxies, "kept", len(MESSAGES), 60)
-    figures["RabbitMQ: all nodes off and on"] = {
-        "accepted": len(MESSAGES),
-        "read": len(found),
-        "healthy_after_seconds": round(seconds, 1),
-    }
+    print(f"healthy after {seconds:.1f} s")
     assert sorted(found) == sorted(MESSAGES)
