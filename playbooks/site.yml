@@ -46,7 +46,8 @@
   vars:
     # By the play above, for all nodes.
     trivet_input_checked: true
-    # One package transaction for all roles (docs/performance.md). The defaults of all roles of a play are in scope.
+    # One package transaction for all roles (docs/internals/ansible.md).
+    # The defaults of all roles of a play are in scope.
     base_packages_of_roles: >-
       {{ (files_packages + database_packages + redis_packages + search_packages + php_fpm_packages
           + nginx_packages + haproxy_packages + gateway_packages + agent_packages

@@ -2,7 +2,7 @@
 """What the collection's own actions run on a node: a command, or a Python program, without a module.
 
 A module unpacks, compiles and imports half of Ansible on the node first: 0.3 to 0.6 s of its processor before it does
-anything (docs/performance.md). These need a shell, or Python's standard library, and cost some hundredths.
+anything (docs/internals/ansible.md). These need a shell, or Python's standard library, and cost some hundredths.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 """The figures of one run as a file: what was measured, when, on which commit and machine.
 
 Every program that measures calls :func:`leave`; a file is written where ``$TRIVET_RESULTS`` names a folder, and nothing
-otherwise. ``docs/results/`` holds the files that the documents' tables are made from (``bin/docs``).
+otherwise. ``bin/docs --take`` brings such files into ``docs/figures.json``.
 
 Keys of a file: ``format`` 1; ``kind``, a value of :class:`ResultKind`; ``at``, UTC in ISO 8601; ``commit``, null
 outside a checkout, ``-dirty`` when files were changed; ``machine``, the controller's, which a lab's nodes share;

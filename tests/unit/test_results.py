@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run leaves its figures where it is told to; the files of docs/results/ are such files."""
+"""A run leaves its figures where it is told to."""
 
 from __future__ import annotations
 
@@ -12,8 +12,6 @@ import pytest
 
 from trivet import results
 from trivet.results import ResultKind, leave
-
-FOLDER = Path(__file__).resolve().parents[2] / "docs" / "results"
 
 
 def test_nothing_is_left_where_nobody_asked(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -61,15 +59,3 @@ def test_an_installed_package_has_no_commit(monkeypatch: pytest.MonkeyPatch, tmp
     monkeypatch.setenv("GIT_CEILING_DIRECTORIES", str(tmp_path.parent))
     monkeypatch.setattr(results, "collection_root", lambda: tmp_path)
     assert results._commit() is None
-
-
-@pytest.mark.parametrize("path", sorted(FOLDER.glob("*.json")), ids=lambda path: path.name)
-def test_a_file_of_the_documents_has_the_form(path: Path) -> None:
-    found = json.loads(path.read_text())
-    assert list(found) == ["format", "kind", "at", "commit", "machine", "note", "figures"]
-    assert found["format"] == results.FORMAT
-    assert ResultKind(found["kind"]).value in path.name
-    assert path.name.startswith(found["at"][:10])
-    assert datetime.fromisoformat(found["at"])
-    assert set(found["machine"]) == {"cores", "memory_mib", "kernel", "release"}
-    assert found["figures"]

@@ -5,27 +5,25 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from pages import blocks, commands, contracts, former, keys, pictures, results, roles, rooms, versions
+from pages import blocks, commands, contracts, figures, former, keys, pictures, roles, versions
 from pages.places import ROOT
 
 WHOLE_PAGES: tuple[Callable[[], dict[str, str]], ...] = (
     roles.pages,
     commands.pages,
-    results.pages,
     pictures.pages,
-    rooms.pages,
 )
 """Each gives whole pages: path from the root → text."""
 BLOCKS: dict[str, blocks.Block] = {
-    **results.BLOCKS,
     **contracts.BLOCKS,
     **keys.BLOCKS,
+    "figure": figures.figure,
+    "figures": figures.figures,
     "former-variables": former.variables,
-    "rooms": rooms.table,
     "versions": versions.table,
 }
 """What stands between two marks, by the first word of the mark."""
-FOLDERS_OF_PAGES = ("docs/roles", "docs/internals/rooms")
+FOLDERS_OF_PAGES = ("docs/roles",)
 """Folders in which every page is written by bin/docs: one that is written no more is removed."""
 
 

@@ -21,7 +21,7 @@ from trivet.model import Environment
 from trivet.services.debian import Release
 
 LONGEST_MS = 2000.0
-"""Of one request where nobody is held. How much slower the others are is a figure (docs/performance.md) and no test."""
+"""Of one request where nobody is held. How much slower the others are is a figure (docs/promises.md) and no test."""
 SCHEMA = "        4 => 'CREATE INDEX"
 NEXT_STEP = "        6 => 'ALTER TABLE store_order ADD COLUMN IF NOT EXISTS remark VARCHAR(32) NULL',\n"
 

@@ -55,7 +55,7 @@ __files_base_options:
   # With it a file that another node has just replaced or removed fails with a stale handle (seen).
   performance.open-behind: "off"
   # What a brick tells a client of a file that is being healed there makes the client believe it empty, and customers are
-  # served that until it asks again: seen in a rotation, and with 400 files in two trials of two (docs/reliability.md).
+  # served that until it asks again: seen in a rotation, and with 400 files in two trials of two.
   # PHP looks at the same small files again and again: what a client asked itself it may keep for a second.
   features.cache-invalidation: "off"
   performance.cache-invalidation: "off"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Environment variables under which Trivet runs Ansible; the reasons are in docs/performance.md."""
+"""Environment variables under which Trivet runs Ansible; the reasons are in docs/internals/ansible.md."""
 
 from __future__ import annotations
 

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A figure says how it was made, shows a missed goal, and is replaced by a new run."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+from pages import figures
+from pages.places import ROOT
+
+RESIZE = {
+    "change": "resize",
+    "outcome": "done",
+    "rate_per_second": 50.0,
+    "requests": 1000,
+    "failed": 1,
+    "orders_acknowledged": 10,
+    "orders_found": 10,
+    "p99_before_ms": 10,
+    "p99_during_ms": 20,
+    "longest_gap_seconds": 0.1,
+}
+
+
+@pytest.fixture
+def runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """An empty folder of results, beside a copy of the figures."""
+    monkeypatch.setattr(figures, "FILE", Path(shutil.copy(figures.FILE, tmp_path)))
+    (tmp_path / "runs").mkdir()
+    return tmp_path / "runs"
+
+
+def leave(folder: Path, kind: str, found: figures.Fields) -> None:
+    path = folder / f"{len(list(folder.iterdir()))}.json"
+    path.write_text(json.dumps({"kind": kind, "commit": "abc", "figures": found}))
+
+
+def test_every_figure_says_how_it_was_made_and_is_shown() -> None:
+    page = (ROOT / "docs" / "promises.md").read_text(encoding="utf-8")
+    for name, one in figures.read().items():
+        assert set(one) - {"goal", "of", "note"} == {"what", "value", "unit", "command", "debian", "commit"}, name
+        assert " | ".join(figures.cells(one)) in page, name
+
+
+def test_the_newest_run_replaces_a_figure_and_no_other(runs: Path) -> None:
+    before = figures.read()
+    leave(runs, "converge", {"ratio": 9})
+    leave(runs, "converge", {"ratio": 1.5, "packages": 33})
+    assert figures.take(runs, "13") == ["converge.ratio"]
+    fresh = before["converge.ratio"] | {"value": 1.5, "debian": "13", "commit": "abc"}
+    assert figures.read() == before | {"converge.ratio": fresh}
+
+
+def test_three_resizes_at_the_rate_count_together_and_a_missed_goal_shows(runs: Path) -> None:
+    for found in (RESIZE, RESIZE, RESIZE | {"rate_per_second": 5}):
+        leave(runs, "change", found)
+    assert figures.take(runs, "13") == []
+    leave(runs, "change", RESIZE)
+    figures.take(runs, "13")
+    assert figures.cells(figures.read()["resize.failed"])[1:3] == ("3 of 3,000 requests failed", "0, **missed**")
+    assert figures.cells(figures.read()["resize.lost"])[1:3] == ("0 of 30 orders lost", "0")
