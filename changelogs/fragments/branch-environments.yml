@@ -4,7 +4,7 @@ minor_changes:
     trivet - a branch is an environment: with ``integration: true`` in ``trivet_projects``, ``git push`` of a branch makes a running
     application with services of its own on the grid machine, in unprivileged containers. ``trivet branch NAME PARENT`` copies one with
     all its data in seconds; ``trivet environment`` lists, enters, puts to sleep and removes them
-    (``docs/how-to/branch-environments.md``).
+    (``docs/how-to/branches.md``).
   - >-
     trivet - ``ssh``, ``logs``, ``db``, ``mount``, ``cron``, ``variable`` and ``activity`` take ``PROJECT:BRANCH`` for the environment of
     a branch, and so does the new ``relationships``. ``trivet environment`` has ``activate`` and ``merge``, and ``sync`` takes ``code`` and

@@ -2,7 +2,7 @@
 minor_changes:
   - >-
     trivet deploy - with the hooks of ece-tools, ``setup:upgrade`` runs and static content is made only when the change needs it; ``--full`` has both done in
-    any case. New tables, columns and keys are added in a short hold, and a longer wait is told before (``docs/how-to/deploy-without-waiting.md``).
+    any case. New tables, columns and keys are added in a short hold, and a longer wait is told before (``docs/how-to/deploy.md``).
     Run ``trivet converge`` before the next deploy; requests wait for that one.
   - trivet build - changed templates, layouts, web files and ``db_schema.xml`` of a Magento go into its last build, without the build hook.
 bugfixes:

@@ -2,7 +2,7 @@
 breaking_changes:
   - >-
     role search - nodes of Debian 13 get OpenSearch 3.8.0 by default. Set ``search_version: 2.19.4`` to keep the former one
-    (``docs/how-to/search-packages.md``).
+    (``docs/how-to/set-up.md``).
 minor_changes:
   - >-
     trivet deploy - a project that asks for a newer MariaDB, Redis, Valkey, OpenSearch or RabbitMQ than the nodes have is refused, with the

@@ -2,7 +2,7 @@
 removed_features:
   - >-
     roles - the verbs ``drain`` and ``undrain``, and ``hand_over`` of ``gateway``: nodes are drained by ``trivet-agent drain``, and
-    a gateway address is moved by the commands of ``docs/how-to/move-a-gateway-address.md``. With them go their settings
+    a gateway address is moved by the commands of ``docs/how-to/by-hand.md``. With them go their settings
     (``*_drain_timeout``, ``*_drain_owner``, ``*_drain_expires``, ``search_green_timeout``, ``gateway_connections_timeout_seconds``),
     ``haproxy_node_address``, which nothing read, and ``database_databases``, which nobody set.
   - collection - ``ansible.posix`` and ``amazon.aws`` are no dependencies any more; the latter is needed by provider ``aws`` alone.

@@ -29,7 +29,7 @@ table inet cloud {{
 }}
 RULES
 """
-# What docs/how-to/provider-command.md asks for.
+# What docs/how-to/providers.md asks for.
 MACHINES = """\
 #!/bin/sh
 set -eu

@@ -3,5 +3,5 @@
 - name: Say what drains a node
   ansible.builtin.fail:
     msg: >-
-      the verbs drain and undrain are `trivet-agent drain` and `trivet-agent undrain` now (docs/how-to/drain-a-node.md);
+      the verbs drain and undrain are `trivet-agent drain` and `trivet-agent undrain` now (docs/how-to/by-hand.md);
       `trivet restart ENV --node {{ inventory_hostname }}` also hands over what the node holds

@@ -108,7 +108,7 @@ def _of_dead_letters(cluster: Cluster) -> Iterator[Finding]:
     counts = {node: facts.of(RabbitmqFacts).dead_letters for node, facts in cluster.members()}
     if count := max(counts.values(), default=0):
         reason = f"{times(count, 'message')} came back {RETURNS} times: set aside in the queue {NAME}"
-        yield Finding(SERVICE, None, State.HEALTHY, reason, "bring them back: docs/how-to/rabbitmq.md")
+        yield Finding(SERVICE, None, State.HEALTHY, reason, "bring them back: docs/how-to/options.md")
 
 
 RULES = Rules(findings)
