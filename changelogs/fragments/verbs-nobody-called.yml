@@ -9,7 +9,7 @@ removed_features:
 breaking_changes:
   - >-
     roles - the verbs ``early``, ``begin`` and ``begin_stop`` are ``bootstrap``, ``start_async`` and ``stop_async`` now;
-    ``docs/internals/roles.md`` has the whole list.
+    ``docs/internals/contracts.md`` has the whole list.
   - >-
     roles - ``database_start_timeout``, ``database_stop_timeout``, ``redis_start_timeout``, ``redis_role_wait`` and
     ``search_start_timeout`` end with ``_seconds`` now, and ``database_drain_owner``, ``database_drain_expires``,

@@ -11,7 +11,7 @@ all:
     # so they must belong to the nodes' network and to no machine.
     trivet_gateway_addresses: [192.0.2.21, 192.0.2.22, 192.0.2.23]
     # Who makes the machines larger: command (your program, trivet_provider_command), aws (Amazon EC2, trivet_aws_*)
-    # or incus. See docs/how-to/providers.md and provider-aws.md.
+    # or incus. See docs/how-to/providers.md.
     trivet_provider: command
     ansible_user: root
   children:

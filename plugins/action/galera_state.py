@@ -31,7 +31,7 @@ class ActionModule(ActionOnNode):
                 "starting a node now could lose committed orders.\n"
                 f"{decision['evidence']}\n{decision['reason']}\n"
                 "next: `trivet recover ENV database --plan` elects the member with the newest data "
-                "(docs/how-to/outages.md)."
+                "(docs/how-to/outages.md#all-nodes-were-down)."
             )
         return {**result, "changed": False, "formation": decision["formation"]}
 

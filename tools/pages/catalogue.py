@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from pages import blocks, commands, contracts, figures, former, keys, pictures, roles, versions
+from pages import blocks, commands, contracts, figures, former, keys, lists, pictures, roles, versions
 from pages.places import ROOT
 
 WHOLE_PAGES: tuple[Callable[[], dict[str, str]], ...] = (
@@ -17,6 +17,7 @@ WHOLE_PAGES: tuple[Callable[[], dict[str, str]], ...] = (
 BLOCKS: dict[str, blocks.Block] = {
     **contracts.BLOCKS,
     **keys.BLOCKS,
+    **lists.BLOCKS,
     "figure": figures.figure,
     "figures": figures.figures,
     "former-variables": former.variables,

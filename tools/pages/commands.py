@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
@@ -10,24 +11,30 @@ import typer.main
 
 from trivet.cli.main import app
 
-BAR = "\\|"
-"""A stroke that ends no cell."""
 PATH = "docs/reference/commands.md"
 HEAD = """<!-- Written by bin/docs from the commands' own help (src/trivet/cli): changes made here are lost. -->
 
 # Commands
 
-`ENV` is the name of a folder in `inventories/`, the name of a lab, or a path to an inventory.
-`trivet COMMAND --help` prints the same.
-[Exit codes](exit-codes.md) has what each command ends with; [How to](../how-to/README.md) has a page a task.
+`trivet COMMAND --help` prints the same. See also the [exit codes](exit-codes.md) and [how to](../how-to/README.md).
+
+`ENV` is the path of an inventory, or a name. A name is looked up among the labs, in the current folder, in
+`./inventories/`, in `/etc/trivet/inventories/`, and among Trivet's own. Set `TRIVET_ENV` to leave `ENV` out where it is
+the only argument.
+
+## Arguments and options of many commands
 """
+MANY = 4
+"""So many commands must have a parameter, with the same help, for it to stand once at the top."""
 
 
 def pages() -> dict[str, str]:
     """The page, by its path."""
-    lines = [HEAD]
-    for context in commands(context_of(typer.main.get_command(app), "trivet")):
-        lines += section(context)
+    contexts = list(commands(context_of(typer.main.get_command(app), "trivet")))
+    common = common_rows(contexts)
+    lines = [HEAD, *common, ""]
+    for context in contexts:
+        lines += section(context, common)
     return {PATH: "\n".join(lines).rstrip("\n") + "\n"}
 
 
@@ -47,17 +54,40 @@ def commands(context: Any) -> Iterator[Any]:
             yield from commands(context_of(child, name, context))
 
 
-def section(context: Any) -> list[str]:
-    """Heading, usage, help and parameters of one command."""
-    command = context.command
-    shown = [parameter for parameter in command.params if not getattr(parameter, "hidden", False)]
-    arguments = [called(parameter) for parameter in shown if not is_option(parameter)]
-    lines = [f"## {context.command_path}", "", f"`{' '.join([context.command_path, *arguments, '[OPTION…]'])}`", ""]
-    for paragraph in (command.help or "").split("\n\n"):
+def parameters(context: Any) -> list[Any]:
+    """The parameters that a command's help shows."""
+    return [parameter for parameter in context.command.params if not getattr(parameter, "hidden", False)]
+
+
+def common_rows(contexts: list[Any]) -> list[str]:
+    """Rows that many commands have; of a parameter with several meanings, the most frequent one."""
+    counted = Counter((spelled(one), row(one)) for context in contexts for one in parameters(context))
+    found: dict[str, str] = {}
+    for (name, text), count in counted.most_common():
+        if count >= MANY:
+            found.setdefault(name, text)
+    return list(found.values())
+
+
+def section(context: Any, common: list[str]) -> list[str]:
+    """Heading, usage, help and own parameters of one command; the common ones stand in its usage alone."""
+    shown = parameters(context)
+    own = [one for one in shown if row(one) not in common]
+    usage = [context.command_path, *(called(one) for one in shown if not is_option(one))]
+    usage += [f"[{spelled(one)}]" for one in shown if is_option(one) and one not in own]
+    if any(map(is_option, own)):
+        usage.append("[OPTION…]")
+    lines = [f"## {context.command_path}", "", f"`{' '.join(usage)}`", ""]
+    for paragraph in (context.command.help or "").split("\n\n"):
         lines += [" ".join(paragraph.split()), ""]
-    if shown:
-        lines += ["| argument or option | what it is |", "|---|---|", *(row(parameter) for parameter in shown), ""]
-    return lines
+    return [*lines, *(row(one) for one in own), ""] if own else lines
+
+
+def spelled(parameter: Any) -> str:
+    """How it is typed."""
+    if not is_option(parameter):
+        return called(parameter)
+    return str(parameter.opts[0]) + ("" if parameter.is_flag else f" {called(parameter)}")
 
 
 def is_option(parameter: Any) -> bool:
@@ -71,7 +101,7 @@ def called(parameter: Any) -> str:
 
 
 def row(parameter: Any) -> str:
-    """A row of the table: how it is written, what it is, its default."""
+    """A row of the list: how it is written, what it is, its default."""
     text = " ".join((parameter.help or "").split())
     written = called(parameter)
     if is_option(parameter):
@@ -82,7 +112,7 @@ def row(parameter: Any) -> str:
             written += f" {called(parameter)}"
             if parameter.default not in (None, "", ()):
                 text += f" Default: `{as_typed(parameter.default)}`."
-    return f"| `{written.replace('|', BAR)}` | {text.strip().replace('|', BAR)} |"
+    return f"- `{written}`: {text.strip()}"
 
 
 def as_typed(default: object) -> str:

@@ -84,7 +84,7 @@ def settings() -> str:
         (f"`{name}`", default(term), kind(term), term.what, "yes" if term.changeable else "no")
         for name, term in SETTINGS.items()
     ]
-    return table(("variable", "default", "takes", "what", "may change in a running environment"), rows)
+    return table(("variable", "default", "takes", "what", "a later converge may change it"), rows)
 
 
 def default(term: Term[Any]) -> str:

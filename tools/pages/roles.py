@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""docs/roles/: a page for each role, from its argument_specs, its verbs and its README."""
+"""docs/roles/: a page for each role, from its argument_specs and its verbs."""
 
 from __future__ import annotations
 
@@ -126,15 +126,6 @@ def inline(text: str) -> str:
 
 
 def notes(role: str) -> list[str]:
-    """The README of a role, its title left out, its headings one level down, its links as seen from docs/roles/."""
-    path = ROOT / "roles" / role / "README.md"
-    if not path.is_file():
-        return []
-    title, _, text = path.read_text(encoding="utf-8").strip().partition("\n")
-    body = text.strip() if title.startswith("# ") else f"{title}\n{text}".strip()
-    lines = []
-    fenced = False
-    for line in body.splitlines():
-        fenced ^= line.startswith("```")
-        lines.append(f"#{line}" if line.startswith("#") and not fenced else line)
-    return ["## Notes", "", *(line.replace("](../../docs/", "](../") for line in lines), ""]
+    """A link to the README of a role."""
+    path = f"roles/{role}/README.md"
+    return [f"How the role works: [its README](../../{path})."] if (ROOT / path).is_file() else []

@@ -270,7 +270,7 @@ trivet_provider: command
 # trivet_admin_networks: [198.51.100.0/24]
 
 # Where the search engine's package comes from: a folder of this machine (search_repository_local_directory), or the
-# vendor's repository with its key. See docs/how-to/set-up.md.
+# vendor's repository with its key. See docs/how-to/set-up.md#search-packages.
 # search_repository_key_file: /etc/trivet/opensearch.pgp
 # search_repository_key_fingerprint: "as the vendor publishes it"
 # The mail server that takes the shop's messages. Without one none leaves: docs/how-to/mail.md.

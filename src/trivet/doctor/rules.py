@@ -104,7 +104,8 @@ def search_package(site: Site) -> Iterator[Problem]:
         yield Problem(
             None,
             "nothing says where the search engine's package comes from",
-            "set search_repository_local_directory or search_repository_key_file: docs/how-to/set-up.md",
+            "set search_repository_local_directory or search_repository_key_file: "
+            "docs/how-to/set-up.md#search-packages",
         )
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Any machines: the operator's own program stops, resizes, starts, makes and removes them.
 
-The contract, which docs/how-to/providers.md ("The command provider") tells with an example that the tests run:
+The contract, which docs/how-to/providers.md ("Your own program") tells with an example that the tests run:
 
 - ``trivet_provider_command`` of the inventory is a program. It is called as
   ``PROGRAM check|stop|resize|start|create|check-create|delete NODE``.

@@ -73,7 +73,7 @@ def check_built(release: Path, terms: Terms, where: str) -> None:
         f"this release of Magento takes {', '.join(taken.patterns)} ({ETC}/di.xml), and {where} has MariaDB {mariadb}: "
         "its commands would end with `Current version of RDBMS is not supported`",
         f"take a newer patch release of Magento, or add the pattern {pattern} in etc/di.xml of a module of the shop "
-        "(docs/how-to/deploy.md)",
+        "(docs/how-to/deploy.md#magento-and-mariadb)",
     )
 
 

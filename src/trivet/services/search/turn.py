@@ -75,7 +75,7 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
         yield Refusal(
             f"Elasticsearch of packaging/search needs Java {upgrade.before.java}, and Debian {upgrade.after.version} "
             f"has {upgrade.after.java}",
-            "take the vendor's package: docs/how-to/set-up.md",
+            "take the vendor's package: docs/how-to/set-up.md#search-packages",
         )
 
 
