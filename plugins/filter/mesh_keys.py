@@ -11,7 +11,7 @@ from ansible.errors import AnsibleFilterError
 DOCUMENTATION = r"""
 name: mesh_keys
 short_description: The keys of a node for WireGuard
-version_added: 0.1.0
+version_added: 0.2.0
 author: Trivet
 description:
   - Both keys follow from the secret of the environment and the node's name. So nobody has to ask a node for its

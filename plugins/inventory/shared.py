@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: shared
 short_description: Variables that every Trivet environment shares
-version_added: 0.1.0
+version_added: 0.2.0
 author: Trivet (@trivet)
 description:
   - Sets the variables of C(inventories/common/group_vars/all/common.yml) of this collection on the group C(all).

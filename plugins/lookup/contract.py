@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: contract
 author: Trivet (@trivet)
-version_added: 0.1.0
+version_added: 0.2.0
 short_description: Ports, paths and names of the services
 description:
   - What the services rely on of each other, from their contracts (C(src/trivet/services/*/contract.py)).

@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: former_names
 author: Trivet (@trivet)
-version_added: 0.1.0
+version_added: 0.2.0
 short_description: Variables that are set under a former name alone
 description:
   - The vars plugin of this name takes over what an inventory sets. This finds the rest, such as variables of a play.

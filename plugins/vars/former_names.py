@@ -7,7 +7,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: former_names
 short_description: Variables of an inventory that was written for an earlier Trivet
-version_added: 0.1.0
+version_added: 0.2.0
 author: Trivet (@trivet)
 description:
   - Sets C(database_port) for a host that has C(mariadb_galera_port), and so for every variable that was renamed.

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -29,3 +30,10 @@ def test_every_release_is_in_the_changelog() -> None:
     releases = yaml.safe_load((ROOT / "changelogs" / CONFIG["changes_file"]).read_text())["releases"]
     text = (ROOT / "CHANGELOG.md").read_text()
     assert [version for version in releases if f"## v{version.replace('.', chr(92) + '.')}" not in text] == []
+
+
+def test_package_and_collection_have_the_version_of_the_newest_release() -> None:
+    releases = yaml.safe_load((ROOT / "changelogs" / CONFIG["changes_file"]).read_text())["releases"]
+    newest = max(releases, key=lambda version: [int(part) for part in version.split(".")])
+    assert yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"] == newest
+    assert tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"] == newest

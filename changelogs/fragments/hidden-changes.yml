@@ -1,3 +1,0 @@
----
-bugfixes:
-  - trivet converge - changes of tasks with secrets are counted, too.

@@ -1,3 +1,0 @@
----
-bugfixes:
-  - roles - ``false`` in an INI inventory is false; ``haproxy_redirect_to_https=false`` redirected every customer.
