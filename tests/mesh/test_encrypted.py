@@ -121,11 +121,12 @@ def test_with_it_nothing_can(lab: LabState, tmp_path: Path) -> None:
     assert "packets 0 " in dropped
 
 
-def test_what_it_costs_is_told(lab: LabState, without: dict[str, float]) -> None:
+def test_it_costs_less_than_twice_the_processor_time(lab: LabState, without: dict[str, float]) -> None:
     found = cost(lab)
     more = {f"{name}_ratio": round(found[name] / without[name], 2) for name in found}
     told = {f"{name}_without": value for name, value in without.items()}
     leave(ResultKind.MESH, {**told, **{f"{name}_with": value for name, value in found.items()}, **more})
+    assert more["cpu_ms_per_request_ratio"] < 2
 
 
 def test_new_keys_take_the_place_of_the_old_ones(lab: LabState) -> None:

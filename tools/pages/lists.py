@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from pages.blocks import Block
 from pages.contracts import table
 from pages.places import ROOT
-from trivet.agent.commands import build_parser
-from trivet.services.registry import SERVICES
+from trivet.node.agent.commands import build_parser
+from trivet.node.contracts.registry import SERVICES
 
 
 def services() -> str:

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import itertools
+import tomllib
 from typing import Any
 from xml.etree import ElementTree
 
@@ -46,3 +48,14 @@ def test_every_box_is_inside_of_its_picture(path: Any) -> None:
         (left, top), (wide, high) = box["at"], box["size"]
         assert left >= 0 and left + wide <= width and top >= 0 and top + high <= height, box["id"]
     assert len({box["id"] for box in found["boxes"]}) == len(found["boxes"])
+
+
+def test_the_picture_of_the_packages_shows_the_layers_that_are_checked() -> None:
+    contracts = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
+    layers = {item["containers"][0]: item["layers"] for item in contracts if item["type"] == "layers"}
+    drawn = yaml.safe_load((ROOT / pictures.FOLDER / "house.yml").read_text())["boxes"]
+    boxes = {box["id"]: box for box in drawn if box.get("look") != "frame"}
+    rows = [" | ".join(row) for _, row in itertools.groupby(boxes, lambda name: boxes[name]["at"][1])]
+    assert rows == [layer for layer in layers.pop("trivet") if (ROOT / "src/trivet" / layer.split()[0]).is_dir()]
+    for name, inner in layers.items():
+        assert boxes[name.removeprefix("trivet.")]["text"][1] == ", ".join(inner).replace(" |", ",")
