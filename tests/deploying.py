@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -15,7 +16,8 @@ from trivet.api.deploy import PATIENCE_SECONDS, DeployReport, Deploys, Source, r
 from trivet.model import Environment
 from trivet.paths import state_directory
 
-RATE = 35.0
+RATE = float(os.environ.get("TRIVET_SCENARIO_RATE", "15"))
+"""Visits a second. Changes run on what the load leaves: 35 leave next to nothing of two slow cores."""
 
 
 def edit(path: Path, before: str, after: str) -> None:

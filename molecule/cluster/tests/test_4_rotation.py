@@ -9,14 +9,14 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
+from tests.deploying import RATE
 from trivet.api import Environment, measured
 from trivet.changes.run.directories import reports_directory
 from trivet.machines.lab import Lab, LabState
 from trivet.node.contracts.gateway import CERTIFICATE_FILE
 from trivet.paths import state_directory
 
-LEAST_REQUESTS = 5000
-RATE = 35.0
+LEAST_REQUESTS = 140 * RATE
 
 
 def served(node: Host, address: str) -> str:

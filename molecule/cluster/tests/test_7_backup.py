@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 from testinfra.host import Host
 
+from tests.deploying import RATE
 from trivet.api import measured
 from trivet.api.backups import Aim, Backup, Restore, Wish, create, plan, prove
 from trivet.machines.ansible import load_environment
@@ -19,7 +20,6 @@ from trivet.machines.lab import LabState
 from trivet.model import Environment
 from trivet.paths import state_directory
 
-RATE = 35.0
 LOG_SECONDS = 180.0
 LARGE_BYTES = 500_000
 
