@@ -111,9 +111,6 @@ releases:
         a restart they may have 128 MiB.
       - patch - reboots for a newer kernel.
       - roles - ``false`` in an INI inventory is false.
-      known_issues:
-      - grid machine - set it up from a clone. A Trivet that pip installed looks for
-        its own package on PyPI, where it is not published.
       major_changes:
       - deploy - ``trivet deploy`` and ``git push`` bring a Magento Cloud repository,
         or another PHP application, live on all nodes. Requests wait only when the release

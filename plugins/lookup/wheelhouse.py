@@ -35,11 +35,12 @@ _raw:
 """
 
 import hashlib
-import importlib
+import importlib.metadata
 import subprocess
 import sys
 import tarfile
 import tempfile
+import zipfile
 from pathlib import Path
 from typing import Any
 
@@ -59,6 +60,9 @@ LOCKED = "3.11"
 def digest_of(checkout: Path, python: str) -> str:
     """Twelve hex digits that change when the source or the Python does."""
     summed = hashlib.sha256(python.encode())
+    if not (checkout / "pyproject.toml").is_file():
+        # It has a checksum of each installed file.
+        summed.update((importlib.metadata.distribution("trivet").read_text("RECORD") or "").encode())
     for part in PARTS:
         root = checkout / part
         for path in sorted(root.rglob("*")) if root.is_dir() else [root]:
@@ -79,13 +83,24 @@ def pip(*arguments: str) -> None:
         raise AnsibleLookupError(f"pip {arguments[0]} failed: " + " / ".join(done.stderr.strip().splitlines()[-4:]))
 
 
+def repacked(folder: Path) -> Path:
+    """A wheel of the installed Trivet. A registry's package of that name is not this one."""
+    installed = importlib.metadata.distribution("trivet")
+    wheel = folder / f"trivet-{installed.version}-py3-none-any.whl"
+    files = [file for file in installed.files or () if ".." not in file.parts and file.suffix != ".pyc"]
+    with zipfile.ZipFile(wheel, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive:
+        for file in files:
+            archive.write(file.locate(), str(file))
+    return wheel
+
+
 def fetched(folder: Path, checkout: Path, python: str) -> None:
     """Put the wheels into a folder."""
     if (checkout / "pyproject.toml").is_file():
         pip("wheel", "--no-deps", "--wheel-dir", str(folder), str(checkout))
         wanted = str(next(folder.glob("trivet-*.whl")))
     else:
-        wanted = f"trivet=={importlib.import_module('importlib.metadata').version('trivet')}"
+        wanted = str(repacked(folder))
     lock = checkout / "requirements.lock"
     locked = ["--constraint", str(lock)] if python == LOCKED and lock.is_file() else []
     pip("download", "--only-binary=:all:", "--python-version", python, "--dest", str(folder), *locked, wanted)
