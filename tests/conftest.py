@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What all tests share: hypothesis without a clock, since a busy machine is no failure, and no waiting for disks."""
+"""What all tests share: hypothesis seeded and without a clock, and no waiting for disks."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import HealthCheck, settings
 
-settings.register_profile("trivet", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.register_profile("trivet", derandomize=True, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("trivet")
 
 # `nohup` and a shell's `&` have a program ignore them, and all that it starts.

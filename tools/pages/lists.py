@@ -20,7 +20,7 @@ def services() -> str:
 
 def roles_with(verb: str) -> str:
     """The roles that have a verb, or those that lack it where they are fewer. Former names are left out."""
-    roles = sorted(path.parents[1] for path in ROOT.glob("roles/*/meta/argument_specs.yml"))
+    roles = sorted(path.parents[1] for path in ROOT.glob("roles/*/defaults/main.yml"))
     having = [role.name for role in roles if (role / "tasks" / f"{verb}.yml").is_file()]
     lacking = [role.name for role in roles if role.name not in having]
     if not lacking:

@@ -20,7 +20,7 @@ GENERATED = "<!-- Written by bin/docs from roles/{role}/: changes made here are 
 
 def pages() -> dict[str, str]:
     """All pages of roles, by path from the root of the repository."""
-    roles = sorted(path.parents[1].name for path in (ROOT / "roles").glob("*/meta/argument_specs.yml"))
+    roles = sorted(path.parents[1].name for path in (ROOT / "roles").glob("*/defaults/main.yml"))
     specs = {role: specification(role) for role in roles}
     texts = {"README": index(specs), **{role: page(role, specs[role]) for role in roles}}
     return {f"docs/roles/{name}.md": text for name, text in texts.items()}
