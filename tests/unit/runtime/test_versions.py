@@ -51,6 +51,6 @@ def test_an_older_engine_by_setting_is_told_with_the_setting() -> None:
 
 def test_what_another_program_answers_for_is_not_compared() -> None:
     check_versions([service("opensearch:3")], terms_of({"search_engine": "elasticsearch"}), "shop")
-    with pytest.raises(InputError, match="shop has elasticsearch 7"):
-        check_versions([service("elasticsearch:8")], terms_of({"search_engine": "elasticsearch"}), "shop")
+    with pytest.raises(InputError, match="shop has opensearch 2"):
+        check_versions([service("opensearch:3")], terms_of({**BOOKWORM, "search_engine": "opensearch"}), "shop")
     check_versions([service("mysql"), service("elasticsearch:8")], terms_of(BOOKWORM), "shop")
