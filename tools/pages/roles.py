@@ -12,7 +12,7 @@ from pages.places import ROOT
 
 VERBS = (
     *("validate", "install", "configure", "start", "stop"),
-    *("bootstrap", "start_async", "stop_async", "disable", "heal"),
+    *("bootstrap", "start_async", "stop_async", "disable", "heal", "forget"),
 )
 ENTRY = "main"
 GENERATED = "<!-- Written by bin/docs from roles/{role}/: changes made here are lost. -->"
