@@ -36,7 +36,10 @@ FILE_SUMS = f"""cd {TREE}; export LC_ALL=C
 {{ find . -printf '%p %y %m %U %G %l\\n'; find . -type f -printf '%p %n %Ts\\n' -exec sha256sum {{}} +; }} |
   sort | cat -v
 """
-DUMP = "mariadb-dump --skip-comments --hex-blob --routines --events --dump-history --ignore-table=shop.large shop"
+DUMP = (
+    "mariadb-dump --single-transaction --skip-comments --hex-blob --routines --events --dump-history"
+    " --ignore-table=shop.large shop"
+)
 LARGE = "SELECT SHA2(content, 256) FROM shop.large"
 
 
@@ -74,7 +77,7 @@ def wait_for_logs(node):
 
 def contents(node):
     # Each member counts its own next id.
-    dump = on(node, f"{DUMP} | sed -E 's/ AUTO_INCREMENT=[0-9]+//' | cat -v")
+    dump = on(node, f"{DUMP} >/tmp/dump && cat -v /tmp/dump | sed -E 's/ AUTO_INCREMENT=[0-9]+//'")
     return [*dump.splitlines(), sql(node, LARGE), *on(node, FILE_SUMS).splitlines()]
 
 
