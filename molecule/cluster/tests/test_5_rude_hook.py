@@ -118,7 +118,7 @@ def test_a_column_goes_while_requests_wait(environment: Environment, rude: Path,
 
 @pytest.mark.parametrize(
     "step",
-    ["closed", "static", "cleaned", *(pytest.param(step, marks=LONG) for step in ("crons", "settings", "schema"))],
+    ["static", "cleaned", *(pytest.param(step, marks=LONG) for step in ("closed", "crons", "settings", "schema"))],
 )
 def test_one_that_fails_leaves_the_shop_open(
     environment: Environment, rude: Path, nodes: list[Host], fails_at: Host, step: str
