@@ -76,8 +76,10 @@ def wait_for_logs(node):
 
 
 def contents(node):
-    # Each member counts its own next id.
-    dump = on(node, f"{DUMP} >/tmp/dump && cat -v /tmp/dump | sed -E 's/ AUTO_INCREMENT=[0-9]+//'")
+    # Each member counts its own next id, and only one has an event enabled.
+    dump = on(
+        node, f"{DUMP} >/tmp/dump && cat -v /tmp/dump | sed -E 's/ AUTO_INCREMENT=[0-9]+//; s/DISABLE ON SLAVE/ENABLE/'"
+    )
     return [*dump.splitlines(), sql(node, LARGE), *on(node, FILE_SUMS).splitlines()]
 
 
@@ -103,9 +105,13 @@ def test_binary_logs_reach_the_store_while_their_sender_restarts(backed_up):
 def test_ugly_data_come_back_on_new_machines(backed_up):
     lab, first = backed_up, backed_up.nodes[0].name
     sql(first, f"DROP DATABASE IF EXISTS shop; {ugly.SHOP}{ugly.VALUES}{ugly.LARGE_ROW}")
+    # Galera does not replicate the rows of these, and `status` says so.
+    sql(first, "TRUNCATE shop.counted; TRUNCATE shop.log; TRUNCATE shop.search")
     on(first, f"rm -rf {TREE}")
     incus("exec", first, "--", "python3", "-c", FILES)
     trivet("backup", "create", lab.name)
+    said = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True).stdout
+    assert "not InnoDB: shop.counted, shop.log, shop.search" in said
     sql(first, "INSERT INTO shop.orders (email) VALUES ('after-the-backup@example.com')")
     wait_for_logs(first)
     before = contents(first)

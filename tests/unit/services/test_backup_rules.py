@@ -56,6 +56,7 @@ def writer(name: str) -> ProxiesFacts:
         ({"running_on": "n2", "running_since": NOW - 600, "running_at": NOW - 9}, []),
         ({"unproven": "b", "problems": ("shop.orders: 2 instead of 3 rows",)}, ["damaged"]),
         ({"unread": 1, "lacks": ("/srv/shared/a: Input/output error",)}, ["incomplete"]),
+        ({"unreplicated": ("shop.search",)}, ["unreplicated"]),
         ({"log_at": NOW - 20 * 60}, ["log"]),
         ({"last_began": None, "failed_at": NOW}, ["failed"]),
     ],

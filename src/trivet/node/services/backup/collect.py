@@ -54,6 +54,7 @@ def parse(hours: float, proof_hours: float, made_by: str, *notes: Mapping[str, A
         last_began=last.get("began") or None,
         unread=last.get("unread", 0),
         lacks=tuple(last.get("lacks", ())),
+        unreplicated=tuple(last.get("unreplicated", ())),
         first_began=last.get("first"),
         proven=proven.get("id", ""),
         proven_began=proven.get("began"),

@@ -22,7 +22,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.contracts.backup import DIRECTORY, FLAGS_DIRECTORY
 from trivet.node.health.config import MARIADB_SOCKET, NodeConfig
-from trivet.node.health.external import Deadline
+from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup.catalogue import Database
 from trivet.node.services.backup.rows import Rows
 from trivet.node.services.backup.settings import Settings
@@ -40,6 +40,12 @@ CHUNK_MIB = 10
 """What mariadb-backup reads in one go; its throttle counts these."""
 TOLD_SECONDS = 10.0
 MIB = 2**20
+UNREPLICATED = (
+    "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES"
+    " WHERE TABLE_SCHEMA NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')"
+    " AND ENGINE NOT IN ('InnoDB', 'MEMORY') ORDER BY 1"
+)
+"""No backup has the rows of a MEMORY table, and no restart keeps them."""
 
 Tell = Callable[[str], None]
 
@@ -68,6 +74,18 @@ def take_part() -> None:
     if ask("SELECT @@global.wsrep_desync", Deadline(10)).strip() == "1":
         ask("SET GLOBAL wsrep_desync = OFF", Deadline(10))
     flags().clear(FLAG)
+
+
+def unreplicated(config: NodeConfig) -> list[str]:
+    """Tables whose rows stay on the node that wrote them, so that this one may lack some.
+
+    Raises:
+        AgentError: the server does not say.
+    """
+    try:
+        return ask(UNREPLICATED, Deadline(300)).splitlines() if len(config.members) > 1 else []
+    except NoAnswer as problem:
+        raise AgentError(str(problem)) from problem
 
 
 class _Copy:

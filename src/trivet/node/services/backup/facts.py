@@ -24,6 +24,8 @@ class BackupFacts(ServiceFacts):
     """Files that the last one lacks, since they could not be read."""
     lacks: tuple[str, ...] = ()
     """Some of them, and why."""
+    unreplicated: tuple[str, ...] = ()
+    """Some tables that Galera does not replicate: the last one has only the rows of its own node."""
     first_began: float | None = None
     """When the first one was made of these data."""
     proven: str = ""

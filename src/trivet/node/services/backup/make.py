@@ -14,7 +14,7 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.services.backup import binary_logs
 from trivet.node.services.backup.catalogue import Backup, Proof, backup_of, last_proven, superfluous
-from trivet.node.services.backup.database import copy_database
+from trivet.node.services.backup.database import copy_database, unreplicated
 from trivet.node.services.backup.files import copy_files
 from trivet.node.services.backup.notes import FAILED, LAST, PROVEN, UNPROVEN, Notes
 from trivet.node.services.backup.refusals import Unread
@@ -41,12 +41,14 @@ def make(config: NodeConfig, settings: Settings, keep: str, owner: str, tell: Te
     notes = Notes(config)
     try:
         with notes.running(owner, tell) as told:
+            tables = unreplicated(config)
             made, unread = _made(config, settings, keep, owner, told)
     except BaseException as problem:
         notes.failed(str(problem) or type(problem).__name__)
         raise
     first = (notes.read(LAST) or {}).get("first") or made.began
     note = {"id": made.id, "began": made.began, "ended": made.ended, "node": made.node, "first": first}
+    note |= {"unreplicated": tables[:SHOWN]}
     lacks = [f"{item.path}: {item.reason}" for item in unread[:SHOWN]]
     notes.write(LAST, {**note, "position": made.database.position, "unread": len(unread), "lacks": lacks})
     notes.remove(FAILED)

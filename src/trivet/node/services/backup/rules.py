@@ -78,6 +78,9 @@ def troubles(facts: BackupFacts, now: float) -> Iterator[Trouble]:
     if facts.unread:
         reason = f"the last backup lacks {facts.unread} files that cannot be read: {'; '.join(facts.lacks)}"
         yield Trouble("incomplete", reason, create)
+    if facts.unreplicated:
+        reason = f"the last backup may lack rows of tables that are not InnoDB: {', '.join(facts.unreplicated)}"
+        yield Trouble("unreplicated", reason, "convert them to InnoDB (docs/how-to/backups.md), then " + create)
     if facts.unproven:
         reason = f"backup {facts.unproven} cannot be restored: {'; '.join(facts.problems[:3])}"
         yield Trouble("damaged", reason, "trivet backup list {environment}")
