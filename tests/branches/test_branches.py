@@ -303,6 +303,15 @@ def test_data_come_anew_from_the_parent(grid: Grid, main: BranchEnvironment, fea
         grid.ask("main", "mysql", f'{SQL} "DROP TABLE {mark}"')
 
 
+def test_a_push_replaces_the_agent_of_an_earlier_trivet(note: Notes) -> None:
+    assert "  updating the agent" not in note.lines
+    program = "cd /tmp; echo 'raise SystemExit(1)' >__main__.py"
+    note.ask("main", f"{program}; python3 -m zipfile --create /usr/local/lib/trivet/agent.pyz __main__.py")
+    note.push("main", "later")
+    assert note.lines.count("  updating the agent") == 1
+    assert note.page("main").startswith("later")
+
+
 def test_a_push_adds_a_service_and_refuses_to_change_one(note: Notes) -> None:
     more = note.source("more")
     services, file = more / ".magento" / "services.yaml", more / ".magento.app.yaml"

@@ -12,6 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from trivet.branches.agent import update_agent
 from trivet.branches.code import Code
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.images import DATABASE, KINDS, REDIS, USER, image_of
@@ -273,6 +274,7 @@ class Live:
     def _prepare(self, release: Release, made: Composed) -> None:
         containers, described = self._containers, json.dumps(made.instance.to_dict())
         self._say("Preparing deployment")
+        update_agent(containers, self._say)
         wait_for_services(containers, self._branch)
         database = next((name for name, kind in self._branch.services.items() if KINDS[kind] is DATABASE), None)
         if made.accounts and database is not None:

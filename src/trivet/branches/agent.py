@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Keeps the agent in an application's container that of this Trivet: no converge reaches it."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Callable
+from pathlib import Path
+
+import trivet
+from trivet.branches.containers import APPLICATION, Containers
+from trivet.changes.rotation.agents import READ, is_own
+from trivet.node.agent import archive
+from trivet.node.contracts.host import AGENT_ARCHIVE
+
+INSTALL = """
+base64 --decode >"$1.new"
+chmod --reference="$1" "$1.new"
+python3 -I -S "$1.new" compile
+sync --file-system "$1.new"
+mv "$1.new" "$1"
+systemctl try-restart --no-block trivet-cron.service
+"""
+
+
+def update_agent(containers: Containers, say: Callable[[str], None]) -> None:
+    """Replace an agent that came with an earlier Trivet, a snapshot or a parent.
+
+    Raises:
+        GridError: the container does not take it.
+    """
+    if is_own(containers.ask(APPLICATION, ["python3", "-I", "-S", "-c", READ])):
+        return
+    say("  updating the agent")
+    packed = base64.b64encode(archive.build(Path(trivet.__file__).parent)).decode()
+    containers.ask(APPLICATION, ["sh", "-ec", INSTALL, "sh", str(AGENT_ARCHIVE.default)], stdin=packed)
