@@ -50,7 +50,8 @@ def backed_up(lab, tmp_path_factory):
     address, setting = f"{lab.host_address}:{PORT}", lab.inventory / "group_vars/all/backup.yml"
     with subprocess.Popen(["rclone", "serve", "restic", "--addr", address, tmp_path_factory.mktemp("store")]) as store:
         try:
-            setting.write_text(f"backup_enabled: true\nbackup_repository: rest:http://{address}/\n")
+            # A path of its own: a node may still be sending to the store of an earlier run.
+            setting.write_text(f"backup_enabled: true\nbackup_repository: rest:http://{address}/{time.time_ns()}/\n")
             trivet("converge", lab.name, timeout=1800)
             if sql(lab.nodes[0].name, "SELECT @@log_bin") == "0":
                 trivet("restart", lab.name, "--all", "--yes", timeout=1800)
