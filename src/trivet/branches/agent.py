@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps the agent in an application's container that of this Trivet: no converge reaches it."""
+"""Updates the agent in a branch's application container, which no converge reaches."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 
 import trivet
 from trivet.branches.containers import APPLICATION, Containers
-from trivet.changes.rotation.agents import READ, is_own
+from trivet.changes.rotation.agents import READ, own_starter
 from trivet.node.agent import archive
 from trivet.node.contracts.host import AGENT_ARCHIVE
 
@@ -29,7 +29,7 @@ def update_agent(containers: Containers, say: Callable[[str], None]) -> None:
     Raises:
         GridError: the container does not take it.
     """
-    if is_own(containers.ask(APPLICATION, ["python3", "-I", "-S", "-c", READ])):
+    if containers.ask(APPLICATION, ["python3", "-I", "-S", "-c", READ]).strip() == own_starter():
         return
     say("  updating the agent")
     packed = base64.b64encode(archive.build(Path(trivet.__file__).parent)).decode()

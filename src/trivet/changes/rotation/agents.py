@@ -14,12 +14,13 @@ READ = f"import zipfile; print(zipfile.ZipFile('{AGENT_ARCHIVE.default}').read('
 """What the archive starts with names its sources; its bytes depend on the zlib of the machine that packed it."""
 
 
-def is_own(starter: str) -> bool:
-    """Whether an agent is that of this Trivet, by what ``READ`` prints."""
-    return starter.strip() == archive.starter(Path(trivet.__file__).parent).strip()
+def own_starter() -> str:
+    """What ``READ`` prints of the agent of this Trivet. It reads all sources of the agent."""
+    return archive.starter(Path(trivet.__file__).parent).strip()
 
 
 def foreign_agents(nodes: Nodes) -> tuple[str, ...]:
     """Names of the nodes that answer and have another agent, or none."""
+    own = own_starter()
     answers = nodes.run_on(nodes.environment.proxies, ["python3", "-I", "-S", "-c", READ], timeout=20)
-    return tuple(answer.node for answer in answers if answer.reached and not is_own(answer.output))
+    return tuple(answer.node for answer in answers if answer.reached and answer.output.strip() != own)
