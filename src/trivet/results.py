@@ -56,8 +56,6 @@ class ResultKind(StrEnum):
     """What the agents cost at rest."""
     DEMO = "demo"
     """bin/demo as a whole."""
-    TEST = "test"
-    """bin/test as a whole."""
 
 
 def leave(kind: ResultKind, figures: Mapping[str, Any]) -> Path | None:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What stands against an upgrade to another release of Debian, and what an operator should know of it. Pure.
 
-What the versions of a service allow beside each other is in its ``turn.py``.
+What the versions of a service allow beside each other is in its module of ``turns``.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a service says in which ways it is broken on purpose: ``faults.py`` of its folder."""
+"""How a service says in which ways it is broken on purpose: its module beside this one."""
 
 from __future__ import annotations
 
