@@ -65,7 +65,7 @@ def _unpacked(archive: IO[bytes], staged: Path, place: Path) -> None:
     try:
         staged.mkdir(parents=True)
         words = ["tar", "--extract", "--zstd", "--file", "-", "--directory", str(staged)]
-        options = ["--no-same-owner", "--same-permissions", "--delay-directory-restore"]
+        options = ["--no-same-owner", "--same-permissions"]
         run([*words, *options], stdin=archive, timeout=900)
         staged.chmod(READ_BY_ALL)
         # After a power cut there would be a folder of that name with empty files, and it would count as unpacked.

@@ -9,10 +9,12 @@ import hashlib
 import io
 import json
 import os
+import resource
 import shutil
 import socket
 import stat
 import subprocess
+import tarfile
 import tempfile
 import threading
 import time
@@ -164,6 +166,19 @@ def test_a_release_is_unpacked_once_and_only_the_one_that_was_built(store: Store
     assert not releases.unpack(store, RELEASE, sha256)
     releases.make_mount_points(GIVEN)
     assert (GIVEN.code / "var").is_dir() and (GIVEN.code / "log").is_dir()
+
+
+def test_unpacking_takes_no_longer_than_its_folders_grow(store: Store) -> None:
+    """A Magento has 27,000 folders. Comparing each with all others takes tar many seconds."""
+    folders = [tarfile.TarInfo(f"app/vendor/{number:05}") for number in range(27_000)]
+    for folder in folders:
+        folder.type, folder.mode = tarfile.DIRTYPE, 0o755
+    plain = b"".join(folder.tobuf() for folder in folders) + bytes(tarfile.RECORDSIZE)
+    archive = subprocess.run(["zstd"], input=plain, capture_output=True, check=True).stdout
+    store.receive(RELEASE, sha256 := hashlib.sha256(archive).hexdigest(), io.BytesIO(archive))
+    before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime
+    assert releases.unpack(store, RELEASE, sha256)
+    assert resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime - before < 1.5
 
 
 def test_an_archive_that_the_volume_cannot_keep_leaves_nothing(store: Store, monkeypatch: pytest.MonkeyPatch) -> None:

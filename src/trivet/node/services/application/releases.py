@@ -220,7 +220,8 @@ def _unpacked(archive: Path, release: str, place: Path) -> bool:
     try:
         staged.mkdir()
         words = ["tar", "--extract", "--zstd", "--file", str(archive), "--directory", str(staged), "--no-same-owner"]
-        run_command(["nice", "-n", "10", *words, "--same-permissions", "--delay-directory-restore"], UNPACK_SECONDS)
+        # Not --delay-directory-restore: with it the time of tar 1.35 grows with the square of the folders.
+        run_command(["nice", "-n", "10", *words, "--same-permissions"], UNPACK_SECONDS)
         if not (staged / "app").is_dir():
             raise AgentError(f"the archive of {release} has no folder app")
         staged.chmod(READ_BY_ALL)
