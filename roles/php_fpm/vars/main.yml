@@ -33,8 +33,9 @@ __php_fpm_common_ini:
 # Each interface of PHP reads its own folder.
 __php_fpm_server_ini: >-
   {{ __php_fpm_common_ini | combine({'memory_limit': php_fpm_memory_limit, 'apc.enabled': 1}, php_fpm_ini) }}
+# A command's opcache ends with it: optimising each file for one use makes `bin/magento` take 1.6 times as long.
 __php_fpm_cli_ini: >-
-  {{ __php_fpm_common_ini | combine({'memory_limit': php_fpm_cli_memory_limit, 'opcache.enable_cli': 1}, php_fpm_ini) }}
+  {{ __php_fpm_common_ini | combine({'memory_limit': php_fpm_cli_memory_limit, 'opcache.enable_cli': 0}, php_fpm_ini) }}
 
 # The master is root: it opens logs and the socket, gives each child the application's user, and looks into a slow one for its log.
 __php_fpm_capabilities: >-
