@@ -30,6 +30,7 @@ CLIENTS, ORDERS_OF_A_CLIENT = 4, 2000
 BY_ITSELF_SECONDS = 60.0
 """What the healer gives members of a saved view to find each other."""
 START_SECONDS = 400.0
+POLL_SECONDS = 1.5
 
 
 @dataclass
@@ -72,7 +73,7 @@ class Cluster:
                 if any(report.primary or report.transfer for report in self._reports().values()):
                     self._join(self.machines)
                     return "by itself"
-                time.sleep(0.5)
+                time.sleep(POLL_SECONDS)
         self.elect()
         self._join(self.machines)
         return "by election"
@@ -101,7 +102,7 @@ class Cluster:
             assert time.monotonic() < end, f"see the logs in {self.folder / 'outside'}: {reports}"
             if down := [machine for machine, said in zip(machines, reports, strict=True) if said["down"]]:
                 self.each("start", of=down)
-            time.sleep(0.5)
+            time.sleep(POLL_SECONDS)
 
     def order(self, writer: Machine) -> None:
         """Have clients place orders; returns once the first ones are acknowledged."""

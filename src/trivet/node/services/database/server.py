@@ -29,6 +29,8 @@ def ask(statements: str, deadline: Deadline, *, go_on: bool = False) -> str:
             "--defaults-file=/dev/null",
             "--user=root",
             f"--socket={MARIADB_SOCKET}",
+            # MariaDB 11 encrypts even on its socket, which takes the client three times as long.
+            "--skip-ssl",
             "--connect-timeout=2",
             "--batch",
             "--raw",
