@@ -24,12 +24,17 @@
 - name: Write the configuration of the host
   trivet.commerce.files:
     directories: "{{ __base_directories }}"
-    files: "{{ __base_package_policy + __base_files + __base_member_files + __base_ntp_files + __base_mail_files + __base_hardening_files }}"
+    files: "{{ __base_package_policy + __base_files + __base_member_files + __base_ntp_files + __base_hardening_files }}"
     links: "{{ __base_links }}"
     absent: >-
       {{ ([] if base_ntp_servers else ['/etc/chrony/sources.d/trivet.sources'])
          + ([] if base_mail_relay_host else ['/etc/msmtprc']) + ([] if __base_mail_queued else ['/etc/postfix/trivet-relay'])
          + __base_hardening_absent }}
+    pending: "{{ __base_pending }}"
+
+- name: Write how messages reach the relay
+  trivet.commerce.files:
+    files: "{{ __base_mail_files }}"
     pending: "{{ __base_pending }}"
   no_log: "{{ base_mail_relay_password | length > 0 }}"
 
