@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.changes.deploy.steps import complaint
+from trivet.changes.deploy.steps import complaint, log_of
 
 HEALTH = "/health.php"
 
@@ -36,3 +36,9 @@ def test_before_the_hook_it_must_run_and_no_more(status: int, refused: bool) -> 
 @pytest.mark.parametrize("health_page", [None, HEALTH])
 def test_what_does_not_come_is_refused(health_page: str | None) -> None:
     assert complaint(page("/", 0), health_page) == "does not come: timed out"
+
+
+@pytest.mark.parametrize(("status", "log"), [(403, "error"), (404, "error"), (500, "php"), (502, "php")])
+def test_the_log_that_is_named_has_the_reason(status: int, log: str) -> None:
+    """PHP-FPM says nothing of a release that nginx cannot read."""
+    assert log_of(page(HEALTH, status)) == log

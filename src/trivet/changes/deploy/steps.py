@@ -414,7 +414,7 @@ class DeploySteps:
                 if (said := complaint(page, health_page)) is not None:
                     raise ChangeHalted(
                         f"{name}: {page['path']} of the new instance {said}",
-                        f"trivet logs {self._environment.label} php --node {name}",
+                        f"trivet logs {self._environment.label} {log_of(page)} --node {name}",
                     )
                 self._tell(name, f"{page['path']}: {page['status']} in {page['seconds'] * 1000:.0f} ms")
 
@@ -426,6 +426,11 @@ def still_in_flight(left: int, label: str) -> ChangeHalted:
         f"below them",
         f"trivet-agent proxy sessions web, on each node; then deploy to {label} again",
     )
+
+
+def log_of(page: Mapping[str, Any]) -> str:
+    """The log that says why a page failed: nginx's for a file that cannot be found or read, else PHP's."""
+    return "error" if page["status"] in (403, 404) else "php"
 
 
 def complaint(page: Mapping[str, Any], health_page: str | None) -> str | None:
