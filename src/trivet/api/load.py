@@ -30,6 +30,7 @@ class Load:
         name: of the dump's file, for messages.
         replace: the dump takes the place of the whole database, in one moment or not at all.
         partial: it may lack its end.
+        say: takes a line when a step of a replacement begins.
     """
 
     inside: Inside
@@ -37,6 +38,7 @@ class Load:
     name: str
     replace: bool = False
     partial: bool = False
+    say: Callable[[str], None] = lambda _line: None
 
     def __post_init__(self) -> None:
         """Refuse a database that the application has not, or that cannot be replaced."""
@@ -88,8 +90,10 @@ class Load:
         """
         try:
             with target.beside_for(str(self.inside.relationships[self.relationship]["username"])) as beside:
+                self.say("loading the tables beside the database")
                 self._fill(beside, lines)
                 check()
+                self.say("putting them in its place, with their triggers and views")
                 extras = target.take_extras()
             with shielded():
                 self._exchange(target, extras)

@@ -132,7 +132,8 @@ def load(
     if from_file and not file.is_file():
         raise InputError(f"{file} is no file")
     inside = enter(environment, node, application=application)
-    loading = Load(inside, relationship, str(file) if from_file else "standard input", replace, partial)
+    source = str(file) if from_file else "standard input"
+    loading = Load(inside, relationship, source, replace, partial, lambda line: output.event("progress", text=line))
     name = f"the database {loading.database} of {environment.name}"
     what = f"{'all ' if replace else ''}tables in {name}"
     if not yes:

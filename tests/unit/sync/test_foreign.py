@@ -23,6 +23,7 @@ def fitted(text: bytes, *own: str, partial: bool = False) -> bytes:
     [
         b"/*!999999\\- enable the sandbox mode */ \n",
         b"mysqldump: [Warning] Using a password on the command line interface can be insecure.\n",
+        b"/*!40000 ALTER TABLE `a``b` DISABLE KEYS */;\n/*!40000 ALTER TABLE `a``b` ENABLE KEYS */;\r\n",
         b"SET @@SESSION.SQL_LOG_BIN= 0;\n",
         b"SET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ 'a:1-5,\nb:1-9';\n",
         b"\xef\xbb\xbfUSE `a``b`;\r\n",

@@ -28,6 +28,8 @@ _BEGIN = re.compile(rb"-- (?:MySQL|MariaDB) dump |/\*!40101 SET @OLD_CHARACTER_S
 _END = re.compile(rb"-- Dump completed|/\*!40101 SET \w+ ?= ?(?:IFNULL\()?@OLD_")
 _NOISE = re.compile(rb"/\*M?!999999\\-|\S*(?:mysqldump|mariadb-dump): (?:\[Warning\]|Deprecated)")
 """The line for the client's sandbox, which older clients refuse, and warnings that got into the file."""
+_KEYS = re.compile(rb"/\*!40000 ALTER TABLE `(?:[^`]|``)+` (?:DIS|EN)ABLE KEYS \*/;\s*$")
+"""InnoDB ignores these two lines of each table, yet all members of a Galera stop for them."""
 _DATABASE = re.compile(
     rb"(?:/\*!\d+ )?(?:USE|(?:CREATE|DROP|ALTER) DATABASE) (?:/\*.*?\*/ |IF (?:NOT )?EXISTS )?"
     rb"(?:`((?:[^`]|``)+)`[^;]*|(\w+));\s*$"
@@ -107,7 +109,7 @@ class ForeignDump:
             self._skipping = b";" not in line
             self.changes["lines on the old server's replication left out"] += 1
             return b"\n"
-        if _NOISE.match(line) or self._names_another(line, number):
+        if _NOISE.match(line) or _KEYS.match(line) or self._names_another(line, number):
             return b"\n"
         if engine := _ENGINE.match(line):
             self.changes["MyISAM or Aria tables made InnoDB, so that their rows reach every node"] += 1

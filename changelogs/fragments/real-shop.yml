@@ -1,0 +1,8 @@
+---
+minor_changes:
+  - deploy - unpacks a Magento in a third of the processor time.
+  - php_fpm - commands run without opcache, which shortens hooks and crons. ``opcache.enable_cli`` in your ``php.ini`` turns it on again.
+  - db load - tells its steps, and leaves out ``DISABLE KEYS`` and ``ENABLE KEYS``, for which all nodes stopped.
+bugfixes:
+  - converge - a password of the mail relay no longer hides why another file of the host was refused.
+  - deploy - names the log of nginx when a page of the new release answers 403 or 404.
