@@ -17,6 +17,7 @@ haproxy_threads: "{{ trivet_sizing.cpus }}"
 haproxy_web_server_maxconn: "{{ [64, trivet_sizing.php_fpm_max_children * 4] | max }}"
 haproxy_web_retry_on: conn-failure empty-response 502
 haproxy_health_check_timeout_seconds: 15
+haproxy_health_check_interval_seconds: 1
 haproxy_request_timeout_seconds: 120
 haproxy_queue_timeout_seconds: 20
 haproxy_keep_alive_timeout_seconds: 30

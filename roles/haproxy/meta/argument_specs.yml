@@ -75,6 +75,12 @@ argument_specs:
           - 502 is what nginx answers when PHP-FPM is gone. 503 is the shop's own word, and no other node would say otherwise.
         type: str
         default: conn-failure empty-response 502
+      haproxy_health_check_interval_seconds:
+        description:
+          - How often each HAProxy asks each web server for the health page. On three nodes the default starts Magento nine times a second.
+          - Raise it on small machines. A web server that answers with errors then keeps its customers for that much longer.
+        type: int
+        default: 1
       haproxy_health_check_timeout_seconds:
         description:
           - How long that page may take. Longer than a hand-over holds connections, else the hold of the database would take every node out at
