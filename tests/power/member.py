@@ -31,6 +31,8 @@ SETTINGS = Settings(NODE.environment, "/outside/store", "not-a-secret")
 LOG = Path(f"/outside/{NODE.name}.log")
 UNIT = Path("/etc/systemd/system/mariadb.service.d/trivet.conf")
 SAVED = MARIADB_DIRECTORY / "grastate.dat"
+KEY = "/run/mysqld/tls.pem"
+"""Else MariaDB 11 takes seconds to make one at each start. Without TLS its state transfer fails."""
 servers: list[subprocess.Popen[bytes]] = []
 
 
@@ -46,6 +48,7 @@ def start(*options: str) -> None:
     account: dict[str, Any] = {"user": "mysql", "group": "mysql", "stdin": subprocess.DEVNULL}
     with LOG.open("ab") as log:
         position = subprocess.check_output(["galera_recovery"], stderr=log, text=True, **account).split()
+        assert position, "without its position a member takes the data of the others for its own"
         servers.append(subprocess.Popen(["mariadbd", *options, *position], stdout=log, stderr=log, **account))
 
 
@@ -113,6 +116,10 @@ def restored(statement: str) -> str:
 
 if __name__ == "__main__":
     run_command(["install", "-d", "-o", "mysql", "/run/mysqld"], 60)
+    curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"]
+    run_command(["openssl", "req", "-x509", *curve, "-nodes", "-subj", "/CN=power", "-keyout", KEY, "-out", KEY], 60)
+    run_command(["chown", "mysql", KEY], 60)
+    Path("/etc/mysql/conf.d/tls.cnf").write_text(f"[mysqld]\nssl_key={KEY}\nssl_cert={KEY}\n[sst]\nssl-mode=DISABLED\n")
     DIRECTORY.default.mkdir(parents=True)
     for line in sys.stdin:
         function, *arguments = json.loads(line)
