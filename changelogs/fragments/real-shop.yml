@@ -1,8 +1,9 @@
 ---
 minor_changes:
-  - deploy - unpacks a Magento in a third of the processor time.
+  - deploy - unpacks a Magento in time that grows only as its folders do.
   - php_fpm - commands run without opcache, which shortens hooks and crons. ``opcache.enable_cli`` in your ``php.ini`` turns it on again.
   - db load - tells its steps, and leaves out ``DISABLE KEYS`` and ``ENABLE KEYS``, for which all nodes stopped.
+  - haproxy - ``haproxy_health_check_interval_seconds`` says how often the health page is asked for.
 bugfixes:
   - converge - a password of the mail relay no longer hides why another file of the host was refused.
   - deploy - names the log of nginx when a page of the new release answers 403 or 404.
