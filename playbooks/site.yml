@@ -29,7 +29,7 @@
       loop_control:
         loop_var: site_role
       vars:
-        trivet_service_roles: [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, haproxy, gateway, backup]
+        trivet_service_roles: [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, gateway, backup]
 
     - name: Check the input of the application's role
       ansible.builtin.include_role:
@@ -53,6 +53,7 @@
           + nginx_packages + haproxy_packages + gateway_packages + agent_packages
           + ((mesh_enabled | bool) | ternary(mesh_packages, []))
           + ((rabbitmq_enabled | bool) | ternary(rabbitmq_packages, []))
+          + ((cache_enabled | bool) | ternary(cache_packages, []))
           + ((backup_enabled | bool) | ternary(backup_packages, []))) | unique | sort }}
     base_package_files_of_roles: "{{ search_package_files }}"
   # The arguments of every role were checked with its input: rolespec_validate would do it a second time.
@@ -114,6 +115,12 @@
         rolespec_validate: false
       tags: nginx
 
+    - name: Bring the page cache to what the inventory says
+      ansible.builtin.import_role:
+        name: trivet.commerce.cache
+        rolespec_validate: false
+      tags: cache
+
     - name: Bring the proxy to what the inventory says
       ansible.builtin.import_role:
         name: trivet.commerce.haproxy
@@ -151,6 +158,12 @@
         apply: {tags: application}
       tags: application
       when: trivet_application.role is defined
+
+    - name: Stop a page cache that no proxy uses any more
+      ansible.builtin.import_role:
+        name: trivet.commerce.cache
+        tasks_from: absent
+      tags: cache
 
     - name: Bring backups to what the inventory says
       ansible.builtin.import_role:

@@ -60,6 +60,7 @@ def test_sessions_outlive_a_reload_and_not_their_server(
 
 
 def test_the_agent_ends_sessions_where_haproxy_would(production: Environment) -> None:
-    sections = production.written("haproxy")[str(HAPROXY_FILE.default)].content.split("\nbackend ")[1:]
+    written = production.written("haproxy", cache_enabled=True)
+    sections = written[str(HAPROXY_FILE.default)].content.split("\nbackend ")[1:]
     spared = {section.split()[0] for section in sections if "on-marked-down shutdown-sessions" not in section}
-    assert spared & set(BACKENDS) == set(OF_REQUESTS)
+    assert spared & {*BACKENDS, "purge"} == set(OF_REQUESTS)

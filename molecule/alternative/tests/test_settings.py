@@ -19,7 +19,7 @@ from testinfra.host import Host
 
 from trivet.machines.lab import LabState
 from trivet.node.contracts.contract import Peer
-from trivet.node.contracts.registry import BACKENDS, opened, settings_of, terms_of
+from trivet.node.contracts.registry import for_roles, opened, settings_of, terms_of
 
 VARIABLES = Path(__file__).parents[1] / "inventory/group_vars/all/alternative.yml"
 SET: dict[str, Any] = yaml.safe_load(VARIABLES.read_text(encoding="utf-8"))
@@ -35,7 +35,7 @@ def test_every_backend_finds_its_servers(nodes: list[Host], lab: LabState) -> No
     states = json.loads(nodes[0].check_output("trivet-agent proxy states"))["servers"]
     up = {item["backend"] for item in states if item["server"] == lab.nodes[0].name and item["state"] == "UP"}
     # One node has no replica of Redis: its primary answers in its stead.
-    assert up == {name for name in BACKENDS if not name.endswith("_replica")}
+    assert up == {name for name in for_roles(TERMS)["backends"] if not name.endswith("_replica")}
 
 
 def test_the_firewall_opens_the_ports_that_were_set(nodes: list[Host]) -> None:

@@ -56,6 +56,11 @@ argument_specs:
           - Set it where a CDN under a domain of its own fetches files from the shop.
         type: bool
         default: false
+      haproxy_cache_bypass_paths:
+        description: Beginnings of paths that go past the page cache, where there is one. For files and downloads; a page of Magento would lack its ESI parts.
+        type: list
+        elements: str
+        default: [/static/, /media/, /rest/, /soap/, /downloadable/download/]
       haproxy_maxconn:
         description: Connections at a time. One in use with TLS takes about 50 KiB.
         type: int

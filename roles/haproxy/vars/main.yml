@@ -16,3 +16,5 @@ __haproxy_print_certificate: |
 __haproxy_found_certificate: >-
   {{ __haproxy_certificates.results | map(attribute='stdout', default='') | select | first | default('') | b64decode }}
 __haproxy_left_out: "{{ [] if __haproxy_found_certificate else groups['trivet_nodes'] | difference(ansible_play_hosts_all) }}"
+
+__haproxy_path_pattern: '/[A-Za-z0-9_./%~-]*\Z'

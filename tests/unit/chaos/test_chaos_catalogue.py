@@ -22,6 +22,8 @@ from trivet.errors import ChaosHalted, InputError
 SERVICES = [
     "nginx",
     "php-fpm",
+    "varnish",
+    "purge-relay",
     "haproxy",
     "keepalived",
     "mariadb-reader",

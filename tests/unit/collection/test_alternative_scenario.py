@@ -10,10 +10,12 @@ from trivet.node.contracts.registry import settings_of, terms_of
 from trivet.paths import collection_root
 
 OF_A_SECOND_MACHINE = {"backup_enabled"}
+OF_THE_EDGE = {"cache_enabled"}
+"""Tried by tests/templates and tests/edge."""
 
 
 def test_every_other_setting_differs_from_its_default() -> None:
     file = collection_root() / "molecule/alternative/inventory/group_vars/all/alternative.yml"
     usual = settings_of(Terms())
     moved = settings_of(terms_of(yaml.safe_load(file.read_text(encoding="utf-8"))))
-    assert {name for name, value in moved.items() if value == usual[name]} == OF_A_SECOND_MACHINE
+    assert {name for name, value in moved.items() if value == usual[name]} == OF_A_SECOND_MACHINE | OF_THE_EDGE

@@ -13,7 +13,9 @@ from typing import Any
 import pytest
 
 from trivet.changes.deploy.compose import Composed, compose
+from trivet.errors import InputError
 from trivet.model import Environment, Node
+from trivet.node.contracts.registry import terms_of
 from trivet.release.build import Release
 from trivet.release.project import check
 
@@ -132,3 +134,29 @@ def test_hooks_know_a_lasting_secret_and_the_mail_server(together: Composed, tmp
     entropy = quiet["PLATFORM_PROJECT_ENTROPY"]
     assert len(entropy) > 40 and sending["PLATFORM_PROJECT_ENTROPY"] == entropy
     assert given(trivet_secrets={"application_key": "z", "redis_password": "y"})["PLATFORM_PROJECT_ENTROPY"] != entropy
+
+
+def test_only_behind_the_cache_a_magento_is_told_to_purge(together: Composed, tmp_path: Path) -> None:
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "bin/magento").touch()
+    project = check(tmp_path, environment="test", domains=[DOMAIN])
+    shop, api = sorted(project.applications, key=lambda item: item.name, reverse=True)
+    kind, override = "CONFIG__DEFAULT__SYSTEM__FULL_PAGE_CACHE__CACHING_APPLICATION", "MAGENTO_DC__OVERRIDE"
+
+    def composed(enabled: bool, custom: Mapping[str, str]) -> Composed:
+        there = replace(environment(), terms=terms_of({"cache_enabled": enabled}))
+        return compose(there, project, shop, release("shop"), tmp_path, custom, beside=[(api, release("api"))])
+
+    on = composed(True, {f"env:{override}": '{"own": 1, "http_cache_hosts": []}'}).instance
+    assert json.loads(on.environment[override]) == {
+        "own": 1,
+        "http_cache_hosts": [{"host": "127.0.0.1", "port": "9703"}],
+    }
+    assert kind not in on.beside[0].environment
+    assert all(f"X-Trivet-Instance {one.name} " in one.nginx for one in on.together)
+    off = composed(False, {}).instance
+    for word in (kind, "EGPCS", "X-Trivet", "proxy_no_cache", "fastcgi_buffer_size 64k", "proxy_buffer_size 64k"):
+        assert word in str(on) and word not in str(off)
+    for name, value in ((kind, "42"), (override, "[1]"), (override, "{")):
+        with pytest.raises(InputError, match=name):
+            composed(True, {f"env:{name}": value})

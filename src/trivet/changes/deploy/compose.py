@@ -10,7 +10,7 @@ import hashlib
 import json
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from trivet.changes.deploy.database import Account, password, user_name
@@ -19,6 +19,7 @@ from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.node.contracts import application as contract
 from trivet.node.contracts import rabbitmq
+from trivet.node.contracts.cache import ENABLED as CACHE_ENABLED
 from trivet.node.contracts.debian import release_where
 from trivet.node.contracts.files import MOUNT
 from trivet.node.contracts.web import PHP_VERSION
@@ -29,9 +30,9 @@ from trivet.release.project import Project, cron
 from trivet.release.project.application import Application
 from trivet.release.project.services import Service
 from trivet.release.project.variables import for_php
-from trivet.release.runtime import access, nginx, php, places, routes, sites, variables
+from trivet.release.runtime import access, cache, nginx, php, places, routes, sites, variables
 from trivet.release.runtime.access import Login, Reach, database_name, rights_of
-from trivet.release.runtime.generated import with_own_folders
+from trivet.release.runtime.generated import runs_magento, with_own_folders
 from trivet.release.runtime.mail import smtp_host
 from trivet.release.runtime.places import Places
 from trivet.release.runtime.versions import check_versions
@@ -189,7 +190,11 @@ def _instance(
         smtp_host=smtp_host(environment.variables),
     )
     user = str(environment.variables["trivet_application"]["user"])
-    return Instance(
+    cached = given.reach is None and environment.terms[CACHE_ENABLED]
+    of_php = for_php(custom)
+    if cached and runs_magento(application, given.files, release.parts):
+        of_process, of_php = cache.magento_variables(of_process), {**of_php, **cache.MAGENTO_INI}
+    made = Instance(
         name=name,
         release=release.name,
         application=application.name,
@@ -214,7 +219,7 @@ def _instance(
             "php/99-application.ini": php.ini(
                 application,
                 ini.read_text(encoding="utf-8") if ini.is_file() else None,
-                for_php(custom),
+                of_php,
             ),
         },
         environment={**of_process, "TRIVET_NODES": str(len(environment.nodes))},
@@ -238,6 +243,7 @@ def _instance(
         beside=beside,
         hooks={hook: application.hooks[hook] for hook in contract.HOOKS if hook in application.hooks},
     )
+    return replace(made, nginx=cache.server(made.nginx, name), sites=cache.sites(made.sites)) if cached else made
 
 
 def _domain(given: _Given, application: Application) -> str:

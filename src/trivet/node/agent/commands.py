@@ -38,6 +38,7 @@ MODULES = {
     "rabbitmq": "services.rabbitmq.command",
     "files": "services.files.command",
     "web": "services.web.command",
+    "cache": "services.cache.command",
     "release": "services.application.command",
     "cron": "services.application.crons",
     "application": "services.application.shell",

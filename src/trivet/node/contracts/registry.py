@@ -9,6 +9,7 @@ from typing import Any
 from trivet.node.contracts import (
     application,
     backup,
+    cache,
     database,
     files,
     gateway,
@@ -23,6 +24,7 @@ from trivet.node.contracts.contract import FIRST_OUTGOING_PORT, Backend, Contrac
 
 CONTRACTS: tuple[Contract, ...] = (
     gateway.CONTRACT,
+    cache.CONTRACT,
     web.CONTRACT,
     application.CONTRACT,
     database.CONTRACT,

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import socket
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 LARGEST_ANSWER = 4 * 1024 * 1024
 OK = 200
@@ -22,6 +22,7 @@ class Response:
     status: int
     location: str
     body: bytes
+    headers: Mapping[str, str] = field(default_factory=dict, compare=False)
 
 
 def exchange(
@@ -45,9 +46,7 @@ def exchange(
         OSError: the connection failed, or an operation took too long.
         ValueError: what came is no HTTP response, is cut off, or does not end.
     """
-    sent = {**headers, "Content-Length": str(len(body))} if body or method != "GET" else headers
-    lines = [f"{method} {path} HTTP/1.0", *(f"{name}: {value}" for name, value in sent.items()), "", ""]
-    connection.sendall("\r\n".join(lines).encode("latin-1") + body)
+    connection.sendall(message(method, path, headers, body))
     received = bytearray()
     while not _complete(received) and (chunk := connection.recv(65536)):
         received += chunk
@@ -58,14 +57,22 @@ def exchange(
     return parse(bytes(received))
 
 
+def message(method: str, path: str, headers: Mapping[str, str], body: bytes = b"") -> bytes:
+    """A request as it is sent."""
+    sent = {**headers, "Content-Length": str(len(body))} if body or method != "GET" else headers
+    lines = [f"{method} {path} HTTP/1.0", *(f"{name}: {value}" for name, value in sent.items()), "", ""]
+    return "\r\n".join(lines).encode("latin-1") + body
+
+
 def _complete(received: bytearray) -> bool:
     """Whether everything has come that the server has announced; where it did not say, its end is not known yet."""
     head, separator, body = received.partition(b"\r\n\r\n")
-    length = _length(_fields(head)) if separator else None
+    length = _length(fields_of(head)) if separator else None
     return length is not None and len(body) >= length
 
 
-def _fields(head: bytes | bytearray) -> dict[str, str]:
+def fields_of(head: bytes | bytearray) -> dict[str, str]:
+    """The headers of a request or a response, by their names in lower case."""
     pairs = (line.partition(":") for line in head.decode("latin-1").split("\r\n")[1:])
     return {name.strip().lower(): value.strip() for name, _, value in pairs}
 
@@ -83,10 +90,10 @@ def parse(message: bytes) -> Response:
     """
     head, separator, body = message.partition(b"\r\n\r\n")
     version, _, rest = head.partition(b"\r\n")[0].decode("latin-1").partition(" ")
-    fields = _fields(head)
+    fields = fields_of(head)
     length = _length(fields)
     if not separator or not version.startswith("HTTP/") or not rest[:3].isdecimal():
         raise ValueError("the server closed the connection before its answer was complete")
     if length is not None and len(body) < length:
         raise ValueError("the server closed the connection before its answer was complete")
-    return Response(int(rest[:3]), fields.get("location", ""), body)
+    return Response(int(rest[:3]), fields.get("location", ""), body, fields)

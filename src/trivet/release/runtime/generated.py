@@ -42,13 +42,18 @@ def with_own_folders(
         custom: variables of the environment.
         parts: list of what its release is made of. An earlier Trivet kept no other sign of a Magento.
     """
-    if not is_magento(files / application.root.strip("/")) and not _has_magento(parts):
+    if not runs_magento(application, files, parts):
         return application
     shared = {mount.path: mount for mount in application.mounts if mount.source in SHARED}
     generated = {} if _on_demand(application, files, custom) else FOLDERS
     wanted = ((CONFIGURATION, SETTINGS, CONFIGURATION), *((path, GENERATED, at) for path, at in generated.items()))
     own = {path: Mount(path, source, path, shared[at].line) for path, source, at in wanted if at in shared}
     return replace(application, mounts=(*(item for item in application.mounts if item.path not in own), *own.values()))
+
+
+def runs_magento(application: Application, files: Path, parts: Path | None) -> bool:
+    """Whether an application is a Magento; the arguments are those of :func:`with_own_folders`."""
+    return is_magento(files / application.root.strip("/")) or _has_magento(parts)
 
 
 def is_magento(folder: Path) -> bool:

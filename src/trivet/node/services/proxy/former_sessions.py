@@ -23,7 +23,7 @@ from trivet.node.services.proxy.haproxy import (
     stat_command,
 )
 
-OF_REQUESTS = ("web", "search")
+OF_REQUESTS = ("web", "search", "cache", "purge")
 """Backends without ``on-marked-down shutdown-sessions``: a request may still be answered, and has a time limit."""
 _SESSION = re.compile(r"^(0x[0-9a-f]+): .* be=(\S+) srv=(\S+)", re.MULTILINE)
 

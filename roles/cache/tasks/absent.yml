@@ -1,0 +1,17 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+# A Varnish that this role has not set up is somebody else's.
+- name: Stop the page cache that the environment has no more
+  trivet.commerce.command:
+    script: |
+      set -e
+      test -e {{ __cache_relay_unit }} || exit 0
+      systemctl disable --quiet --now {{ __cache_units | join(' ') }}
+      rm -f /etc/trivet/pending-restart/cache {{ __cache_relay_unit }}
+      systemctl daemon-reload
+      echo changed
+  register: __cache_stopped
+  changed_when: "'changed' in __cache_stopped.stdout"
+  when:
+    - not cache_enabled | bool
+    - "'varnish' in ansible_facts['packages'] | default({})"

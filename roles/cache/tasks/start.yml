@@ -1,0 +1,14 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Start Varnish and the relay of its purges
+  trivet.commerce.unit:
+    name: "{{ __cache_units }}"
+    state: started
+    enabled: true
+  when: cache_enabled | bool
+
+- name: Wait until both answer
+  trivet.commerce.command:
+    argv: [trivet-agent, cache, status, --wait, "90"]
+  changed_when: false
+  when: cache_enabled | bool

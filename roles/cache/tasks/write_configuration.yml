@@ -1,0 +1,29 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Write the configuration of the page cache
+  trivet.commerce.files:
+    directories:
+      - {path: "{{ __cache_drop_in | dirname }}"}
+    files:
+      - {src: trivet.vcl.j2, dest: "{{ __cache_rules }}", validate: varnishd -j none -C -f %s}
+      - {src: varnish.conf.j2, dest: "{{ __cache_drop_in }}"}
+      - {src: trivet-purge.service.j2, dest: "{{ __cache_relay_unit }}"}
+    links:
+      # HAProxy logs each request already.
+      - {path: /etc/systemd/system/varnishncsa.service, target: /dev/null}
+    pending:
+      - {reload: varnish, path: "[.]vcl$"}
+      - {restart: cache, path: /varnish.service.d/}
+      - {reload: trivet-purge, path: /trivet-purge.service$}
+  register: __cache_files
+
+- name: Let systemd read the changed units of the page cache # noqa: no-handler
+  trivet.commerce.unit:
+    daemon_reload: true
+  when: __cache_files is changed
+
+- name: Have the page cache take the changes that wait
+  trivet.commerce.reload:
+    services:
+      - {name: varnish}
+      - {name: trivet-purge, verb: restart, files: ["{{ lookup('trivet.commerce.contract', 'agent_archive') }}"]}

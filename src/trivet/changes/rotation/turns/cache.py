@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The page cache in a node's turn. While it is drained the others copy the pages that they are asked for."""
+
+from __future__ import annotations
+
+from trivet.changes.rotation.turn import Turn
+from trivet.node.contracts.cache import BACKEND
+
+# No `used_in`: the HAProxy of a web node has no such backend, and the verdict after a turn waits for the others.
+TURN = Turn(drained_in=(BACKEND.name,))

@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How the page cache is broken."""
+
+from __future__ import annotations
+
+from trivet.chaos.faults.kinds import NO_FAILURE, Daemon, Faults
+from trivet.node.contracts.cache import RELAY_UNIT, VARNISH_UNIT
+
+FAULTS = Faults(
+    daemons=(
+        Daemon("varnish", "Varnish", f"{VARNISH_UNIT}.service", goal=NO_FAILURE, optional=True),
+        Daemon("purge-relay", "purge relay", f"{RELAY_UNIT}.service", goal=NO_FAILURE, optional=True),
+    )
+)

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Whether Varnish answers, and what its relay knows."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+from trivet.node.contracts.cache import CHECK_PAGE, PORT, RELAY_PORT
+from trivet.node.health.collector import Collect
+from trivet.node.health.config import NodeConfig
+from trivet.node.health.decode import decode
+from trivet.node.health.external import Deadline, NoAnswer, NotRunning, http_get
+from trivet.node.health.facts import ServiceFacts
+from trivet.node.services.cache.facts import CacheFacts
+
+
+def collect(config: NodeConfig, deadline: Deadline) -> CacheFacts:
+    """Gather the facts of the page cache on this node."""
+    facts: CacheFacts
+    try:
+        facts = decode(CacheFacts, json.loads(http_get(config.address, RELAY_PORT.default, "/", deadline).body))
+    except NoAnswer as problem:
+        facts = CacheFacts(relay=ServiceFacts(error=str(problem), down=isinstance(problem, NotRunning)))
+    try:
+        http_get(config.address, PORT.default, f"/{CHECK_PAGE.default}", deadline)
+    except NoAnswer as problem:
+        return replace(facts, error=str(problem), down=isinstance(problem, NotRunning))
+    return facts
+
+
+COLLECT = Collect(facts=CacheFacts, full=collect, members_only=True)

@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A Varnish or a relay that does not run, or does not answer."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from trivet.node.common.repair import Repair, Up
+from trivet.node.common.symptom import Symptom, View, hung, stopped
+from trivet.node.contracts.cache import BACKEND, ENABLED, RELAY_UNIT, VARNISH_UNIT
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.cache.facts import CacheFacts
+
+
+def symptoms(view: View) -> Iterator[Symptom]:
+    """What is wrong with this node's page cache."""
+    if not view.config.terms[ENABLED]:
+        return
+    cache = view.own.of(CacheFacts)
+    yield from stopped(view, "cache", (VARNISH_UNIT, RELAY_UNIT))
+    for unit, error in ((VARNISH_UNIT, cache.error), (RELAY_UNIT, cache.relay.error)):
+        # Nothing is lost with either: the web servers stand in.
+        yield from hung(view, "cache", (unit,), error, lambda _facts: True)
+
+
+def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:
+    return up.misses(config.name, BACKEND.name) + up.misses("own", "purge")
+
+
+REPAIR = Repair(symptoms=symptoms, unserved=_unserved)

@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A real Magento behind the page cache.
+
+TRIVET_EDGE_LAB names a lab of three nodes with ``cache_enabled``, whose Magento has Luma and a simple product. The tests
+add customers and change that product. TRIVET_EDGE_SECONDS says how long customers try to see one another's pages.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import random
+import re
+import time
+import uuid
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from http.client import HTTPSConnection
+from pathlib import Path
+from urllib.parse import urlencode
+
+import pytest
+
+from tests.failures.commands import healthy, on, trivet
+from tests.templates.edge import UNVERIFIED, Answer, load, until
+from trivet.api import load_environment, measured
+from trivet.node.services.cache.relay import REPEAT_SECONDS
+
+LAB = os.environ.get("TRIVET_EDGE_LAB", "")
+SECONDS = float(os.environ.get("TRIVET_EDGE_SECONDS", "3600"))
+RATE = 2.0
+PRICES = ["19.11", "17.22", "15.33", "13.44"]
+"""By customer group; guests are the first."""
+RUN = uuid.uuid4().hex[:8]
+CUSTOMERS = {f"{name}{RUN}": group for name, group in (("anna", 1), ("bert", 1), ("cleo", 2), ("dora", 3))}
+PASSWORD = f"A1-{uuid.uuid4().hex}"
+
+pytestmark = pytest.mark.skipif(not LAB, reason="TRIVET_EDGE_LAB names no lab with a Magento")
+
+
+class Magento:
+    """The lab's shop, and its product."""
+
+    def __init__(self) -> None:
+        self.environment = load_environment(LAB)
+        wanted = json.dumps({"customers": CUSTOMERS, "prices": PRICES, "password": PASSWORD})
+        product = json.loads(self.php("prepare", wanted).splitlines()[-1])
+        self.path, self.tag = product["path"], f"cat_p_{product['id']}"
+
+    def php(self, *words: str) -> str:
+        code = Path(__file__).with_name("magento.php").read_text(encoding="utf-8").removeprefix("<?php")
+        return trivet("ssh", LAB, "--", "php", "-r", code, *words).stdout
+
+    def get(self, target: str, gateway: int = 0, cookies: dict[str, str] | None = None, form: str = "") -> Answer:
+        """Ask as a browser, whose cookies are brought up to date."""
+        cookies = {} if cookies is None else cookies
+        headers = {"Host": self.environment.domain, "Cookie": "; ".join(map("=".join, cookies.items()))}
+        headers |= {"Content-Type": "application/x-www-form-urlencoded"} if form else {}
+        address = self.environment.gateways[gateway % 3]
+        with closing(HTTPSConnection(address, context=UNVERIFIED, timeout=120)) as connection:
+            connection.request("POST" if form else "GET", target, form or None, headers)
+            answer = connection.getresponse()
+            for cookie in answer.headers.get_all("Set-Cookie", []):
+                name, _, cookies[name] = cookie.partition(";")[0].partition("=")
+                if cookies[name] == "deleted":
+                    del cookies[name]
+            return Answer(answer.status, answer.headers, answer.read().decode())
+
+    def keep(self) -> None:
+        until(lambda: {self.get(self.path, gateway).found for gateway in range(3)} == {"HIT"})
+
+    def save_and_read(self) -> float:
+        """Seconds from the end of a save until every gateway address has stopped showing the old page."""
+        self.keep()
+        self.php("save", title := uuid.uuid4().hex)
+        saved, old = time.monotonic(), 0.0
+        while not all(title in self.get(self.path, gateway).text for gateway in range(3)):
+            assert (old := time.monotonic() - saved) < REPEAT_SECONDS[-1]
+            time.sleep(0.1)
+        return round(old, 1)
+
+
+@pytest.fixture(scope="module")
+def shop() -> Magento:
+    return Magento()
+
+
+def test_pages_are_kept_whole_and_magento_purges_them(shop: Magento) -> None:
+    shop.keep()
+    page = shop.get(shop.path)
+    assert 'class="navigation"' in page.text and "<esi:" not in page.text and "Set-Cookie" not in page.headers
+    graphql = "/graphql?" + urlencode({"query": "{categoryList{id name}}"})
+    until(lambda: (answer := shop.get(graphql)).found == "HIT" and "categoryList" in answer.text)
+    print("seconds of an old page:", [shop.save_and_read() for _ in range(3)])
+
+
+def test_no_customer_sees_the_page_of_another(shop: Magento) -> None:
+    def visit(name: str) -> Counter[str | None]:
+        cookies, found = {"form_key": RUN * 2}, Counter[str | None]()
+        if name in CUSTOMERS:
+            form = {**cookies, "login[username]": f"{name}@example.com", "login[password]": PASSWORD}
+            shop.get("/customer/account/loginPost/", 0, cookies, urlencode(form))
+            assert name in shop.get("/customer/account/", 1, cookies).text
+        end = time.monotonic() + SECONDS
+        while time.monotonic() < end:
+            # A new address now and then, so that each of them is the first at times.
+            target, gateway = f"{shop.path}?round={time.monotonic() // 10}", random.randrange(3)
+            if random.random() < 0.05:
+                shop.get(target, gateway, {key: value for key, value in cookies.items() if key != "X-Magento-Vary"})
+            if name in CUSTOMERS and random.random() < 0.01:
+                own = shop.get("/customer/section/load/?sections=customer", gateway, cookies).text
+                assert [other for other in CUSTOMERS if other in own] == [name]
+            page = shop.get(target, gateway, cookies)
+            price = re.findall(r'data-price-amount="([\d.]+)"\s+data-price-type="finalPrice"', page.text)[0]
+            assert price == PRICES[CUSTOMERS.get(name, 0)]
+            assert page.found == "UNCACHEABLE" or not any(other in page.text for other in CUSTOMERS)
+            found[page.found] += 1
+            time.sleep(0.05)
+        return found
+
+    with ThreadPoolExecutor(len(CUSTOMERS) + 1) as pool:
+        seen = list(pool.map(visit, [*CUSTOMERS, "guest"]))
+    print(sum(seen, Counter()))
+    assert all(found["HIT"] > found["MISS"] for found in seen)
+
+
+def test_the_commands_tell_and_purge(shop: Magento) -> None:
+    def said(verb: str, *words: str) -> str:
+        return trivet("cache", verb, LAB, *words).stdout
+
+    assert shop.tag in json.loads(said("why", shop.path, "--json"))["tags"]
+    assert "not kept: cache_uncached_paths has /checkout/" in said("why", "/checkout/cart/")
+    shop.keep()
+    assert all(json.loads(said("purge", shop.path, "--json"))["purged"].values())
+    assert shop.get(shop.path).found == "MISS"
+    assert sum(node["hits"] for node in json.loads(said("status", "--json"))) > 0
+
+
+def test_kept_pages_outlast_all_web_servers(shop: Magento) -> None:
+    shop.keep()
+    names = [node.name for node in shop.environment.nodes]
+    with load(lambda number: shop.get(shop.path, number), customers=1):
+        try:
+            for name in names:
+                on(name, "trivet-agent pause --owner test --expires 120 && systemctl stop nginx")
+            trivet("cache", "purge", LAB, "--all")
+            time.sleep(5)
+            page = shop.get(shop.path)
+            assert page.found == "STALE" and 'class="navigation"' in page.text
+            assert shop.get("/checkout/cart/").status == 503
+        finally:
+            for name in names:
+                on(name, "systemctl start nginx && trivet-agent resume")
+    until(lambda: healthy(LAB))
+
+
+@pytest.mark.parametrize("change", ["redeploy", "restart"])
+def test_a_change_fails_no_request(shop: Magento, change: str) -> None:
+    shop.keep()
+    report, _ = measured(shop.environment, RATE, lambda _listener: trivet(change, LAB, "--yes", timeout=1800))
+    print(f"{report.total.requests} requests, {report.orders.acknowledged} orders")
+    assert report.total.failures == 0, report.failures
+    shop.save_and_read()

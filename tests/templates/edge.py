@@ -1,0 +1,322 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Three nodes that have nothing but their edge: HAProxy, Varnish, lego and the agent, with the files of the roles.
+
+Each node has a network and a copy of a Debian root of its own. The thread of the tests is on their switch, from which
+no way leads out. A stand-in for the shop answers in the place of each nginx.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import gzip
+import http.client
+import json
+import os
+import re
+import signal
+import ssl
+import subprocess
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, closing, contextmanager
+from dataclasses import dataclass
+from email.message import Message
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from socketserver import TCPServer
+from typing import Any
+
+from tests.templates.conftest import FACTS, ROOT, Environment
+from tests.templates.daemons import Daemons
+from tests.templates.test_daemons import CERTIFICATE
+from trivet.node.agent.archive import build
+from trivet.node.contracts.debian import RELEASES
+from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.services.proxy.haproxy import Runtime, parse_stat, stat_command
+
+PACKAGES = ("haproxy", "openssl", "varnish", "varnish-modules", "lego", "pebble", "python3")
+RELEASE = RELEASES[os.environ.get("TRIVET_EDGE_RELEASE", "trixie")]
+CLIENT, OTHER_CLIENT, DOMAIN = "192.0.2.1", "192.0.2.2", "shop.example"
+NEW_NETWORK = 0x40000000
+LIBC = ctypes.CDLL(None)
+UNVERIFIED = ssl._create_unverified_context()
+MACHINE = """set -e
+mount -t tmpfs tmpfs "$1"; cd "$1"; mkdir upper work root
+mount -t overlay overlay -o "lowerdir=$0,upperdir=upper,workdir=work" root
+mkdir -p root/srv/shared root/run/haproxy
+mount --bind ../shared root/srv/shared; mount --rbind /dev root/dev; mount -t proc proc root/proc
+echo ready; cat; exit
+"""
+
+
+def until(condition: Callable[[], object], seconds: float = 20) -> None:
+    """Wait for something; as long as a busy machine may need."""
+    end = time.monotonic() + seconds
+    while not condition():
+        assert time.monotonic() < end, f"not within {seconds} s"
+        time.sleep(0.1)
+
+
+@contextmanager
+def network(of_process: int | None = None) -> Iterator[None]:
+    """Have this thread in the network of a process, or in a new one."""
+    with Path("/proc/thread-self/ns/net").open() as former:
+        if of_process is None:
+            assert LIBC.unshare(NEW_NETWORK) == 0
+        else:
+            with Path(f"/proc/{of_process}/ns/net").open() as wanted:
+                assert LIBC.setns(wanted.fileno(), NEW_NETWORK) == 0
+        try:
+            yield
+        finally:
+            assert LIBC.setns(former.fileno(), NEW_NETWORK) == 0
+
+
+def ip(*commands: str) -> None:
+    subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+
+
+@dataclass
+class Page:
+    """What the shop answers."""
+
+    text: str = ""
+    headers: Sequence[tuple[str, str]] = ()
+    status: int = 200
+
+
+@dataclass
+class Answer:
+    """What a customer gets."""
+
+    status: int
+    headers: Message
+    text: str
+
+    @property
+    def found(self) -> str | None:
+        return self.headers["X-Magento-Cache-Debug"]
+
+
+class Shop:
+    """Pages by their paths. Any other path answers with the headers of its request."""
+
+    def __init__(self) -> None:
+        self.pages: dict[str, Callable[[Message], Page]] = {}
+        self.asked: list[str] = []
+        self.is_up = True
+
+    def made(self, beginning: str) -> int:
+        return sum(target.startswith(beginning) for target in self.asked)
+
+    def serve(self, address: str) -> ThreadingHTTPServer:
+        shop = self
+
+        class Server(ThreadingHTTPServer):
+            request_queue_size = 128
+            server_bind = TCPServer.server_bind
+
+            def handle_error(self, *_arguments: object) -> None:
+                """A health check does not wait for the end."""
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                if not shop.is_up:
+                    return
+                shop.asked.append(self.path)
+                page = shop.pages.get(self.path.partition("?")[0], _echo)(self.headers)
+                body = page.text.encode()
+                self.send_response_only(page.status)
+                if "gzip" in self.headers.get("Accept-Encoding", ""):
+                    body = gzip.compress(body)
+                    self.send_header("Content-Encoding", "gzip")
+                for header in (*page.headers, ("Content-Type", "text/html"), ("Content-Length", str(len(body)))):
+                    self.send_header(*header)
+                self.end_headers()
+                self.wfile.write(body)
+
+            do_POST = do_PURGE = do_GET
+
+        server = Server((address, NGINX_PORT.default), Handler)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        return server
+
+
+def _echo(headers: Message) -> Page:
+    return Page(json.dumps({name.lower(): ", ".join(headers.get_all(name, [])) for name in headers}))
+
+
+def ask(connection: http.client.HTTPConnection, method: str, target: str, headers: Mapping[str, str]) -> Answer:
+    with closing(connection):
+        connection.request(method, target, headers={"Host": DOMAIN, **headers})
+        answer = connection.getresponse()
+        return Answer(answer.status, answer.headers, answer.read().decode())
+
+
+class Node:
+    """One of the three. All that runs on it ends with the process of the tests."""
+
+    def __init__(self, environment: Environment, name: str, debian: Path, folder: Path) -> None:
+        self.name, self.address, self._environment = name, environment.address(name), environment
+        self._folder = folder / name
+        self._folder.mkdir()
+        words = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", MACHINE]
+        self._machine = subprocess.Popen([*words, debian, self._folder], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        assert self._machine.stdout and self._machine.stdout.readline() == b"ready\n"
+        self.process = self._machine.pid
+        self.root = Path(f"/proc/{self.process}/root{self._folder}/root")
+        self._running: dict[str, subprocess.Popen[bytes]] = {}
+        ip(f"link add {name} type veth peer name eth0 netns {self.process}", f"link set {name} master switch up")
+        with network(self.process):
+            ip(
+                "link set lo up",
+                "link set eth0 up",
+                f"address add {self.address}/24 dev eth0",
+                "route add default dev eth0",
+            )
+
+    def close(self) -> None:
+        for name in list(self._running):
+            self.kill(name)
+        self._machine.communicate()
+
+    def write(self, name: str, content: str | bytes, mode: int = 0o644) -> None:
+        path = self.root / name.lstrip("/")
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content.encode() if isinstance(content, str) else content)
+        path.chmod(mode)
+
+    def configure(self, role: str, **variables: Any) -> None:
+        """Write the files of a role."""
+        given = {"base_debian_release": RELEASE.name, "trivet_domains": [DOMAIN], "haproxy_maxconn": 200, **variables}
+        for file in self._environment.written(role, self.name, **given).values():
+            self.write(file.dest, file.content, int(file.mode, 8))
+
+    def _inside(self, *words: str) -> list[str]:
+        spaces = [f"--target={self.process}", "--net", "--mount", f"--pid=/proc/{self.process}/ns/pid_for_children"]
+        bare = ["env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin"]
+        return ["nsenter", *spaces, "chroot", f"{self._folder}/root", *bare, *words]
+
+    def run(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(self._inside(*words), capture_output=True, text=True, timeout=300, check=False)
+
+    def agent(self, *words: str) -> dict[str, Any]:
+        done = self.run("trivet-agent", *words)
+        assert done.stdout, done.stderr
+        return dict(json.loads(done.stdout))
+
+    def start(self, name: str, command: str = "") -> None:
+        """Start a command, by default that of the unit of this name."""
+        if not command:
+            unit = self.root / f"etc/systemd/system/{name}.service"
+            text = (unit if unit.exists() else Path(f"{unit}.d/trivet.conf")).read_text().replace("\\\n", "")
+            command = re.findall(r"(?m)^ExecStart=(.+)", text)[0]
+        with self._folder.with_suffix(f".{name}.log").open("a") as log:
+            words = self._inside("sh", "-c", f"exec {command}")
+            self._running[name] = subprocess.Popen(
+                words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
+            )
+
+    def start_proxy(self) -> None:
+        self.start("haproxy", "haproxy -db -f /etc/haproxy/haproxy.cfg")
+
+    def send(self, name: str, number: signal.Signals) -> None:
+        os.killpg(self._running[name].pid, number)
+
+    def kill(self, name: str) -> None:
+        self.send(name, signal.SIGKILL)
+        self._running.pop(name).wait()
+
+    def proxy(self, command: str) -> str:
+        folder = os.open(self.root / "run/haproxy", os.O_RDONLY)
+        try:
+            # The whole path is too long for a socket.
+            return Runtime(Path(f"/proc/self/fd/{folder}/admin.sock")).ask(command)
+        finally:
+            os.close(folder)
+
+    def uses(self, backend: str) -> int:
+        """How many servers have passed the checks of its HAProxy."""
+        try:
+            return sum(server.status == "UP" for server in parse_stat(self.proxy(stat_command(backend))))
+        except RuntimeError:
+            return 0
+
+    def get(
+        self,
+        target: str,
+        headers: Mapping[str, str] | None = None,
+        *,
+        method: str = "GET",
+        tls: bool = False,
+        source: str = CLIENT,
+    ) -> Answer:
+        """Ask as a customer."""
+        options: dict[str, Any] = {"timeout": 60, "source_address": (source, 0)}
+        if tls:
+            connection = http.client.HTTPSConnection(self.address, context=UNVERIFIED, **options)
+            return ask(connection, method, target, headers or {})
+        return ask(http.client.HTTPConnection(self.address, **options), method, target, headers or {})
+
+
+@contextmanager
+def edge(folder: Path, shop: Shop, roles: Sequence[str], count: int = 3, **variables: Any) -> Iterator[list[Node]]:
+    """Nodes with the files of some roles, whose HAProxy runs."""
+    debian = Daemons(RELEASE.name, PACKAGES)
+    with debian.locked():
+        debian.ensure()
+    facts = {**FACTS, "distribution_major_version": RELEASE.version}
+    environment = Environment("production" if count > 1 else "integration", folder / "inventory", facts)
+    (folder / "shared").mkdir()
+    with network(), ExitStack() as stack:
+        ip("link set lo up", "link add switch address 02:00:00:00:00:01 type bridge", "link set switch up")
+        ip(
+            *(f"address add {address}/24 dev switch" for address in (CLIENT, OTHER_CLIENT)),
+            "route add default dev switch",
+        )
+        nodes = [
+            stack.enter_context(closing(Node(environment, name, debian.root, folder))) for name in environment.nodes
+        ]
+        archive = build(ROOT / "src/trivet")
+        for node in nodes:
+            for role in ("haproxy", *roles):
+                node.configure(role, **variables)
+            node.write("/usr/local/lib/trivet/agent.pyz", archive)
+            node.run("sh", "-c", CERTIFICATE).check_returncode()
+            with network(node.process):
+                stack.callback(stack.enter_context(shop.serve(node.address)).shutdown)
+        for node in nodes:
+            node.start_proxy()
+        until(lambda: all(node.uses("web") == count for node in nodes))
+        yield nodes
+
+
+@contextmanager
+def load(request: Callable[[int], Answer], customers: int = 4) -> Iterator[None]:
+    """Customers ask meanwhile, each up to 50 times a second. None of them may fail."""
+    results: list[object] = []
+    over = threading.Event()
+
+    def go_on() -> None:
+        while not over.wait(0.02):
+            try:
+                results.append(request(len(results)).status)
+            except (OSError, http.client.HTTPException) as problem:
+                results.append(repr(problem))
+
+    threads = [threading.Thread(target=go_on) for _ in range(customers)]
+    for thread in threads:
+        thread.start()
+    try:
+        until(lambda: len(results) > 20)
+        yield
+        enough = len(results) + 100
+        until(lambda: len(results) > enough)
+    finally:
+        over.set()
+        for thread in threads:
+            thread.join()
+    print(f"{len(results)} requests")
+    assert set(results) == {200}, Counter(results)

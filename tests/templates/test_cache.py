@@ -1,0 +1,214 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the page cache keeps, and for whom: by real HAProxies, Varnishes and relays. Failures are in tests/edge."""
+
+from __future__ import annotations
+
+import json
+import threading
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from email.message import Message
+from http.client import HTTPConnection
+
+import pytest
+
+from tests.templates.caches import PUBLIC, caches, kept, purge, tagged, varnish
+from tests.templates.edge import CLIENT, DOMAIN, Node, Page, Shop, ask, until
+from trivet.node.contracts.cache import PORT, RELAY_PORT
+from trivet.node.services.application.instance import Instance
+from trivet.node.services.cache.keys import of_path
+
+pytestmark = pytest.mark.xdist_group("cache")
+shop = Shop()
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
+    with caches(tmp_path_factory.mktemp("cache"), shop) as found:
+        yield found
+
+
+def shows(nodes: list[Node], target: str, text: str) -> None:
+    until(lambda: {varnish(node, target).text for node in nodes} == {text})
+
+
+def test_a_kept_page_tells_no_session_and_no_tags(nodes: list[Node]) -> None:
+    shop.pages["/plain"] = lambda _: tagged("plain", ",".join(f"cat_p_{number}" for number in range(5000)))
+    until(lambda: nodes[0].get("/plain").found == "HIT")
+    answer = nodes[1].get("/plain")
+    assert answer.text == "plain" and "no-store" in answer.headers["Cache-Control"]
+    assert [name for name in answer.headers if name.startswith(("x-trivet", "xkey", "x-magento-tags", "set-"))] == []
+    shop.pages["/plain"] = lambda _: tagged("new", "cat_p_1")
+    purge(nodes[2], *(f"cat_p_{number}" for number in range(4999, 5300)))
+    shows(nodes, "/plain", "new")
+
+
+def test_the_application_knows_the_customer_and_nothing_that_he_made_up(nodes: list[Node]) -> None:
+    made_up = dict.fromkeys(("X-Trivet-Peer", "X-Trivet-Client", "X-Forwarded-For", "X-Original-URL"), "any")
+    cookie = "cart=" + "x" * 30_000
+    answer = nodes[0].get("/echo", {**made_up, "Connection": "X-Forwarded-Proto", "Cookie": cookie}, tls=True)
+    seen = json.loads(answer.text)
+    assert (seen["x-forwarded-for"], seen["x-forwarded-proto"], seen["cookie"]) == (CLIENT, "https", cookie)
+    assert answer.found == "UNCACHEABLE" and "any" not in seen.values() and "x-trivet" not in answer.text
+
+
+@pytest.mark.parametrize(
+    ("path", "page", "headers", "rule"),
+    [
+        ("/silent", Page(), {}, "does not say"),
+        ("/browser", Page("", [("Cache-Control", "max-age=60")]), {}, "does not say"),
+        ("/private", tagged("", "a", ("Cache-Control", "Private")), {}, "Private"),
+        ("/cookie", Page("", [PUBLIC, ("Set-Cookie", "a=b")]), {}, "sets a cookie"),
+        ("/moved", Page("", [PUBLIC], 302), {}, "302"),
+        ("/broken", Page("", [PUBLIC], 500), {}, "500"),
+        ("/customer/account", tagged("", "a"), {}, "cache_uncached_paths"),
+        ("/login", tagged("", "a"), {"Authorization": "Bearer a", "X-Magento-Cache-Id": "1"}, "Authorization"),
+        ("/next", tagged("", "a", ("X-Trivet-Instance", "next")), {}, "another release"),
+    ],
+)
+def test_what_is_not_for_all_is_not_kept(
+    nodes: list[Node], path: str, page: Page, headers: dict[str, str], rule: str
+) -> None:
+    shop.pages[path] = lambda _: page
+    answers = [nodes[0].get(path, headers) for _ in range(3)]
+    assert shop.made(path) == 3 and {answer.status for answer in answers} == {page.status}
+    assert answers[-1].headers["Set-Cookie"] == dict(page.headers).get("Set-Cookie")
+    until(lambda: rule in varnish(nodes[0], path, headers).headers["X-Trivet-Rule"])
+
+
+def test_nobody_gets_the_page_of_another_group(nodes: list[Node]) -> None:
+    def by_session(headers: Message) -> Page:
+        if "session=dealer" in headers.get("Cookie", ""):
+            return tagged("dealer", "a", ("Set-Cookie", "X-Magento-Vary=d1; path=/"))
+        return tagged("guest", "a")
+
+    shop.pages["/prices"] = by_session
+    dealer = {"Cookie": "session=dealer; X-Magento-Vary=d1"}
+    first_visitors = [
+        "session=dealer",
+        "session=dealer; X-Magento-Vary=",
+        "session=dealer; aX-Magento-Vary=d1",
+        "session=dealer; X-Magento-Vary=; X-Magento-Vary=d1",
+        "X-Magento-Vary=d1",
+    ]
+    for number, cookie in enumerate(first_visitors):
+        target = f"/prices?{number}"
+        assert varnish(nodes[0], target, {"Cookie": cookie}).found == "UNCACHEABLE"
+        kept(nodes, target)
+        kept(nodes, target, dealer)
+        assert {(node.get(target).text, node.get(target, dealer).text) for node in nodes} == {("guest", "dealer")}
+
+
+def test_graphql_is_kept_apart_by_store_and_token(nodes: list[Node]) -> None:
+    shop.pages["/graphql"] = lambda got: tagged(
+        f"{got['Store']} {got['Authorization']}", "a", ("X-Magento-Cache-Id", "7")
+    )
+    for more in ({}, {"Store": "de"}, {"Authorization": "Bearer a"}, {"Authorization": "Bearer b"}):
+        headers = {"X-Magento-Cache-Id": "7", **more}
+        kept(nodes, "/graphql?query=q", headers)
+        assert nodes[0].get("/graphql?query=q", headers).text == f"{more.get('Store')} {more.get('Authorization')}"
+    assert nodes[0].get("/graphql?query=q", {"X-Magento-Cache-Id": "8"}).found == "UNCACHEABLE"
+
+
+def test_a_campaign_makes_no_other_page(nodes: list[Node]) -> None:
+    shop.pages["/sale"] = lambda _: tagged("sale", "a")
+    kept(nodes, "/sale?utm_source=a&p=2&gclid=1&not_gclid=3")
+    shop.pages["/sale"] = lambda _: tagged("another", "a")
+    assert "/sale?p=2&not_gclid=3" in shop.asked
+    until(lambda: nodes[0].get("/sale?not_gclid=3&p=2&fbclid=").text != "another")
+    assert nodes[0].get("/sale?p=2&not_gclid=3", tls=True).text == "another"
+    assert nodes[0].get("/sale?p=2&not_gclid=3", {"Host": "other.example"}).text == "another"
+    shop.pages["/apex"] = lambda _: Page("", [("Location", "https://www.shop.example/apex")], 301)
+    assert nodes[0].get("/apex?gclid=1").headers["Location"] == "https://www.shop.example/apex?gclid=1"
+
+
+def test_a_part_is_purged_without_its_page_also_in_a_copy(nodes: list[Node]) -> None:
+    parts = f'<esi:include src="http://{DOMAIN}/menu" /><esi:include src="/failing" />'
+    shop.pages["/whole"] = lambda _: tagged(f"[{parts}]", "whole")
+    shop.pages["/menu"] = lambda _: tagged("old", "menu")
+    shop.pages["/failing"] = lambda _: Page("an error", status=500)
+    kept(nodes, "/whole")
+    shows(nodes, "/whole", "[old]")
+    shop.pages["/whole"] = shop.pages["/menu"] = lambda _: tagged("new", "menu")
+    purge(nodes[0], "menu", "who")
+    shows(nodes, "/whole", "[new]")
+
+
+def test_a_page_that_was_in_the_making_does_not_stay(nodes: list[Node]) -> None:
+    begun, saved = threading.Event(), threading.Event()
+
+    def slowly(_headers: Message) -> Page:
+        begun.set()
+        saved.wait(60)
+        return tagged("old", "slow")
+
+    shop.pages["/slow"] = slowly
+    with ThreadPoolExecutor() as pool:
+        first = pool.submit(varnish, nodes[0], "/slow")
+        assert begun.wait(60)
+        shop.pages["/slow"] = lambda _: tagged("new", "slow")
+        purge(nodes[1], "slow")
+        saved.set()
+    assert first.result().text == "old"
+    shows(nodes, "/slow", "new")
+
+
+def test_a_purged_page_stands_in_for_an_error(nodes: list[Node]) -> None:
+    shop.pages["/fragile"] = lambda _: tagged("good", "fragile")
+    kept(nodes, "/fragile")
+    shop.pages["/fragile"] = lambda _: Page("bad", status=500)
+    purge(nodes[0], "fragile")
+    for _ in range(3):
+        until(lambda: (answer := nodes[0].get("/fragile")).found == "STALE" and answer.text == "good")
+    shop.pages["/fragile"] = lambda _: Page("closed", [("X-Trivet-Instance", "any")], 503)
+    assert nodes[0].get("/fragile").text == "closed"
+
+
+def test_only_the_relay_gives_orders_and_it_refuses_nonsense(nodes: list[Node]) -> None:
+    shop.pages["/stays"] = lambda _: tagged("old", "stays")
+    kept(nodes, "/stays")
+    shop.pages["/stays"] = lambda _: tagged("new", "stays")
+    order = {"Keys": "stays", "X-Magento-Tags-Pattern": ".*"}
+    nodes[0].get("/", order, method="PURGE")
+    ask(HTTPConnection(nodes[0].address, PORT.default), "PURGE", "/", order)
+    for method, headers in (("PURGE", {}), ("PURGE", {"Keys": "stays,\x01"}), ("PULL", {"Run": "", "Number": "x"})):
+        assert ask(HTTPConnection(nodes[0].address, RELAY_PORT.default), method, "/", headers).status == 400
+    shows(nodes, "/stays", "old")
+
+
+def test_the_agent_tells_of_a_page_and_purges_its_path(nodes: list[Node]) -> None:
+    shop.pages["/a,b"] = lambda _: tagged("old", "one,two")
+    url = f"http://{DOMAIN}/a,b?p=2"
+    assert nodes[0].agent("cache", "look", url)["left_seconds"] is None and not shop.made("/a,b")
+    kept(nodes, "/a,b?p=2")
+    page = nodes[2].agent("cache", "look", url)
+    assert page["tags"] == ["one", "two"] and 86000 < page["left_seconds"] <= 86400
+    shop.pages["/a,b"] = lambda _: tagged("new", "")
+    assert "purged" in nodes[1].agent("cache", "purge", "--", of_path(DOMAIN, "/a,b"))
+    shows(nodes, "/a,b?p=2", "new")
+    assert nodes[0].agent("cache", "look", url)["left_seconds"] <= 60, "without tags"
+    status = nodes[0].agent("cache", "status", "--wait", "60")
+    assert status["hits"] > 0 and status["memory_mib"] == 160
+
+
+def test_a_release_has_pages_of_its_own_and_a_rollback_finds_them(nodes: list[Node]) -> None:
+    def serve(number: int, text: str) -> None:
+        name = f"shop-0123456789ab-{number:08}"
+        shop.pages["/home"] = lambda _: tagged(text, "home", ("X-Trivet-Instance", name))
+        described = Instance(name, name[:-9], "shop", "shop", "", "/", DOMAIN, "")
+        for node in nodes:
+            node.write(f"/etc/trivet/application/{name}/instance.json", json.dumps(described.to_dict()))
+            node.run("ln", "-sfn", name, "/etc/trivet/application/current")
+        until(lambda: {varnish(node, "/home").headers["X-Trivet-Instances"] for node in nodes} == {name})
+
+    try:
+        for number, text, shown in ((1, "first", "first"), (2, "second", "second"), (1, "again", "first")):
+            serve(number, text)
+            shows(nodes, "/home", shown)
+        shop.pages["/earlier"] = lambda _: tagged("of a release that sends no purges", "a")
+        assert nodes[0].get("/earlier").found == "UNCACHEABLE"
+        purge(nodes[0], pattern=".*")
+        shows(nodes, "/home", "again")
+    finally:
+        for node in nodes:
+            node.run("rm", "/etc/trivet/application/current")
