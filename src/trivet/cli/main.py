@@ -22,6 +22,7 @@ from trivet.cli import (
     activity,
     backup,
     build,
+    cache,
     change,
     chaos,
     clean,
@@ -94,6 +95,7 @@ app.command(name="ssh")(inside.ssh)
 app.command(name="logs")(inside.logs)
 app.command(name="relationships")(inside.relationships)
 app.add_typer(cron.app, name="cron")
+app.add_typer(cache.app, name="cache")
 app.add_typer(mail.app, name="mail")
 app.add_typer(db.app, name="db")
 app.add_typer(mount.app, name="mount")
@@ -121,7 +123,7 @@ PANELS = {
     "The application": (
         *("project", "build", "deploy", "rollback", "redeploy", "releases", "branch", "environment", "activity"),
         "grid",
-        *("ssh", "logs", "relationships", "variable", "cron", "mail"),
+        *("ssh", "logs", "relationships", "variable", "cron", "cache", "mail"),
     ),
     "Data and backups": ("backup", "restore", "sync", "db", "mount", "magento"),
     "Repair": ("recover", "agent", "clean", "exclusive"),
