@@ -29,7 +29,7 @@
       loop_control:
         loop_var: site_role
       vars:
-        trivet_service_roles: [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, gateway, backup]
+        trivet_service_roles: [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, gateway, acme, backup]
 
     - name: Check the input of the application's role
       ansible.builtin.include_role:
@@ -54,6 +54,7 @@
           + ((mesh_enabled | bool) | ternary(mesh_packages, []))
           + ((rabbitmq_enabled | bool) | ternary(rabbitmq_packages, []))
           + ((cache_enabled | bool) | ternary(cache_packages, []))
+          + ((acme_enabled | bool) | ternary(acme_packages, []))
           + ((backup_enabled | bool) | ternary(backup_packages, []))) | unique | sort }}
     base_package_files_of_roles: "{{ search_package_files }}"
   # The arguments of every role were checked with its input: rolespec_validate would do it a second time.
@@ -150,6 +151,12 @@
         name: trivet.commerce.gateway
         rolespec_validate: false
       tags: gateway
+
+    - name: Bring the certificate to what the inventory says
+      ansible.builtin.import_role:
+        name: trivet.commerce.acme
+        rolespec_validate: false
+      tags: acme
 
     - name: Bring the application to what the inventory says
       ansible.builtin.include_role:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A real Magento behind the page cache.
 
-TRIVET_EDGE_LAB names a lab of three nodes with ``cache_enabled``, whose Magento has Luma and a simple product. The tests
+TRIVET_EDGE_LAB names a three-node lab with ``cache_enabled``, whose Magento has Luma and a simple product. The tests
 add customers and change that product. TRIVET_EDGE_SECONDS says how long customers try to see one another's pages.
 """
 
@@ -76,7 +76,8 @@ class Magento:
         self.php("save", title := uuid.uuid4().hex)
         saved, old = time.monotonic(), 0.0
         while not all(title in self.get(self.path, gateway).text for gateway in range(3)):
-            assert (old := time.monotonic() - saved) < REPEAT_SECONDS[-1]
+            old = time.monotonic() - saved
+            assert old < REPEAT_SECONDS[-1]
             time.sleep(0.1)
         return round(old, 1)
 

@@ -922,6 +922,7 @@ MOVED: dict[str, Any] = {
     "php_fpm_version": "8.4",
     "backup_enabled": True,
     "mesh_enabled": True,
+    "acme_enabled": True,
     "cache_enabled": True,
 }
 # 9200 and 5672 are also where the local HAProxy has search and RabbitMQ, which is fixed.

@@ -10,7 +10,7 @@ from trivet.node.contracts.registry import settings_of, terms_of
 from trivet.paths import collection_root
 
 OF_A_SECOND_MACHINE = {"backup_enabled"}
-OF_THE_EDGE = {"cache_enabled"}
+OF_THE_EDGE = {"acme_enabled", "cache_enabled"}
 """Tried by tests/templates and tests/edge."""
 
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.contracts import (
+    acme,
     application,
     backup,
     cache,
@@ -24,6 +25,7 @@ from trivet.node.contracts.contract import FIRST_OUTGOING_PORT, Backend, Contrac
 
 CONTRACTS: tuple[Contract, ...] = (
     gateway.CONTRACT,
+    acme.CONTRACT,
     cache.CONTRACT,
     web.CONTRACT,
     application.CONTRACT,

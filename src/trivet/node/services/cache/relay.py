@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The relay: takes the application's purges, and has every node's Varnish carry them out.
 
-A purge is pushed to the other relays at once. Each also pulls the others' logs every second, so that a lost push costs a
+A purge is pushed to the other relays at once. Each also pulls the others' logs every second, so a lost push costs a
 second. A relay that has not read the logs of a majority for :data:`PERMIT_SECONDS` lets its Varnish's permit end.
 """
 

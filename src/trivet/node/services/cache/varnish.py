@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A relay's orders to the Varnish of its node: purges, and the permit without which that one keeps and shows nothing."""
+"""A relay's orders to the Varnish of its node: purges, and the permit without which it keeps and shows nothing."""
 
 from __future__ import annotations
 

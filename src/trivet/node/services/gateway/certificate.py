@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from trivet.node.health.cluster import utc
+from trivet.node.services.acme.facts import RETRY
 from trivet.node.services.proxy.facts import Certificate
 
 DAY_SECONDS = 86400
@@ -20,17 +21,20 @@ class Ending(NamedTuple):
     """With ``{environment}`` for what an operator types."""
 
 
-def ending(certificate: Certificate | None, now: float, days: int) -> Ending | None:
+def ending(certificate: Certificate | None, now: float, days: int, *, by_acme: bool = False) -> Ending | None:
     """What to tell of a certificate; None while it lasts.
 
     Args:
         now: epoch seconds.
         days: how long before its end it is told of.
+        by_acme: the nodes renew it, and tell when that fails. It may have been made for fewer days than that.
     """
-    if certificate is None or certificate.ends - now > days * DAY_SECONDS:
+    if certificate is None or certificate.ends - now > (1 if by_acme else days) * DAY_SECONDS:
         return None
     over = certificate.ends <= now
     command = "trivet converge {environment}"
-    if not certificate.self_signed:
+    if by_acme:
+        command = f"on each node: {RETRY}"
+    elif not certificate.self_signed:
         command = f"put a new one into haproxy_certificate, then: {command}"
     return Ending(over, f"the certificate for HTTPS {'ended' if over else 'ends'} on {utc(certificate.ends)}", command)

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from trivet.node.common.repair import Question, Repair
 from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View, hung, stopped
+from trivet.node.contracts import acme
 from trivet.node.contracts.gateway import CERTIFICATE_RENEWAL_DAYS
 from trivet.node.health.config import KEEPALIVED_ALIVE, NodeConfig
 from trivet.node.health.external import Deadline
@@ -37,8 +38,8 @@ def symptoms(view: View) -> Iterator[Symptom]:
 
 def _certificate(view: View) -> Iterator[Symptom]:
     """One that ends: told by one node, since all have the same."""
-    days = view.config.terms[CERTIFICATE_RENEWAL_DAYS]
-    if found := ending(view.own.of(ProxiesFacts).certificate, view.own.host.clock, days):
+    days, by_acme = view.config.terms[CERTIFICATE_RENEWAL_DAYS], view.config.terms[acme.ENABLED]
+    if found := ending(view.own.of(ProxiesFacts).certificate, view.own.host.clock, days, by_acme=by_acme):
         yield Symptom(
             service="gateway",
             subject="certificate",

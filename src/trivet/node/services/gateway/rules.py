@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from trivet.node.contracts import acme
 from trivet.node.contracts.gateway import CERTIFICATE_RENEWAL_DAYS, HAPROXY_FILE
 from trivet.node.health.cluster import Cluster, Rules, listed
 from trivet.node.health.facts import NodeFacts
@@ -104,10 +105,10 @@ def _of_address(cluster: Cluster, address: str) -> Iterator[Finding]:
 
 def _of_certificates(cluster: Cluster) -> Iterator[Finding]:
     """A note while there is time: a rotation is not begun on what is wrong, and renews a self-signed one."""
-    days = cluster.terms[CERTIFICATE_RENEWAL_DAYS]
+    days, by_acme = cluster.terms[CERTIFICATE_RENEWAL_DAYS], cluster.terms[acme.ENABLED]
     endings: dict[Ending, list[str]] = {}
     for node, facts in cluster.members():
-        if found := ending(facts.of(ProxiesFacts).certificate, facts.host.clock, days):
+        if found := ending(facts.of(ProxiesFacts).certificate, facts.host.clock, days, by_acme=by_acme):
             endings.setdefault(found, []).append(node)
     for found, nodes in endings.items():
         state = State.BROKEN if found.over else State.HEALTHY

@@ -1,0 +1,13 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+galaxy_info:
+  role_name: acme
+  author: Trivet
+  description: A certificate by ACME, renewed by any node and shown by all
+  license: GPL-3.0-or-later
+  min_ansible_version: "2.19"
+  platforms:
+    - name: Debian
+      versions: [bookworm, trixie]
+  galaxy_tags: [acme, letsencrypt, tls]
+dependencies: []

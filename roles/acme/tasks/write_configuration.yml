@@ -1,0 +1,14 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Write what is to be ordered, and the timer
+  trivet.commerce.files:
+    files:
+      - {content: "{{ __acme_settings | to_nice_json }}\n", dest: "{{ __acme_settings_file }}", mode: "0600"}
+      - {src: trivet-acme.service.j2, dest: /etc/systemd/system/trivet-acme.service}
+      - {src: trivet-acme.timer.j2, dest: /etc/systemd/system/trivet-acme.timer}
+    pending: [{reload: trivet-acme, path: ^/etc/systemd/}]
+  no_log: true
+
+- name: Let systemd read the changed units of the renewal
+  trivet.commerce.reload:
+    services: [{name: trivet-acme, script: systemctl daemon-reload}]

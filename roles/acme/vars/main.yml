@@ -1,0 +1,41 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+__acme_settings_file: "{{ lookup('trivet.commerce.contract', 'acme_settings_file') }}"
+__acme_domains: "{{ acme_domains | trivet.commerce.host_names | unique }}"
+__acme_settings:
+  # A lab has the inventory of a real shop, and must not use up that one's orders.
+  directory: "{{ '' if trivet_lab | default('') and not acme_ca_certificate else acme_directory }}"
+  email: "{{ acme_email }}"
+  domains: "{{ __acme_domains }}"
+  ca_certificate: "{{ acme_ca_certificate }}"
+  dns_provider: "{{ acme_dns_provider }}"
+  dns_environment: "{{ acme_dns_environment }}"
+  dns_resolvers: "{{ acme_dns_resolvers }}"
+  dns_wait: "{{ acme_dns_wait | bool }}"
+  account_key: "{{ (trivet_secrets.acme_secret | trivet.commerce.acme_account).key }}"
+
+__acme_patterns:
+  email: '[\w.+-]+@[A-Za-z0-9.-]+\Z'
+  domain: '(\*\.)?[a-z0-9-]+(\.[a-z0-9-]+)+\Z'
+  directory: 'https://[A-Za-z0-9][A-Za-z0-9.:-]*/\S*\Z'
+  variable: '[A-Za-z_][A-Za-z0-9_]*\Z'
+__acme_checks:
+  - passes: "{{ acme_email is match(__acme_patterns.email) }}"
+    message: set acme_email to your address
+  - passes: "{{ 0 < __acme_domains | length <= 100 and __acme_domains | reject('match', __acme_patterns.domain) | list == [] }}"
+    message: acme_domains takes a list of 1 to 100 host names
+  - passes: "{{ acme_dns_provider != '' or '*' not in __acme_domains | join }}"
+    message: a wildcard needs acme_dns_provider; or list the names in acme_domains
+  - passes: "{{ acme_directory is match(__acme_patterns.directory) }}"
+    message: acme_directory takes an address with https://
+  - passes: "{{ acme_ca_certificate == '' or '-----BEGIN CERTIFICATE-----' in acme_ca_certificate }}"
+    message: acme_ca_certificate takes PEM, not the name of a file
+  - passes: >-
+      {{ acme_dns_resolvers is not string and acme_dns_environment is mapping
+         and acme_dns_environment | reject('match', __acme_patterns.variable) | list == [] }}
+    message: acme_dns_resolvers takes a list, and acme_dns_environment variables by their names
+  - passes: "{{ haproxy_certificate | default('') == '' }}"
+    message: remove haproxy_certificate, which serves until the first order has succeeded
+  - passes: "{{ trivet_secrets.acme_secret | default('') | length >= 16 }}"
+    message: trivet_secrets.acme_secret needs 16 characters or more; trivet converge generates it
+__acme_complaints: "{{ __acme_checks | rejectattr('passes') | map(attribute='message') | list }}"

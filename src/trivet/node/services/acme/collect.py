@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the last run of ``acme renew`` has left on this node."""
+
+from __future__ import annotations
+
+import json
+
+from trivet.node.contracts.acme import SETTINGS_FILE, STATE_FILE
+from trivet.node.health.collector import Collect
+from trivet.node.health.config import NodeConfig
+from trivet.node.health.decode import decode
+from trivet.node.health.external import Deadline
+from trivet.node.services.acme.facts import AcmeFacts
+
+
+def collect(_config: NodeConfig, _deadline: Deadline) -> AcmeFacts:
+    """Gather the facts; before the first run, the time counts from the converge."""
+    if not STATE_FILE.default.exists():
+        return AcmeFacts(looked=SETTINGS_FILE.default.stat().st_mtime if SETTINGS_FILE.default.exists() else None)
+    facts: AcmeFacts = decode(AcmeFacts, json.loads(STATE_FILE.default.read_text(encoding="utf-8")))
+    return facts
+
+
+COLLECT = Collect(facts=AcmeFacts, full=collect, members_only=True)

@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A renewal that fails needs a human, who is alerted."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from trivet.node.common.repair import Repair
+from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View
+from trivet.node.services.acme.facts import RETRY, AcmeFacts
+
+
+def symptoms(view: View) -> Iterator[Symptom]:
+    """What keeps this node's certificate from being renewed."""
+    facts = view.own.of(AcmeFacts)
+    if reason := facts.complaint(view.own.host.clock):
+        yield Symptom(
+            service="acme",
+            subject="certificate",
+            problem="not renewed",
+            reason=reason,
+            looks=DISTURBED_LOOKS,
+            cluster_wide=bool(facts.failure),
+            next_command=f"ssh {view.config.address} {RETRY}",
+        )
+
+
+REPAIR = Repair(symptoms=symptoms)

@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When a certificate is due, and who is told that it is not renewed."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.unit.agent_views import CLOCK, healthy, view
+from trivet.node.health.cluster import Cluster
+from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.services.acme.facts import AcmeFacts
+from trivet.node.services.acme.record import Record
+from trivet.node.services.acme.repair import symptoms
+from trivet.node.services.acme.rules import findings
+from trivet.node.services.gateway.certificate import DAY_SECONDS, ending
+from trivet.node.services.proxy.facts import Certificate
+
+
+def test_it_is_due_with_a_third_left_and_taken_only_while_it_lasts() -> None:
+    record = Record(subject="a", begins=0, ends=90)
+    assert [record.is_due(*asked) for asked in (("a", 59), ("a", 60), ("b", 1))] == [False, True, True]
+    assert [record.is_good(*asked) for asked in (("a", 89), ("a", 90), ("b", 1))] == [True, False, False]
+
+
+@pytest.mark.parametrize(
+    ("facts", "told"),
+    [(AcmeFacts(looked=CLOCK), 0), (AcmeFacts(looked=CLOCK, failure="no"), 1), (AcmeFacts(looked=CLOCK - 86400), 1)],
+)
+def test_a_renewal_that_fails_alerts_and_blocks_nothing(facts: AcmeFacts, told: int) -> None:
+    nodes = {name: node.having(facts) for name, node in healthy().items()}
+    expected = Expectation("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
+    assert [item.is_note for item in findings(Cluster(expected, nodes))] == [True] * told
+    assert [item.remedy for item in symptoms(view(nodes, "n1"))] == [None] * told
+
+
+def test_a_short_lived_one_is_not_told_of_before_its_renewal() -> None:
+    certificate = Certificate(ends=20 * DAY_SECONDS)
+    assert ending(certificate, 0, 30) and not ending(certificate, 0, 30, by_acme=True)
+    over = ending(certificate, certificate.ends, 30, by_acme=True)
+    assert over and over.over and "acme renew" in over.command
