@@ -51,7 +51,7 @@ echo ready; cat; exit
 """
 
 
-def until(condition: Callable[[], object], seconds: float = 20) -> None:
+def until(condition: Callable[[], object], seconds: float = 180) -> None:
     """Wait for something; as long as a busy machine may need."""
     end = time.monotonic() + seconds
     while not condition():

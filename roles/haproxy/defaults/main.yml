@@ -13,6 +13,13 @@ haproxy_hsts_seconds: "{{ 31536000 if haproxy_certificate else 0 }}"
 haproxy_compress_for_other_sites: false
 haproxy_cache_bypass_paths: [/static/, /media/, /rest/, /soap/, /downloadable/download/]
 
+haproxy_cdn_networks: []
+haproxy_cdn_secrets: []
+haproxy_cdn_client_header: X-Forwarded-For
+haproxy_cdn_protocol_header: ""
+haproxy_cdn_only: false
+haproxy_cdn_direct_networks: []
+
 haproxy_maxconn: "{{ trivet_sizing.haproxy_maxconn }}"
 haproxy_threads: "{{ trivet_sizing.cpus }}"
 haproxy_web_server_maxconn: "{{ [64, trivet_sizing.php_fpm_max_children * 4] | max }}"

@@ -61,6 +61,34 @@ argument_specs:
         type: list
         elements: str
         default: [/static/, /media/, /rest/, /soap/, /downloadable/download/]
+      haproxy_cdn_networks:
+        description: Addresses and networks of a CDN or a proxy in front. Only these are believed about the customer.
+        type: list
+        elements: str
+        default: []
+      haproxy_cdn_secrets:
+        description: If there are any, the CDN must also send one of them as C(X-Origin-Secret). Each has 16 characters or more.
+        type: list
+        elements: str
+        no_log: true
+        default: []
+      haproxy_cdn_client_header:
+        description: The header in which it names the customer. The last address counts.
+        type: str
+        default: X-Forwarded-For
+      haproxy_cdn_protocol_header:
+        description: The header in which it says C(http) or C(https). Without one, its own connection counts.
+        type: str
+        default: ""
+      haproxy_cdn_only:
+        description: Whether all who do not come by the CDN get status 403.
+        type: bool
+        default: false
+      haproxy_cdn_direct_networks:
+        description: Who may come without it all the same, beside the nodes.
+        type: list
+        elements: str
+        default: []
       haproxy_maxconn:
         description: Connections at a time. One in use with TLS takes about 50 KiB.
         type: int

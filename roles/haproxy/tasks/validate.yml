@@ -11,9 +11,8 @@
       and haproxy_maxconn may not be smaller than haproxy_web_server_maxconn
     quiet: true
 
-- name: Check the paths that go past the page cache
+- name: Check what HAProxy is told of the page cache and of a CDN
   ansible.builtin.assert:
-    that:
-      - haproxy_cache_bypass_paths is not string and haproxy_cache_bypass_paths | reject('match', __haproxy_path_pattern) | list == []
-    fail_msg: haproxy_cache_bypass_paths takes a list of paths such as /files/, of letters, digits and _ . / % ~ -
+    that: __haproxy_complaints == []
+    fail_msg: "{{ __haproxy_complaints | join('; ') }}"
     quiet: true

@@ -18,3 +18,17 @@ __haproxy_found_certificate: >-
 __haproxy_left_out: "{{ [] if __haproxy_found_certificate else groups['trivet_nodes'] | difference(ansible_play_hosts_all) }}"
 
 __haproxy_path_pattern: '/[A-Za-z0-9_./%~-]*\Z'
+__haproxy_header_pattern: '[A-Za-z][A-Za-z0-9-]*\Z'
+__haproxy_secret_pattern: '[!-~][ -~]{14,}[!-~]\Z'
+__haproxy_checks:
+  - passes: "{{ haproxy_cache_bypass_paths is not string and haproxy_cache_bypass_paths | reject('match', __haproxy_path_pattern) | list == [] }}"
+    message: haproxy_cache_bypass_paths takes a list of paths such as /files/, of letters, digits and _ . / % ~ -
+  - passes: "{{ haproxy_cdn_networks | trivet.commerce.no_networks + haproxy_cdn_direct_networks | trivet.commerce.no_networks == [] }}"
+    message: haproxy_cdn_networks and haproxy_cdn_direct_networks take lists of addresses and networks such as 198.51.100.0/24
+  - passes: "{{ haproxy_cdn_networks | length > 0 or not (haproxy_cdn_only | bool or haproxy_cdn_secrets) }}"
+    message: haproxy_cdn_only and haproxy_cdn_secrets need haproxy_cdn_networks
+  - passes: "{{ [haproxy_cdn_client_header, haproxy_cdn_protocol_header or 'none'] | reject('match', __haproxy_header_pattern) | list == [] }}"
+    message: haproxy_cdn_client_header and haproxy_cdn_protocol_header take the name of a header
+  - passes: "{{ haproxy_cdn_secrets | reject('match', __haproxy_secret_pattern) | list == [] }}"
+    message: haproxy_cdn_secrets takes a list of secrets, each of 16 or more characters of ASCII
+__haproxy_complaints: "{{ __haproxy_checks | rejectattr('passes') | map(attribute='message') | list }}"
