@@ -38,7 +38,7 @@
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: configure
-      loop: [rabbitmq, redis, php_fpm, nginx, haproxy, agent, cache, files, gateway]
+      loop: [rabbitmq, redis, php_fpm, nginx, haproxy, agent, cache, files, gateway, acme]
       loop_control:
         loop_var: rotation_role
 

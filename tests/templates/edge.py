@@ -229,6 +229,13 @@ class Node:
         self.send(name, signal.SIGKILL)
         self._running.pop(name).wait()
 
+    def used_seconds(self, *names: str) -> float:
+        """Processor time of what was started."""
+        sessions = ",".join(str(self._running[name].pid) for name in names)
+        processes = subprocess.check_output(["ps", "-o", "pid=", "-s", sessions], text=True).split()
+        fields = [Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split() for process in processes]
+        return sum(int(one[11]) + int(one[12]) for one in fields) / os.sysconf("SC_CLK_TCK")
+
     def proxy(self, command: str) -> str:
         folder = os.open(self.root / "run/haproxy", os.O_RDONLY)
         try:

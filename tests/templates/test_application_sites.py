@@ -7,6 +7,7 @@ import http.client
 import shutil
 import socket
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -21,7 +22,7 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import web
 from trivet.node.services.application.instance import Instance
 from trivet.release.project import Project, check
-from trivet.release.runtime import nginx
+from trivet.release.runtime import cache, nginx
 from trivet.release.runtime.sites import sites
 
 ADDRESS = "127.0.0.3"
@@ -108,8 +109,14 @@ def instance(project: Project, site: Site, number: int) -> Instance:
 
 @pytest.fixture(scope="module")
 def visitor(daemons: Daemons, production: Environment, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Visitor]:
+    with visiting(daemons, production, tmp_path_factory.mktemp("project")) as found:
+        yield found
+
+
+@contextmanager
+def visiting(daemons: Daemons, production: Environment, folder: Path, *, cached: bool = False) -> Iterator[Visitor]:
     site = Site(daemons.root)
-    project = read(tmp_path_factory.mktemp("project"))
+    project = read(folder)
     site.write("app/pub/index.php", "app/public/index.php")
     for name in ("live/page.html", "any/page.html"):
         site.write(f"app/pub/{name}")
@@ -118,7 +125,10 @@ def visitor(daemons: Daemons, production: Environment, tmp_path_factory: pytest.
         free.bind((ADDRESS, 0))
         port = free.getsockname()[1]
     config = NodeConfig("test", "node-1", 1, ADDRESS, "lo", (), terms=Terms({str(NGINX_PORT.name): port}))
-    servers = web.serving_server(instance(project, site, 1), config)
+    made = instance(project, site, 1)
+    if cached:
+        made = replace(made, nginx=cache.server(made.nginx, made.name), sites=cache.sites(made.sites))
+    servers = web.serving_server(made, config)
     try:
         with serving(site, "", around(production, site.base) + servers):
             yield Visitor(port)
@@ -222,3 +232,10 @@ def test_another_release_gets_answers_of_its_own(tmp_path: Path, daemons: Daemon
 def test_large_requests_and_the_node_s_own_pages_are_for_the_application(visitor: Visitor) -> None:
     assert visitor.ask("/nginx-status").status == 404
     assert visitor.ask("/trivet-instance", X_Forwarded_Proto="").status == 404
+
+
+def test_a_page_with_tags_is_left_to_the_page_cache(daemons: Daemons, production: Environment, tmp_path: Path) -> None:
+    with visiting(daemons, production, tmp_path, cached=True) as visitor:
+        assert visitor.states("/a?answer=X-Magento-Tags:cat_p_1", "", "") == ["MISS", "MISS"]
+        assert visitor.states("/a", "", "") == ["MISS", "HIT"]
+        assert visitor.ask("/a").headers["X-Trivet-Instance"] == "shop-0123456789ab-00000001"

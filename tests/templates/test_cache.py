@@ -13,6 +13,7 @@ from http.client import HTTPConnection
 import pytest
 
 from tests.templates.caches import PUBLIC, caches, kept, purge, tagged, varnish
+from tests.templates.conftest import Environment
 from tests.templates.edge import CLIENT, DOMAIN, Node, Page, Shop, ask, until
 from trivet.node.contracts.cache import PORT, RELAY_PORT
 from trivet.node.services.application.instance import Instance
@@ -189,6 +190,13 @@ def test_the_agent_tells_of_a_page_and_purges_its_path(nodes: list[Node]) -> Non
     assert nodes[0].agent("cache", "look", url)["left_seconds"] <= 60, "without tags"
     status = nodes[0].agent("cache", "status", "--wait", "60")
     assert status["hits"] > 0 and status["memory_mib"] == 160
+
+
+def test_the_proxy_of_a_web_node_takes_purges_too(nodes: list[Node], scaled_out: Environment) -> None:
+    text = scaled_out.written("haproxy", "production-serving", cache_enabled=True)["/etc/haproxy/haproxy.cfg"].content
+    nodes[0].write("/web.cfg", text)
+    assert nodes[0].run("haproxy", "-c", "-f", "/web.cfg").returncode == 0
+    assert "backend purge" in text and "backend cache" not in text
 
 
 def test_a_release_has_pages_of_its_own_and_a_rollback_finds_them(nodes: list[Node]) -> None:

@@ -144,7 +144,7 @@ def explain_page(environment: Environment, url: str) -> Explanation:
         if fetched := not fresh:
             rule = _first(nodes, environment, "look", "--fetch", url)["rule"]
             fresh = _fresh(nodes, environment, url)
-    page = next(iter(fresh.values()), {"rule": rule, "tags": ()})
+    page: dict[str, Any] = next(iter(fresh.values()), {"rule": rule, "tags": ()})
     copies = tuple(Copy(name, said["made"], said["left_seconds"]) for name, said in fresh.items())
     return Explanation(url, bool(fresh), page["rule"], fetched, copies, tuple(page["tags"]))
 

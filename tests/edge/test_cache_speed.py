@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a kept page costs, beside Varnish alone: requests for each second of processor that the daemons use."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from pathlib import Path
+
+from tests.templates.caches import caches, tagged
+from tests.templates.edge import DOMAIN, ROOT, Shop
+from trivet.node.contracts.cache import PORT, VARNISH_UNIT
+
+
+def test_haproxy_and_tls_cost_a_bounded_share(tmp_path: Path) -> None:
+    shop, rates = Shop(), {}
+    text = (ROOT / "LICENSE").read_text(encoding="utf-8")[:20_000]
+    shop.pages["/"] = lambda _: tagged(text, "page")
+    with caches(tmp_path, shop, count=1) as (node,):
+        for url in (f"http://{node.address}:{PORT.default}/", f"http://{node.address}/", f"https://{node.address}/"):
+            before = node.used_seconds("haproxy", VARNISH_UNIT)
+            words = ["wrk", "-t1", "-c16", "-d6s", "-H", f"Host: {DOMAIN}", "-H", "Accept-Encoding: gzip", url]
+            said = subprocess.run(words, capture_output=True, text=True, check=True).stdout
+            assert "Non-2xx" not in said
+            used = node.used_seconds("haproxy", VARNISH_UNIT) - before
+            rates[url] = round(int(re.findall(r"(\d+) requests in", said)[0]) / used)
+    print(rates)
+    assert shop.asked.count("/") == len(rates)
+    assert min(rates.values()) > max(rates.values()) / 4
