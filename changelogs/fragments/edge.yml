@@ -6,3 +6,5 @@ minor_changes:
   - init - turns the page cache on for a Magento.
   - acme - ``acme_enabled`` has the nodes order and renew their certificate, by HTTP or DNS, and show it without a reload.
   - haproxy - ``haproxy_cdn_networks`` takes the customer's address and protocol from a CDN, which a secret header can prove.
+bugfixes:
+  - deploy - Magento heeds ``CONFIG__…`` variables, which it silently ignored. Check yours, since they count from the next deploy on.

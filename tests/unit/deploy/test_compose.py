@@ -155,8 +155,17 @@ def test_only_behind_the_cache_a_magento_is_told_to_purge(together: Composed, tm
     assert kind not in on.beside[0].environment
     assert all(f"X-Trivet-Instance {one.name} " in one.nginx for one in on.together)
     off = composed(False, {}).instance
-    for word in (kind, "EGPCS", "X-Trivet", "proxy_no_cache", "fastcgi_buffer_size 64k", "proxy_buffer_size 64k"):
+    for word in (kind, "X-Trivet", "proxy_no_cache", "fastcgi_buffer_size 64k", "proxy_buffer_size 64k"):
         assert word in str(on) and word not in str(off)
     for name, value in ((kind, "42"), (override, "[1]"), (override, "{")):
         with pytest.raises(InputError, match=name):
             composed(True, {f"env:{name}": value})
+
+
+def test_a_magento_alone_finds_its_variables_in_env(together: Composed, tmp_path: Path) -> None:
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "bin/magento").touch()
+    project = check(tmp_path, environment="test", domains=[DOMAIN])
+    for application in project.applications:
+        files = compose(environment(), project, application, release(application.name), tmp_path, {}).instance.files
+        assert ("variables_order = EGPCS" in files["php/99-application.ini"]) is (application.name == "shop")

@@ -192,8 +192,9 @@ def _instance(
     user = str(environment.variables["trivet_application"]["user"])
     cached = given.reach is None and environment.terms[CACHE_ENABLED]
     of_php = for_php(custom)
-    if cached and runs_magento(application, given.files, release.parts):
-        of_process, of_php = cache.magento_variables(of_process), {**of_php, **cache.MAGENTO_INI}
+    if runs_magento(application, given.files, release.parts):
+        of_php = {**of_php, **php.MAGENTO_INI}
+        of_process = cache.magento_variables(of_process) if cached else of_process
     made = Instance(
         name=name,
         release=release.name,

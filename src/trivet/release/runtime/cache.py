@@ -14,8 +14,6 @@ KIND, VARNISH = "CONFIG__DEFAULT__SYSTEM__FULL_PAGE_CACHE__CACHING_APPLICATION",
 """Wins over the database, where a shop from Magento Cloud has Fastly."""
 OVERRIDE = "MAGENTO_DC__OVERRIDE"
 """JSON whose keys take the place of those of ``env.php``."""
-MAGENTO_INI = {"variables_order": "EGPCS"}
-"""Magento looks for ``CONFIG__…`` in ``$_ENV``, which Debian's PHP leaves empty."""
 _HEADER_BUFFER = re.compile(r"^((?:fastcgi|proxy)_buffer_size) \w+;", re.MULTILINE)
 
 

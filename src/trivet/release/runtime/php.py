@@ -13,6 +13,8 @@ from trivet.release.runtime.places import HOME, Places
 
 LOGS = "/var/log/trivet-app"
 """Folder of the slow logs, one for each application; the unit makes it."""
+MAGENTO_INI = {"variables_order": "EGPCS"}
+"""Magento looks for ``CONFIG__…`` in ``$_ENV``, which Debian's PHP leaves empty."""
 BLACKLIST = re.compile(
     r"^(?P<head>[ \t]*opcache\.blacklist_filename[ \t]*=[ \t]*)(?P<quote>[\"']?)(?=[^/\s\"'$])", re.M
 )
