@@ -9,7 +9,7 @@
   trivet.commerce.command:
     script: |
       set -e
-      trusted=/usr/local/share/ca-certificates/trivet-shop.crt
+      trusted={{ lookup('trivet.commerce.contract', 'haproxy_trusted_file') }}
       openssl x509 -in {{ __haproxy_certificate_file }} | cmp --quiet - $trusted && exit 0
       openssl x509 -in {{ __haproxy_certificate_file }} -out $trusted
       update-ca-certificates >/dev/null 2>&1

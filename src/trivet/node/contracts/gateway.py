@@ -62,6 +62,11 @@ CERTIFICATE_FILE = Place(
     default=Path("/etc/haproxy/certs/public.pem"),
     what="certificate, chain and private key of the public frontend, 0600",
 )
+TRUSTED_FILE = Place(
+    name="haproxy_trusted_file",
+    default=Path("/usr/local/share/ca-certificates/trivet-shop.crt"),
+    what="the same certificate alone, which the programs of the node trust",
+)
 CERTIFICATE_RENEWAL_DAYS = Days(
     name="haproxy_certificate_renewal_days",
     default=30,
@@ -84,6 +89,7 @@ CONTRACT = Contract(
     places=(
         HAPROXY_FILE,
         CERTIFICATE_FILE,
+        TRUSTED_FILE,
         HAPROXY_SOCKET,
         HAPROXY_MASTER_SOCKET,
         HAPROXY_STATE_FILE,

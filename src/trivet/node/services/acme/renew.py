@@ -15,7 +15,7 @@ from pathlib import Path
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.gateway import CERTIFICATE_FILE
+from trivet.node.contracts.gateway import CERTIFICATE_FILE, TRUSTED_FILE
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.formats import known_keys
 from trivet.node.services.acme.lego import Order, obtain
@@ -87,5 +87,9 @@ def show(pem: str) -> bool:
     if "Success!" not in said:
         runtime.ask(f"abort ssl cert {path}")
         raise AgentError(f"HAProxy refuses the certificate: {' '.join(said.split())[:300]}")
+    # The application asks for its own pages, and Debian may not know the authority.
+    if TRUSTED_FILE.default.exists():
+        replace_file(TRUSTED_FILE.default, ssl.DER_cert_to_PEM_cert(leaf), 0o644)
+        run_command(["update-ca-certificates"], 120.0)
     replace_file(path, pem, PRIVATE)
     return True
