@@ -152,14 +152,14 @@ def test_kept_pages_outlast_all_web_servers(shop: Magento) -> None:
             assert shop.get("/checkout/cart/").status == 503
         finally:
             for name in names:
-                on(name, "systemctl start nginx && trivet-agent resume")
+                on(name, "systemctl start nginx && trivet-agent resume --owner test")
     until(lambda: healthy(LAB))
 
 
-@pytest.mark.parametrize("change", ["redeploy", "restart"])
+@pytest.mark.parametrize("change", ["redeploy", "restart --all"])
 def test_a_change_fails_no_request(shop: Magento, change: str) -> None:
     shop.keep()
-    report, _ = measured(shop.environment, RATE, lambda _listener: trivet(change, LAB, "--yes", timeout=1800))
+    report, _ = measured(shop.environment, RATE, lambda _listener: trivet(*change.split(), LAB, "--yes", timeout=1800))
     print(f"{report.total.requests} requests, {report.orders.acknowledged} orders")
     assert report.total.failures == 0, report.failures
     shop.save_and_read()
