@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page cache while its parts fail, and against the clock: `bin/test edge`. It needs no lab."""
+"""The page cache while its parts fail, and against the clock: `bin/test edge`. It needs idle cores, no lab."""
 
 from __future__ import annotations
 
@@ -178,6 +178,15 @@ def test_without_web_servers_every_kept_page_is_served(nodes: list[Node]) -> Non
         assert nodes[0].get("/checkout/cart/").status == nodes[0].get("/never-seen").status == 503
     finally:
         shop.is_up = True
+
+
+def test_new_rules_count_and_kept_pages_stay(nodes: list[Node]) -> None:
+    for name in ("blog", "news"):
+        save(name, "page")
+        kept(nodes[:1], f"/{name}")
+    nodes[0].configure("cache", cache_uncached_paths=["/blog"])
+    nodes[0].run("/usr/local/lib/trivet/cache-load-rules").check_returncode()
+    assert [varnish(nodes[0], path).found for path in ("/blog", "/news")] == ["UNCACHEABLE", "HIT"]
 
 
 def test_one_node_alone_has_a_cache_and_serves_without_it(tmp_path: Path) -> None:

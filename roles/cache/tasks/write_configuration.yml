@@ -6,6 +6,7 @@
       - {path: "{{ __cache_drop_in | dirname }}"}
     files:
       - {src: trivet.vcl.j2, dest: "{{ __cache_rules }}", validate: varnishd -j none -C -f %s}
+      - {src: load-rules.sh.j2, dest: "{{ __cache_loader }}", mode: "0755"}
       - {src: varnish.conf.j2, dest: "{{ __cache_drop_in }}"}
       - {src: trivet-purge.service.j2, dest: "{{ __cache_relay_unit }}"}
     links:
@@ -25,5 +26,5 @@
 - name: Have the page cache take the changes that wait
   trivet.commerce.reload:
     services:
-      - {name: varnish}
+      - {name: varnish, timeout_seconds: 90}
       - {name: trivet-purge, verb: restart, files: ["{{ lookup('trivet.commerce.contract', 'agent_archive') }}"]}
