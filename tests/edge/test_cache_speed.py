@@ -12,7 +12,7 @@ from tests.templates.edge import DOMAIN, ROOT, Shop
 from trivet.node.contracts.cache import PORT, VARNISH_UNIT
 
 
-def test_haproxy_and_tls_cost_a_bounded_share(tmp_path: Path) -> None:
+def test_a_crowd_costs_one_page_and_few_connections(tmp_path: Path) -> None:
     shop, rates = Shop(), {}
     text = (ROOT / "LICENSE").read_text(encoding="utf-8")[:20_000]
     shop.pages["/"] = lambda _: tagged(text, "page")
@@ -24,6 +24,8 @@ def test_haproxy_and_tls_cost_a_bounded_share(tmp_path: Path) -> None:
             assert "Non-2xx" not in said
             used = node.used_seconds("haproxy", VARNISH_UNIT) - before
             rates[url] = round(int(re.findall(r"(\d+) requests in", said)[0]) / used)
-    print(rates)
+        counted = node.run("varnishstat", "-1", "-f", "MAIN.sess_conn", "-f", "MAIN.client_req").stdout
+    connections, requests = (int(line.split()[1]) for line in counted.splitlines())
+    print(rates, f"{requests} requests by {connections} connections")
     assert shop.asked.count("/") == len(rates)
-    assert min(rates.values()) > max(rates.values()) / 4
+    assert connections < requests / 20
