@@ -177,10 +177,14 @@ def _project(settings: Settings, person: str, name: str) -> Project:
 def _place(settings: Settings, registry: Registry, person: str, name: str) -> tuple[Project, str]:
     """The project and the branch of a name: BRANCH, PROJECT:BRANCH, or as the host of an environment begins."""
     before, colon, branch = name.partition(":")
-    known = next((item for item in registry.list() if item.id == name), None)
-    if known is not None:
-        return _project(settings, person, known.project), known.branch
-    return _project(settings, person, before if colon else ""), branch if colon else name
+    project, branch = (before, branch) if colon else ("", name)
+    known = {item.id: item for item in registry.list()}
+    if branch in known:
+        project, branch = known[branch].project, known[branch].branch
+    if branch in known:
+        # ``trivet`` would take it for that environment, whoever's it is.
+        raise InputError(f"the branch {branch} has the name of another environment", "push it under another name")
+    return _project(settings, person, project), branch
 
 
 def told(error: InputError) -> list[str]:

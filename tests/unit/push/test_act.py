@@ -59,6 +59,17 @@ def test_an_environment_is_named_as_its_host(registry: Registry) -> None:
         granted(SETTINGS, registry, "ben", f"ssh {other.id} id")
 
 
+def test_the_name_of_a_host_is_no_way_around_project_and_role(registry: Registry) -> None:
+    own, other = (registry.new(project, "main", "shops.example", None) for project in ("shop", "blog"))
+    with pytest.raises(InputError, match="ben has no project blog"):
+        granted(SETTINGS, registry, "ben", f"ssh shop:{other.id} id")
+    with pytest.raises(InputError, match="carl is viewer of main"):
+        granted(SETTINGS, registry, "carl", f"ssh shop:{own.id} id")
+    decoy = registry.new("shop", other.id, "shops.example", None)
+    with pytest.raises(InputError, match="name of another environment"):
+        granted(SETTINGS, registry, "ben", f"ssh {decoy.id} id")
+
+
 @pytest.mark.parametrize(
     ("person", "asked", "words"),
     [
