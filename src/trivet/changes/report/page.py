@@ -3,18 +3,50 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from functools import cache
 from typing import Any
 
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
 from trivet.changes.report import chart, tables, wording
-from trivet.changes.report.change import Change
+from trivet.changes.report.change import Change, Ending
 from trivet.changes.report.document import trivet_version
 from trivet.changes.report.measured import Measured
 
 
 def render(change: Change, measured: Measured | None) -> str:
     """The page. All that comes from a journal or a probe is escaped."""
+    return _templates().get_template("page.html.j2").render(_values(change, measured))
+
+
+def render_chart(change: Change, now: float | None = None) -> str:
+    """The page's chart of steps with its legend, for another page that has :func:`styles`.
+
+    Args:
+        now: of a change that runs: the steps that began last are drawn up to this moment, and not as cut off.
+    """
+    if now is not None:
+        last = max(item.began for item in change.attempts)
+        now = max(now, last)
+        attempts = (
+            replace(item, ended=now, seconds=now - last, ending=Ending.DONE)
+            if item.ended is None and item.began == last
+            else item
+            for item in change.attempts
+        )
+        change = replace(change, attempts=tuple(attempts), ended=now)
+    values = {"chart": chart.draw(change, None), "layout": chart, "answer": {"text": f"The steps of {change.summary}"}}
+    return "".join(_templates().get_template(name).render(values) for name in ("legend.html.j2", "chart.svg.j2"))
+
+
+def styles() -> str:
+    """The page's style sheet."""
+    return _templates().get_template("style.css").render()
+
+
+@cache
+def _templates() -> Environment:
     environment = Environment(
         loader=PackageLoader("trivet.changes.report"),
         autoescape=True,
@@ -27,7 +59,7 @@ def render(change: Change, measured: Measured | None) -> str:
         wording.clock, wording.count, wording.date_and_time, wording.duration, wording.latency, tables.duration_of_gap
     )  # fmt: skip
     environment.filters.update({function.__name__: function for function in functions})
-    return environment.get_template("page.html.j2").render(_values(change, measured))
+    return environment
 
 
 def _values(change: Change, measured: Measured | None) -> dict[str, Any]:
