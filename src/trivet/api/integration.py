@@ -39,6 +39,7 @@ __all__ = [
     "Integration",
     "Settings",
     "acting",
+    "acting_person",
     "begin_branch",
     "described",
     "here",
@@ -172,11 +173,11 @@ def passed_on(name: str, project: str, words: Sequence[str], *, terminal: bool) 
         environment.label + word.removeprefix(before) if word.partition(BETWEEN)[0] == before else word
         for word in words
     ]
-    asked = ["env", f"{PERSON_VARIABLE}={to_variable(_person())}", "trivet", *labelled]
+    asked = ["env", f"{PERSON_VARIABLE}={to_variable(acting_person())}", "trivet", *labelled]
     return node_command(environment.grid, asked, terminal=terminal)
 
 
-def _person() -> str:
+def acting_person() -> str:
     """Who acts: by the name of a key, or as an administrator of the machine where it was typed."""
     told = from_variable(os.environ.get(PERSON_VARIABLE, ""))
     if not told:
@@ -192,17 +193,17 @@ def _person() -> str:
 def acting(kind: str, project: str, branch: str, say: Say) -> Iterator[Say]:
     """Keep what is done to a branch environment as an activity, with its log, who did it, and how it ended.
 
-    On a machine that the role ``grid`` did not set up nothing is kept.
+    On a machine that the role ``grid`` did not set up nothing is kept. What the console began, it keeps itself.
 
     Args:
         kind: what is done, such as ``branch``.
         say: takes each line.
     """
-    if not ACTIVITIES.is_dir():
+    if not ACTIVITIES.is_dir() or activity.KEPT_VARIABLE in os.environ:
         yield say
         return
     push = Push(branch, environment_id(project, branch), "", "")
-    kept = Activity.begin(ACTIVITIES, say, kind=kind, project=project, push=push, by=_person())
+    kept = Activity.begin(ACTIVITIES, say, kind=kind, project=project, push=push, by=acting_person())
     try:
         yield kept.line
     except TrivetError as error:
@@ -239,7 +240,7 @@ def merged(project: str, source: str, target: str, say: Say) -> str:
         InputError: this machine has no repository of the project, there is nothing to merge, or the two conflict.
         ChangeHalted: it did not go live; the target stays where it was.
     """
-    return Branches(read_settings().project(project).repository, _person()).merge(source, target, say)
+    return Branches(read_settings().project(project).repository, acting_person()).merge(source, target, say)
 
 
 def refuse_branch(project: str, branch: str) -> None:
@@ -249,14 +250,14 @@ def refuse_branch(project: str, branch: str) -> None:
         InputError: naming both.
     """
     if FILE.is_file() and project in (projects := read_settings().projects):
-        refuse_names([f"{BRANCH}{branch}"], Branches(projects[project].repository, _person()).refs())
+        refuse_names([f"{BRANCH}{branch}"], Branches(projects[project].repository, acting_person()).refs())
 
 
 def begin_branch(project: str, branch: str, parent: str, say: Say) -> None:
     """Have a branch in the project's repository that begins where its parent is. Nothing where Git has neither."""
     if not FILE.is_file() or project not in (projects := read_settings().projects):
         return
-    branches = Branches(projects[project].repository, _person())
+    branches = Branches(projects[project].repository, acting_person())
     if not branches.begin(branch, parent) and (there := branches.commit(branch)) != branches.commit(parent):
         say(f"W: Git has a branch {branch} already, at {there}: push or merge to have its code here")
 

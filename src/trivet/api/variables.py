@@ -24,7 +24,7 @@ from trivet.machines.ansible.variables import (
 from trivet.model import Environment
 from trivet.release.project.variables import BUILD
 
-__all__ = ["Variable", "Variables", "variables_for"]
+__all__ = ["Variable", "Variables", "variables_for", "variables_of_inventory"]
 
 
 class Variables(Protocol):
@@ -70,6 +70,11 @@ def variables_for(name: str) -> Variables:
     """
     integration = here()
     return _OfBranch(integration, name) if is_branch(integration, name) else _OfInventory(load_environment(name))
+
+
+def variables_of_inventory(environment: Environment) -> Variables:
+    """Those of an environment that is loaded already."""
+    return _OfInventory(environment)
 
 
 class _OfInventory:

@@ -25,6 +25,7 @@ from trivet.cli import (
     change,
     chaos,
     clean,
+    console,
     converge,
     cron,
     db,
@@ -75,6 +76,8 @@ app.command(name="init")(init.init)
 app.command(name="doctor")(doctor.doctor)
 app.command(name="converge")(converge.converge)
 app.command(name="status")(status.status)
+app.command(name="console")(console.console)
+app.add_typer(console.desk, name="desk", hidden=True)
 app.command(name="upscale")(change.upscale)
 app.command(name="restart")(change.restart)
 app.command(name="patch")(change.patch)
@@ -116,7 +119,7 @@ app.command(name="probe")(probe.probe)
 app.command(name="chaos")(chaos.chaos)
 
 PANELS = {
-    "Set up and look": ("init", "doctor", "converge", "status", "events", "runs", "lab"),
+    "Set up and look": ("init", "doctor", "converge", "status", "console", "events", "runs", "lab"),
     "Change the machines": ("upscale", "restart", "patch", "upgrade", "replace", "scale-out", "scale-in", "rotation"),
     "The application": (
         *("project", "build", "deploy", "rollback", "redeploy", "releases", "branch", "environment", "activity"),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a person may do in a project: the platform's three roles, each with all rights of those before it."""
+"""What a person may do in a project: the platform's three roles and a fourth, each with all rights before it."""
 
 from __future__ import annotations
 
@@ -8,8 +8,9 @@ from typing import Any
 
 from trivet.errors import InputError
 
-VIEWER, CONTRIBUTOR, ADMIN = ROLES = ("viewer", "contributor", "admin")
-"""Sees what there is and what happened; changes code and data, and enters applications; removes, and sets variables."""
+VIEWER, CONTRIBUTOR, ADMIN, OPERATOR = ROLES = ("viewer", "contributor", "admin", "operator")
+"""Sees what there is and what happened; changes code and data, and enters applications; removes, and sets variables;
+changes machines, and restores."""
 EVERY_BRANCH = "*"
 
 Roles = Mapping[str, Mapping[str, str]]

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a developer may have done by ``ssh git@GRID VERB …``: commands of ``trivet`` for the branches of their projects.
 
-The forced command of a key hands over who asks, and what for. This runs as root: it takes the verbs below, each with
-the options that it names and no other, checks the role, and becomes ``trivet``. Standard library alone, since a shell
-waits for it.
+The forced command of a key hands over who asks, and what for. This runs as root: it takes the table's verbs, each
+with the options that it names and no other, checks the role, and becomes ``trivet``. Standard library alone, since a
+shell waits for it.
 """
 
 from __future__ import annotations
@@ -13,73 +13,24 @@ import re
 import shlex
 import sys
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 
 from trivet.branches.state import Registry
 from trivet.errors import InputError
-from trivet.model.people import ADMIN, CONTRIBUTOR, PERSON_VARIABLE, VIEWER, to_variable
+from trivet.model import verbs
+from trivet.model.people import PERSON_VARIABLE, VIEWER, to_variable
+from trivet.model.verb import Verb
 from trivet.paths import environments_directory
 from trivet.push.settings import Project, Settings, read_settings
 
 TRIVET = "/usr/local/sbin/trivet"
-FLAG, VALUE = False, True
 FIRST = "main"
 """The parent of a branch that names none, as ``trivet branch`` has it."""
-SHOWN: Mapping[str, bool] = {"--json": FLAG}
-
-
-@dataclass(frozen=True, slots=True)
-class Verb:
-    """A command that may be asked for.
-
-    Attributes:
-        role: that it takes.
-        options: that may be given: whether each has a value.
-        added: what it always gets: nobody can be asked, and no file of this machine is written.
-        rest: what follows the branch goes to the application as it is.
-        branch: whether it is about a branch; else about a project.
-    """
-
-    role: str
-    options: Mapping[str, bool] = field(default_factory=lambda: SHOWN)
-    added: tuple[str, ...] = ()
-    rest: bool = False
-    branch: bool = True
-
-
-LINES = {**SHOWN, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
-RELATIONSHIP = {"--relationship": VALUE, "-r": VALUE}
+CONSOLE = "console"
 VERBS: Mapping[str, Verb] = {
-    "environment list": Verb(VIEWER, branch=False),
-    "environment info": Verb(VIEWER),
-    "environment url": Verb(VIEWER, {}),
-    "environment snapshot list": Verb(VIEWER),
-    "activity list": Verb(VIEWER, {**SHOWN, "--limit": VALUE}),
-    "activity log": Verb(VIEWER),
-    "branch": Verb(CONTRIBUTOR),
-    "environment activate": Verb(CONTRIBUTOR),
-    "environment merge": Verb(CONTRIBUTOR),
-    "environment redeploy": Verb(CONTRIBUTOR),
-    "environment sync": Verb(CONTRIBUTOR, added=("--yes",)),
-    "environment snapshot create": Verb(CONTRIBUTOR),
-    "environment snapshot restore": Verb(CONTRIBUTOR, added=("--yes",)),
-    "environment sleep": Verb(CONTRIBUTOR, {}),
-    "environment wake": Verb(CONTRIBUTOR),
-    "ssh": Verb(CONTRIBUTOR, {}, rest=True),
-    "logs": Verb(CONTRIBUTOR, LINES),
-    "relationships": Verb(CONTRIBUTOR),
-    "db sql": Verb(CONTRIBUTOR, RELATIONSHIP, rest=True),
-    "db dump": Verb(CONTRIBUTOR, RELATIONSHIP, added=("--file", "-")),
-    "mount list": Verb(CONTRIBUTOR),
-    "cron list": Verb(CONTRIBUTOR),
-    "cron run": Verb(CONTRIBUTOR),
-    "variable list": Verb(CONTRIBUTOR),
-    "variable get": Verb(CONTRIBUTOR),
-    "variable set": Verb(ADMIN, {**SHOWN, "--sensitive": FLAG}),
-    "variable delete": Verb(ADMIN),
-    "environment deactivate": Verb(ADMIN, {}, added=("--yes",)),
-    "environment delete": Verb(ADMIN, {}, added=("--yes",)),
+    **{name: verb for name, verb in verbs.VERBS.items() if not verb.cluster},
+    CONSOLE: Verb(VIEWER, {}, branch=False),
 }
+"""Those of the table that SSH offers, and the way into the console."""
 _VERB = re.compile(
     rf"\s*(?P<verb>{'|'.join(sorted(map(re.escape, VERBS), key=len, reverse=True))})(?:\s+(?P<rest>.*))?", re.S
 )
@@ -104,6 +55,10 @@ def granted(settings: Settings, registry: Registry, person: str, asked: str) -> 
     if (found := _VERB.fullmatch(asked)) is None:
         raise InputError(f"this account takes {', '.join(VERBS)}")
     name, verb, rest = found["verb"], VERBS[found["verb"]], found["rest"] or ""
+    if name == CONSOLE:
+        if rest.strip():
+            raise InputError(f"{CONSOLE} takes nothing more")
+        return ["desk", "link"]
     if not verb.branch:
         project = _project(settings, person, rest.strip())
         project.need(person, verb.role, "")
@@ -122,9 +77,9 @@ def granted(settings: Settings, registry: Registry, person: str, asked: str) -> 
 
 def _copied(name: str, words: list[str], registry: Registry, project: str, branch: str) -> tuple[str, ...]:
     """The branch whose data come into another one by this."""
-    if name == "branch":
+    if name == verbs.BRANCH:
         return (words[1] if len(words) > 1 else FIRST,)
-    if name not in ("environment activate", "environment sync"):
+    if not VERBS[name].from_parent:
         return ()
     found = registry.find(project, branch)
     return (found.parent,) if found and found.parent else ()

@@ -6,6 +6,7 @@ from __future__ import annotations
 import fcntl
 import json
 import os
+import re
 import secrets
 import time
 from collections.abc import Callable
@@ -19,6 +20,9 @@ from trivet.node.health import formats
 from trivet.push.refs import Push
 
 RUNNING, DONE, REFUSED, FAILED = "running", "done", "refused", "failed"
+KEPT_VARIABLE = "TRIVET_ACTIVITY"
+"""Tells a command that it runs as an activity already."""
+_OF_CONSOLE = ("what", "token", "request", "process")
 
 
 @dataclass(slots=True)
@@ -31,6 +35,10 @@ class Record:
         kind: what was done, such as ``push``.
         began: epoch seconds; as ``ended``, which is None until then.
         verdict: how it ended, in words.
+        what: its verb and arguments. The console alone writes this and the following.
+        token: name of the one that asked for it.
+        request: hashes by which a repeated request is known.
+        process: id of its command, by which the nodes' journals name their runner.
     """
 
     id: str
@@ -45,6 +53,10 @@ class Record:
     began: float
     ended: float | None = None
     verdict: str = ""
+    what: str = ""
+    token: str = ""
+    request: str = ""
+    process: int = 0
 
     @property
     def summary(self) -> str:
@@ -68,7 +80,7 @@ class Activity:
         self._log = (directory / f"{record.id}.log").open("a", encoding="utf-8")
         # Ends with this process, however it ends.
         fcntl.flock(self._log, fcntl.LOCK_EX)
-        self._save()
+        save(self._directory, self.record)
 
     @classmethod
     def begin(
@@ -82,7 +94,7 @@ class Activity:
         """
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         now = time.time()
-        name = f"{time.strftime('%Y%m%d-%H%M%S', time.gmtime(now))}-{secrets.token_hex(2)}"
+        name = new_name(now)
         return cls(directory, Record(name, kind, project, **asdict(push), by=by, state=RUNNING, began=now), output)
 
     def line(self, text: str) -> None:
@@ -94,12 +106,30 @@ class Activity:
     def end(self, state: str, verdict: str) -> None:
         """Nothing more comes."""
         self.record.state, self.record.verdict, self.record.ended = state, verdict, time.time()
-        self._save()
+        save(self._directory, self.record)
         self._log.close()
 
-    def _save(self) -> None:
-        path = self._directory / f"{self.record.id}.json"
-        replace_file(path, json.dumps(asdict(self.record), indent=2) + "\n")
+
+def new_name(now: float) -> str:
+    """The id of an activity that begins at a moment."""
+    return f"{time.strftime('%Y%m%d-%H%M%S', time.gmtime(now))}-{secrets.token_hex(2)}"
+
+
+def save(directory: Path, record: Record) -> None:
+    """Write what is kept of an activity. Earlier readers refuse the console's keys, so empty ones are left out."""
+    kept = {key: value for key, value in asdict(record).items() if value or key not in _OF_CONSOLE}
+    replace_file(directory / f"{record.id}.json", json.dumps(kept, indent=2) + "\n")
+
+
+def names(directory: Path) -> list[str]:
+    """The ids of all, the newest first."""
+    return sorted((path.stem for path in directory.glob("*.json")), reverse=True)
+
+
+def find(directory: Path, name: str) -> Record | None:
+    """The activity of an id, which may be any text."""
+    path = directory / f"{name}.json"
+    return _current(path) if re.fullmatch(r"[0-9a-z-]{1,64}", name) and path.is_file() else None
 
 
 def activities(directory: Path, environment: str = "") -> list[Record]:
@@ -108,15 +138,19 @@ def activities(directory: Path, environment: str = "") -> list[Record]:
     Args:
         environment: of which alone; empty for all.
     """
-    found = []
-    for path in sorted(directory.glob("*.json"), reverse=True):
+    found = (_current(directory / f"{name}.json") for name in names(directory))
+    # One that cannot be read may be of any.
+    return [record for record in found if not environment or record.environment in (environment, "")]
+
+
+def _current(path: Path) -> Record:
+    record = _read(path)
+    if record.state == RUNNING and not _is_held(path.with_suffix(".log")):
+        # It may have ended well between the two looks.
         record = _read(path)
-        if record.state == RUNNING and not _is_held(path.with_suffix(".log")):
+        if record.state == RUNNING:
             record.state, record.verdict = FAILED, "its process ended without a word"
-        # One that cannot be read may be of any.
-        if not environment or record.environment in (environment, ""):
-            found.append(record)
-    return found
+    return record
 
 
 def _read(path: Path) -> Record:
@@ -151,11 +185,11 @@ def log_of(directory: Path, name: str) -> str:
     Raises:
         InputError: there is none of that name.
     """
-    if name not in {path.stem for path in directory.glob("*.json")}:
+    if name not in names(directory):
         raise InputError(f"there is no activity {name}", "trivet activity list")
     return (directory / f"{name}.log").read_text(encoding="utf-8")
 
 
 def to_dict(record: Record) -> dict[str, Any]:
     """As JSON data."""
-    return asdict(record)
+    return {key: value for key, value in asdict(record).items() if key not in ("request", "process")}

@@ -18,6 +18,7 @@ from trivet.model.people import PERSON_VARIABLE, to_variable
 from trivet.push.refs import BRANCH
 
 GIT_SECONDS = 120.0
+SHOWN_COMMITS = 50
 PATH = "/usr/local/bin:/usr/bin:/bin"
 FOLLOWED = "refs/origin/"
 """Has the branches of another repository as they were fetched last; no client sees them."""
@@ -54,6 +55,20 @@ class Branches:
         """What each ref of the repository is at, by its whole name."""
         lines = self._must("for-each-ref", "--format=%(refname) %(objectname)").splitlines()
         return dict(line.split(" ", 1) for line in lines)
+
+    def ahead(self, source: str, target: str) -> list[tuple[str, str]]:
+        """Id and subject of the newest commits that a merge would bring.
+
+        Raises:
+            InputError: there is no such branch.
+        """
+        span = f"{self._there(target)}..{self._there(source)}"
+        said = self._must(
+            "log", f"--max-count={SHOWN_COMMITS}", "--abbrev=16", "--format=%h %<(120,trunc)%s", "-z", span
+        )
+        return [
+            (name, subject.strip()) for name, _, subject in (line.partition(" ") for line in said.split("\0")) if name
+        ]
 
     def begin(self, branch: str, at: str) -> bool:
         """Have a branch begin where another one is; whether it was made. One that there is stays where it is.
@@ -152,6 +167,7 @@ class Branches:
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
+            errors="replace",
             timeout=GIT_SECONDS,
             check=False,
         )

@@ -71,12 +71,14 @@ class Settings:
         queue_seconds: how long a push waits for another change of the same environment.
         domain: that the hosts of branch environments are below.
         machines: that branch environments live on.
+        console: its address; empty without one.
     """
 
     projects: Mapping[str, Project]
     queue_seconds: float
     domain: str = DOMAIN
     machines: Machines = ALONE
+    console: str = ""
 
     def project(self, name: str) -> Project:
         """The project of a name.
@@ -109,7 +111,8 @@ def read_settings(file: Path = FILE) -> Settings:
             for name, item in raw["projects"].items()
         }
         machines = _machines(raw["machines"]) if "machines" in raw else ALONE
-        return Settings(projects, float(raw["queue_seconds"]), str(raw.get("domain") or DOMAIN), machines)
+        domain, console = str(raw.get("domain") or DOMAIN), str(raw.get("console") or "")
+        return Settings(projects, float(raw["queue_seconds"]), domain, machines, console)
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
         raise InputError(f"{file} cannot be read: {error}", CONVERGE) from error
 

@@ -34,6 +34,7 @@ def registry(tmp_path: Path) -> Registry:
         ("logs main error -n 5 --follow", "logs -n 5 --follow -- shop:main error"),
         ("db dump main", "db dump --file - -- shop:main"),
         ("environment sync x code data", "environment sync --yes -- shop:x code data"),
+        ("console", "desk link"),
         ("ssh main", "ssh -- shop:main"),
     ],
 )
@@ -88,6 +89,8 @@ def test_the_name_of_a_host_is_no_way_around_project_and_role(registry: Registry
         ("ben", "environment push /etc main", "this account takes"),
         ("ben", "deploy production /etc", "this account takes"),
         ("ben", "logs main 'error", "No closing quotation"),
+        ("ben", "console anna", "takes nothing more"),
+        ("anna", "restore production", "this account takes"),
         ("ben", "", "this account takes"),
     ],
 )

@@ -13,7 +13,7 @@ import pytest
 
 from trivet.errors import InputError, LeaseHeld
 from trivet.push import queue as turn
-from trivet.push.activity import DONE, FAILED, REFUSED, RUNNING, Activity, activities, log_of
+from trivet.push.activity import DONE, FAILED, REFUSED, RUNNING, Activity, activities, log_of, save
 from trivet.push.queue import Queue, overtaken
 from trivet.push.refs import Push
 
@@ -121,7 +121,7 @@ def test_who_was_overtaken_while_waiting_is_refused(tmp_path: Path) -> None:
     faster.end(FAILED, "")
     assert overtaken(own.record, activities(tmp_path)) is None
     faster.record.state = DONE
-    faster._save()
+    save(tmp_path, faster.record)
     found = overtaken(own.record, activities(tmp_path))
     assert found is not None and found.id == faster.record.id
     # One that stands on it goes on from there.

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.api.integration import _person
+from trivet.api.integration import acting_person
 from trivet.errors import InputError
 from trivet.model.people import ADMIN, CONTRIBUTOR, PERSON_VARIABLE, Administrator, from_variable, to_variable
 from trivet.push.merge import Branches
@@ -44,14 +44,14 @@ def test_another_process_is_told_the_type() -> None:
 def test_who_types_on_the_machine_is_an_administrator(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("SSH_CONNECTION", raising=False)
     monkeypatch.delenv(PERSON_VARIABLE, raising=False)
-    assert isinstance(_person(), Administrator)
+    assert isinstance(acting_person(), Administrator)
     for told in ("anna", "eve@example.com"):
         monkeypatch.setenv(PERSON_VARIABLE, told)
-        assert type(_person()) is str
+        assert type(acting_person()) is str
     # As an earlier controller has it.
     monkeypatch.setenv("SSH_CONNECTION", "192.0.2.1 1 192.0.2.2 22")
     monkeypatch.setenv(PERSON_VARIABLE, "ben@laptop")
-    assert isinstance(_person(), Administrator)
+    assert isinstance(acting_person(), Administrator)
 
 
 def test_the_hook_of_a_merge_knows_an_administrator(tmp_path: Path) -> None:

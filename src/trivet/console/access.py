@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The pages of who may come in: signing in and out, people, tokens, passkeys, and the audit."""
+
+from __future__ import annotations
+
+from functools import partial
+from http import HTTPStatus
+
+from starlette.requests import Request
+from starlette.responses import JSONResponse, RedirectResponse, Response
+from starlette.routing import Route
+
+from trivet.console.rendering import bare, page
+from trivet.console.visit import ask, fields, with_session
+from trivet.desk.wire import Data, Refused
+
+
+async def _welcome(request: Request) -> Response:
+    """A link is used by its button: a program that previews it uses nothing."""
+    return bare(request, "sign-in", code=request.query_params.get("code", ""), refused=None)
+
+
+async def _sign_in(question: str, request: Request) -> Response:
+    session = await ask(request, question, **await fields(request))
+    return with_session(request, RedirectResponse("/", HTTPStatus.SEE_OTHER), **session)
+
+
+async def _sign_out(request: Request) -> Response:
+    await ask(request, "sign out")
+    return with_session(request, RedirectResponse("/sign-in", HTTPStatus.SEE_OTHER), "", 0)
+
+
+async def _people(request: Request, made: Data | None = None, refused: Refused | None = None) -> Response:
+    status = refused.status if refused else HTTPStatus.OK
+    return await page(request, "people", status, made=made, refused=refused, **await ask(request, "people"))
+
+
+async def _changed(question: str, request: Request) -> Response:
+    try:
+        made = await ask(request, question, **await fields(request))
+    except Refused as refused:
+        return await _people(request, refused=refused)
+    return await _people(request, made) if made else RedirectResponse("/people", HTTPStatus.SEE_OTHER)
+
+
+async def _options(question: str, request: Request) -> Response:
+    try:
+        return JSONResponse(await ask(request, question, **await fields(request)))
+    except Refused as refused:
+        return JSONResponse(refused.to_dict(), refused.status)
+
+
+async def _audit(request: Request) -> Response:
+    return await page(request, "audit", **await ask(request, "audit"))
+
+
+ROUTES = [
+    Route("/sign-in", _welcome),
+    Route("/sign-in", partial(_sign_in, "sign in"), methods=["POST"]),
+    Route("/sign-in/passkey", partial(_sign_in, "sign in by passkey"), methods=["POST"]),
+    Route("/sign-in/passkey/options", partial(_options, "challenge"), methods=["POST"]),
+    Route("/sign-out", _sign_out, methods=["POST"]),
+    Route("/people", _people),
+    Route("/people", partial(_changed, "make token"), methods=["POST"]),
+    Route("/people/passkey", partial(_changed, "add passkey"), methods=["POST"]),
+    Route("/people/passkey/options", partial(_options, "offer passkey"), methods=["POST"]),
+    Route("/people/revoke", partial(_changed, "revoke"), methods=["POST"]),
+    Route("/audit", _audit),
+]

@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The page of a verb: its form, then its plan, then on to its activity."""
+
+from __future__ import annotations
+
+import secrets
+from http import HTTPStatus
+
+from starlette.requests import Request
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from trivet.console.rendering import page
+from trivet.console.visit import ask, fields
+from trivet.desk.wire import Data, Refused
+from trivet.model.verbs import FORMS
+
+
+async def _form(request: Request, values: Data | None = None, refused: Refused | None = None) -> Response:
+    place = await ask(request, "environment", environment=request.path_params["environment"])
+    if (slug := request.path_params["verb"]) not in place["verbs"]:
+        raise refused or Refused(
+            HTTPStatus.FORBIDDEN, f"as {place['role']}, you cannot do this to {place['branch']} now"
+        )
+    plan = refused.plan if refused else None
+    if refused and refused.status == HTTPStatus.PRECONDITION_REQUIRED:
+        refused = None
+    return await page(
+        request,
+        "form",
+        refused.status if refused else HTTPStatus.OK,
+        place=place,
+        form=FORMS[place["verbs"][slug]],
+        values=values or {},
+        plan=plan,
+        refused=refused,
+        once=secrets.token_urlsafe(),
+    )
+
+
+async def _sent(request: Request) -> Response:
+    values = await fields(request)
+    once = values.pop("once", "")
+    try:
+        begun = await ask(request, "begin", values=values, once=once, **request.path_params)
+    except Refused as refused:
+        return await _form(request, values, refused)
+    return RedirectResponse(f"/activities/{begun['id']}", HTTPStatus.SEE_OTHER)
+
+
+ROUTES = [
+    Route("/environments/{environment}/{verb}", _form),
+    Route("/environments/{environment}/{verb}", _sent, methods=["POST"]),
+]

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The description of the REST API, made of the table of verbs. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from trivet.changes.report import trivet_version
+from trivet.console.visit import API
+from trivet.desk.wire import Data
+from trivet.model.verb import Argument
+from trivet.model.verbs import FORMS, VERBS
+
+LONGEST_WAIT_SECONDS = 500
+"""Below the router's patience."""
+JSON = "application/json"
+_TEXT: Data = {"type": "string"}
+_PARAMETERS: dict[str, Data] = {
+    "environment": {"description": "Its id, its branch, or PROJECT:BRANCH.", "schema": _TEXT},
+    "id": {"description": "Of an activity.", "schema": _TEXT},
+    "wait": {
+        "description": "Seconds to wait for the end of the activity. Look at its state then.",
+        "schema": {"type": "integer", "minimum": 0, "maximum": LONGEST_WAIT_SECONDS},
+    },
+    "offset": {"description": "The id of the last event that you got.", "schema": {"type": "integer", "minimum": 0}},
+    "Idempotency-Key": {"description": "The same key gives the same activity, for a day.", "schema": _TEXT},
+}
+_SCHEMAS = {
+    "Object": {"type": "object"},
+    "Activity": {
+        "type": "object",
+        "properties": {
+            **dict.fromkeys(
+                ("id", "kind", "what", "project", "branch", "environment", "by", "token", "verdict"), _TEXT
+            ),
+            "state": {**_TEXT, "description": "running or done; anything else is no success."},
+            "began": {"type": "number", "description": "Epoch seconds."},
+            "ended": {"type": ["number", "null"]},
+        },
+    },
+    "Error": {
+        "type": "object",
+        "required": ["message", "next_command"],
+        "properties": {
+            "message": _TEXT,
+            "next_command": {"type": ["string", "null"]},
+            "plan": {"type": "object", "properties": {"summary": _TEXT, "digest": _TEXT}},
+        },
+    },
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Reading:
+    """A path that takes GET."""
+
+    path: str
+    summary: str
+    query: tuple[str, ...] = ()
+    media: str = JSON
+    schema: str = "Object"
+
+
+def document(readings: Iterable[Reading]) -> Data:
+    """OpenAPI 3.1."""
+    paths = {item.path.replace(":path", ""): {"get": _reading(item)} for item in readings}
+    for form in FORMS.values():
+        paths[f"/environments/{{environment}}/{form.slug}"] = {"post": _verb(form.slug)}
+    return {
+        "openapi": "3.1.0",
+        "info": {"title": "Trivet", "version": trivet_version()},
+        "servers": [{"url": API}],
+        "security": [{"token": []}],
+        "paths": paths,
+        "components": {"schemas": _SCHEMAS, "securitySchemes": {"token": {"type": "http", "scheme": "bearer"}}},
+    }
+
+
+def _parameters(place: str, *names: str) -> list[Data]:
+    return [{"name": name, "in": place, "required": place == "path", **_PARAMETERS[name]} for name in names]
+
+
+def _answer(description: str, schema: str = "Error", media: str = JSON) -> Data:
+    shape = {"$ref": f"#/components/schemas/{schema}"} if media == JSON else _TEXT
+    return {"description": description, "content": {media: {"schema": shape}}}
+
+
+def _reading(item: Reading) -> Data:
+    return {
+        "summary": item.summary,
+        "parameters": [*_parameters("path", *re.findall(r"\{(\w+)", item.path)), *_parameters("query", *item.query)],
+        "responses": {"200": _answer(item.summary, item.schema, item.media), "default": _answer("Refused")},
+    }
+
+
+def _verb(slug: str) -> Data:
+    """A branch and a cluster may each have a command for it, with the same arguments."""
+    forms = {name: form for name, form in FORMS.items() if form.slug == slug}
+    first = next(iter(forms.values()))
+    properties = {item.name: _property(item) for item in first.arguments}
+    required = [item.name for item in first.arguments if item.required]
+    responses = {"202": _answer("It has begun", "Activity"), "default": _answer("Refused; nothing was touched")}
+    if any(form.planned for form in forms.values()):
+        properties["digest"] = {**_TEXT, "description": "Of the plan, where it changes a cluster."}
+        responses |= {"428": _answer("The plan: ask again with its digest"), "412": _answer("The plan has changed")}
+    if first.typed:
+        properties["confirm"] = {**_TEXT, "description": "The branch of the environment."}
+        required.append("confirm")
+    body = {"schema": {"type": "object", "properties": properties, "required": required, "additionalProperties": False}}
+    return {
+        "operationId": slug,
+        "summary": first.title,
+        "description": "\n\n".join(
+            f"{form.summary} Runs `trivet {name}`. Takes the role {VERBS[name].role}, and {form.takes}."
+            for name, form in forms.items()
+        ),
+        "parameters": [
+            *_parameters("path", "environment"),
+            *_parameters("query", "wait"),
+            *_parameters("header", "Idempotency-Key"),
+        ],
+        "requestBody": {"content": {JSON: body, "application/x-www-form-urlencoded": body}},
+        "responses": responses,
+    }
+
+
+def _property(item: Argument) -> Data:
+    among = f" One of the environment's choices.{item.among}." if item.among else ""
+    told = {"title": item.label, "description": f"{item.help}{among}".strip()}
+    if item.flag:
+        return {**told, "type": "boolean"}
+    return {**told, **_TEXT, **({"enum": list(item.choices)} if item.choices else {"maxLength": item.longest})}

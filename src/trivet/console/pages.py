@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The pages that show environments and activities."""
+
+from __future__ import annotations
+
+import time
+from functools import partial
+from http import HTTPStatus
+
+from markupsafe import Markup
+from starlette.requests import Request
+from starlette.responses import HTMLResponse, Response
+from starlette.routing import Route
+
+from trivet.changes.report.change import read_change
+from trivet.changes.report.page import render, render_chart
+from trivet.console import logs
+from trivet.console.rendering import page
+from trivet.console.visit import ask
+from trivet.desk.wire import TAIL, Refused
+
+REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
+
+
+async def _of_cluster(name: str, request: Request) -> Response:
+    """A page about the cluster that the query names; else about production."""
+    clusters = [item for item in (await ask(request, "environments"))["environments"] if item["cluster"]]
+    clusters.sort(key=lambda item: item["branch"] != "production")
+    chosen = request.query_params.get("environment") or clusters[0]["id"]
+    found = await ask(request, "environment", environment=chosen)
+    if not found["cluster"]:
+        raise Refused(HTTPStatus.NOT_FOUND, f"{found['branch']} is no cluster")
+    own = await ask(request, "activities", environment=chosen) if name == "changes" else {}
+    return await page(request, name, clusters=clusters, place=found, **own)
+
+
+async def _environments(request: Request) -> Response:
+    return await page(request, "environments", **await ask(request, "environments"))
+
+
+async def _environment(request: Request) -> Response:
+    found = await ask(request, "environment", **request.path_params)
+    return await page(request, "environment", place=found, **await ask(request, "activities", **request.path_params))
+
+
+async def _activities(request: Request) -> Response:
+    return await page(request, "activities")
+
+
+async def _activity(request: Request) -> Response:
+    found = await ask(request, "activity", **request.path_params)
+    journal = await ask(request, "journal", **request.path_params)
+    change = read_change(journal["lines"])
+    chart = Markup(render_chart(change, time.time() if journal["running"] else None)) if change.attempts else ""
+    # A page that refreshes itself keeps its log, which has a stream of its own.
+    log = None if "hx-request" in request.headers else await ask(request, "log", offset=TAIL, **request.path_params)
+    there = any(item["id"] == found["environment"] for item in (await ask(request, "environments"))["environments"])
+    return await page(request, "activity", activity=found, chart=chart, log=log, there=there)
+
+
+async def _report(request: Request) -> Response:
+    if not (lines := (await ask(request, "journal", **request.path_params))["lines"]):
+        raise Refused(HTTPStatus.NOT_FOUND, "there is no journal of this activity yet", "load the page again")
+    return HTMLResponse(render(read_change(lines), None), headers={"Content-Security-Policy": REPORT_POLICY})
+
+
+ROUTES = [
+    Route("/", partial(_of_cluster, "health")),
+    Route("/changes", partial(_of_cluster, "changes")),
+    Route("/backups", partial(_of_cluster, "backups")),
+    Route("/environments", _environments),
+    Route("/environments/{environment}", _environment),
+    Route("/activities", _activities),
+    Route("/activities/{id}", _activity),
+    Route("/activities/{id}/report", _report),
+    Route("/activities/{id}/log", logs.whole),
+    Route("/activities/{id}/events", logs.followed),
+]

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Makes pages of templates, in which all text is escaped; and has the files that they load."""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+from collections.abc import Mapping
+from functools import cache
+from http import HTTPStatus
+from pathlib import Path
+from typing import Any
+
+from jinja2 import Environment, PackageLoader, StrictUndefined
+from starlette.exceptions import HTTPException
+from starlette.requests import Request
+from starlette.responses import HTMLResponse, Response
+
+from trivet.changes.report.page import styles
+from trivet.changes.report.wording import duration
+from trivet.console import wording
+from trivet.console.visit import ask, on_grid
+from trivet.desk.wire import TAIL_LINES
+from trivet.model.people import ROLES
+from trivet.model.verbs import FORMS
+
+_TYPES = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
+
+
+@cache
+def _files() -> Mapping[str, bytes]:
+    own = {
+        path.name: path.read_bytes() for path in Path(__file__).with_name("static").iterdir() if path.suffix in _TYPES
+    }
+    return {**own, "report.css": styles().encode()}
+
+
+@cache
+def _address_of(name: str) -> str:
+    return f"/static/{name}?{hashlib.sha256(_files()[name]).hexdigest()[:10]}"
+
+
+async def static(request: Request) -> Response:
+    """A file. Its address changes with its content, so browsers keep it."""
+    if (name := request.path_params["name"]) not in _files():
+        raise HTTPException(HTTPStatus.NOT_FOUND)
+    return Response(
+        _files()[name], media_type=_TYPES[Path(name).suffix], headers={"Cache-Control": "max-age=31536000, immutable"}
+    )
+
+
+@cache
+def templates() -> Environment:
+    """All of them, compiled. A new version of Trivet may take their files away."""
+    made = Environment(
+        loader=PackageLoader("trivet.console"),
+        autoescape=True,
+        undefined=StrictUndefined,
+        trim_blocks=True,
+        lstrip_blocks=True,
+        auto_reload=False,
+    )
+    of_states = (wording.tone, wording.sentence, wording.problems, wording.proof, wording.tree)
+    of_texts = (wording.ago, wording.utc, wording.capital, wording.segment, duration)
+    made.filters.update({function.__name__: function for function in (*of_states, *of_texts)})
+    made.globals.update(static=_address_of, FORMS=FORMS, ROLES=ROLES, TAIL_LINES=TAIL_LINES)
+    for name in made.list_templates():
+        made.get_template(name)
+    return made
+
+
+def bare(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: Any) -> Response:
+    """A page that asks the desk nothing."""
+    template = templates().get_template(f"{name}.html.j2")
+    return HTMLResponse(template.render(values, url=request.url, on_grid=on_grid(request)), status)
+
+
+async def page(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: Any) -> Response:
+    """A page in its frame: who is signed in, and what runs now."""
+    who, recent = await asyncio.gather(ask(request, "who"), ask(request, "activities"))
+    return bare(request, name, status, who=who, recent=recent["activities"], **values)

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Signing in without SSH, by WebAuthn. A passkey holds for the console's host alone: its neighbours run any code."""
+
+from __future__ import annotations
+
+import json
+import threading
+import time
+from dataclasses import replace
+from http import HTTPStatus
+
+import webauthn
+from webauthn.helpers import base64url_to_bytes, bytes_to_base64url, structs
+from webauthn.helpers.exceptions import WebAuthnException
+
+from trivet.desk.caller import Caller
+from trivet.desk.credentials import DAY_SECONDS, LINK_SECONDS, PASSKEY, Credential
+from trivet.desk.door import Door
+from trivet.desk.wire import Data, Refused
+from trivet.errors import InputError
+
+PASSKEY_SECONDS = 3660 * DAY_SECONDS
+MOST_CHALLENGES = 10000
+_UNFIT = (WebAuthnException, ValueError, KeyError, TypeError)
+_VERIFIED = structs.UserVerificationRequirement.REQUIRED
+
+
+class Passkeys:
+    """Both ceremonies. A challenge holds once, for as long as a link."""
+
+    def __init__(self, door: Door) -> None:
+        self._door = door
+        self._site = door.site
+        self._lock = threading.Lock()
+        self._challenges: dict[bytes, tuple[str, float]] = {}
+
+    def offer(self, caller: Caller, name: str) -> Data:
+        """What a browser needs to make one."""
+        self._door.check_new(caller, PASSKEY, name)
+        selection = structs.AuthenticatorSelectionCriteria(
+            resident_key=structs.ResidentKeyRequirement.REQUIRED, user_verification=_VERIFIED
+        )
+        options = webauthn.generate_registration_options(
+            rp_id=self._site.host, rp_name="Trivet", user_name=caller.person, authenticator_selection=selection
+        )
+        self._keep(options.challenge, caller.credential.id)
+        return dict(json.loads(webauthn.options_to_json(options)))
+
+    def add(self, caller: Caller, name: str, challenge: str, answer: str) -> Data:
+        """Keep the one that it made."""
+        self._door.check_new(caller, PASSKEY, name)
+        try:
+            made = webauthn.verify_registration_response(
+                credential=answer,
+                expected_challenge=self._take(challenge, caller.credential.id),
+                expected_rp_id=self._site.host,
+                expected_origin=self._site.address,
+                require_user_verification=True,
+            )
+        except _UNFIT as error:
+            raise InputError(f"the passkey is not taken: {error}", "add it again") from error
+        handle = f"{PASSKEY}:{bytes_to_base64url(made.credential_id)}"
+        if self._door.credentials.find(handle):
+            raise InputError("this passkey is known already")
+        own, key = caller.credential, bytes_to_base64url(made.credential_public_key)
+        draft = Credential(PASSKEY, own.person, own.keys, name, public_key=key, count=made.sign_count)
+        self._door.credentials.issue(draft, PASSKEY_SECONDS, handle)
+        self._door.audit.note(caller, f"added the passkey {name}")
+        return {}
+
+    def challenge(self) -> Data:
+        """What a browser needs to sign in."""
+        options = webauthn.generate_authentication_options(rp_id=self._site.host, user_verification=_VERIFIED)
+        self._keep(options.challenge, "")
+        return dict(json.loads(webauthn.options_to_json(options)))
+
+    def sign_in(self, challenge: str, answer: str) -> Data:
+        """A session for whoever signed a challenge."""
+        try:
+            caller = self._door.caller(f"{PASSKEY}:{json.loads(answer)['id']}", (PASSKEY,))
+            signed = webauthn.verify_authentication_response(
+                credential=answer,
+                expected_challenge=self._take(challenge, ""),
+                expected_rp_id=self._site.host,
+                expected_origin=self._site.address,
+                credential_public_key=base64url_to_bytes(caller.credential.public_key),
+                credential_current_sign_count=caller.credential.count,
+                require_user_verification=True,
+            )
+        except _UNFIT as error:
+            raise Refused(HTTPStatus.UNAUTHORIZED, f"the passkey is not taken: {error}", self._site.sign_in) from error
+        self._door.credentials.save(replace(caller.credential, count=signed.new_sign_count))
+        return self._door.admit(caller, f"the passkey {caller.credential.name}")
+
+    def _keep(self, challenge: bytes, session: str) -> None:
+        with self._lock:
+            self._challenges[challenge] = session, time.monotonic() + LINK_SECONDS
+            if len(self._challenges) > MOST_CHALLENGES:
+                del self._challenges[next(iter(self._challenges))]
+
+    def _take(self, text: str, session: str) -> bytes:
+        challenge = base64url_to_bytes(text)
+        with self._lock:
+            owner, ends = self._challenges.pop(challenge, ("", 0.0))
+        if owner != session or ends < time.monotonic():
+            raise ValueError("its challenge is used, or too old")
+        return challenge

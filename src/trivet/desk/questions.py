@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""All that the desk can be asked, and who may ask it. It believes nothing of the web process but a secret."""
+
+from __future__ import annotations
+
+import inspect
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from http import HTTPStatus
+
+from trivet.desk.door import Door
+from trivet.desk.history import History
+from trivet.desk.orders import Orders
+from trivet.desk.passkeys import Passkeys
+from trivet.desk.places import Places
+from trivet.desk.site import Site
+from trivet.desk.watch import Watches
+from trivet.desk.wire import Data, Refused
+from trivet.errors import InputError
+
+CHANGES_A_MINUTE = 120
+"""Of one person, refused ones too."""
+_TYPES = {"str": str, "int": int, "Data": dict}
+
+Answerers = dict[str, Callable[..., Data]]
+
+
+class Desk:
+    """The parts of a desk, by the questions that they answer."""
+
+    def __init__(self, site: Site, watches: Watches) -> None:
+        door = self._door = Door(site)
+        passkeys, places = Passkeys(door), Places(site, watches)
+        history = History(site.activities, places)
+        self._open: Answerers = {
+            "sign in": door.sign_in,
+            "challenge": passkeys.challenge,
+            "sign in by passkey": passkeys.sign_in,
+        }
+        self._reading: Answerers = {
+            "who": door.who,
+            "people": door.people,
+            "audit": door.audit.read,
+            "environments": places.listed,
+            "environment": places.described,
+            "activities": history.listed,
+            "activity": history.one,
+            "journal": history.journal,
+            "log": history.log,
+        }
+        self._changing: Answerers = {
+            "begin": Orders(site, places, history, door.audit).begin,
+            "sign out": door.sign_out,
+            "make token": door.make_token,
+            "offer passkey": passkeys.offer,
+            "add passkey": passkeys.add,
+            "revoke": door.revoke,
+        }
+        self._lock = threading.Lock()
+        self._changes: dict[str, deque[float]] = {}
+
+    def answer(self, question: str, secret: str, values: Data) -> Data:
+        """Answer a question.
+
+        Raises:
+            TrivetError: it is refused.
+        """
+        if question in self._open:
+            return checked_call(self._open[question], values)
+        caller = self._door.caller(secret)
+        if question in self._reading:
+            return checked_call(self._reading[question], values, caller)
+        if question not in self._changing:
+            raise InputError("the desk knows no such question")
+        self._count(caller.credential.person)
+        return checked_call(self._changing[question], values, caller)
+
+    def _count(self, person: str) -> None:
+        with self._lock:
+            moments = self._changes.setdefault(person, deque(maxlen=CHANGES_A_MINUTE))
+            if len(moments) == CHANGES_A_MINUTE and time.monotonic() - moments[0] < 60:
+                raise Refused(
+                    HTTPStatus.TOO_MANY_REQUESTS,
+                    f"you asked for {CHANGES_A_MINUTE} changes in a minute",
+                    "wait a minute",
+                )
+            moments.append(time.monotonic())
+
+
+def checked_call(function: Callable[..., Data], values: Data, *first: object) -> Data:
+    """Call a function with JSON data, when they have the names and the types of its parameters.
+
+    Raises:
+        InputError: they do not.
+    """
+    signature = inspect.signature(function)
+    try:
+        signature.bind(*first, **values)
+    except TypeError as error:
+        raise InputError(f"the request does not fit: {error}"[:200]) from error
+    for name, value in values.items():
+        if type(value) is not _TYPES[signature.parameters[name].annotation]:
+            raise InputError(f"{name} has the wrong type")
+    return function(*first, **values)

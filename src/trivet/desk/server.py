@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The desk on its Unix socket."""
+
+from __future__ import annotations
+
+import json
+import logging
+import shutil
+import socketserver
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from http import HTTPStatus
+from pathlib import Path
+
+from trivet.desk import sight
+from trivet.desk.questions import Desk, checked_call
+from trivet.desk.site import Site
+from trivet.desk.watch import Watches
+from trivet.desk.wire import LARGEST_QUESTION_BYTES, Data, Refused
+from trivet.errors import InputError, TrivetError
+
+
+@contextmanager
+def serving(site: Site, socket: Path, group: str = "", opened: sight.Open = sight.opened) -> Iterator[None]:
+    """Answer until the end of the context.
+
+    Args:
+        group: that may ask, beside this user.
+        opened: reads a cluster.
+    """
+    watches = Watches(opened)
+    socket.unlink(missing_ok=True)
+    with _Server(str(socket), _Question) as server:
+        server.desk = Desk(site, watches)
+        if group:
+            shutil.chown(socket, group=group)
+        socket.chmod(0o660 if group else 0o600)
+        for project in site.settings().projects.values():
+            for label in project.branches.values():
+                watches.of(site.inventory or label)
+        threading.Thread(target=server.serve_forever, args=(0.1,), daemon=True).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
+            watches.close()
+
+
+class _Server(socketserver.ThreadingUnixStreamServer):
+    daemon_threads = True
+    request_queue_size = 1024
+    desk: Desk
+
+
+class _Question(socketserver.StreamRequestHandler):
+    server: _Server
+    timeout = 30.0
+
+    def handle(self) -> None:
+        with suppress(OSError):
+            self.wfile.write(json.dumps(self._answer(self.rfile.readline(LARGEST_QUESTION_BYTES))).encode() + b"\n")
+
+    def _answer(self, line: bytes) -> Data:
+        try:
+            return {"answer": checked_call(self.server.desk.answer, _parsed(line))}
+        except Refused as error:
+            refused = error
+        except TrivetError as error:
+            refused = Refused(HTTPStatus.BAD_REQUEST, error.message, error.next_command)
+        except Exception:
+            logging.exception("a question to the desk failed")
+            refused = Refused(
+                HTTPStatus.INTERNAL_SERVER_ERROR,
+                "the desk failed unexpectedly",
+                "read its output: journalctl --unit trivet-desk",
+            )
+        return {"refused": {"status": refused.status, **refused.to_dict()}}
+
+
+def _parsed(line: bytes) -> Data:
+    try:
+        return dict(json.loads(line))
+    except (ValueError, TypeError, RecursionError) as error:
+        raise InputError("the question is no object of JSON") from error

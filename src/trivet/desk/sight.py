@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the desk reads of a cluster, as plain data."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, contextmanager
+from dataclasses import asdict
+from typing import Any, Protocol
+
+from trivet.api import backups, deploy
+from trivet.api.variables import Variable, variables_of_inventory
+from trivet.changes.run.runs import list_runs, read_run
+from trivet.desk.wire import Data
+from trivet.machines.ansible import load_environment
+from trivet.machines.remote import Nodes, observe
+from trivet.node.contracts.backup import ENABLED
+
+RUNS = 50
+
+
+class Sight(Protocol):
+    """A cluster that is open to be read."""
+
+    def outdated(self) -> bool:
+        """Whether its inventory has changed."""
+
+    def read(self, topic: str) -> Any:
+        """``about``, ``status``, ``runs``, ``releases`` or ``backups``."""
+
+    def journal(self, run: str) -> Data:
+        """A run with its lines."""
+
+
+Open = Callable[[str], AbstractContextManager[Sight]]
+
+
+@contextmanager
+def opened(inventory: str) -> Iterator[Sight]:
+    """A cluster, over connections that stay open."""
+    with Nodes(load_environment(inventory)) as nodes:
+        yield _OfNodes(nodes)
+
+
+def shown(variables: Iterable[Variable]) -> list[Data]:
+    """Variables without the values of sensitive ones."""
+    return [
+        {
+            "name": item.name,
+            "value": None if item.sensitive else item.value,
+            "sensitive": item.sensitive,
+            "from": item.origin,
+        }
+        for item in sorted(variables, key=lambda item: item.name)
+    ]
+
+
+class _OfNodes:
+    def __init__(self, nodes: Nodes) -> None:
+        self._nodes = nodes
+        self._environment = nodes.environment
+        self._written = self._last_written()
+
+    def outdated(self) -> bool:
+        return self._written != self._last_written()
+
+    def _last_written(self) -> float:
+        inventory = self._environment.inventory
+        folder = inventory if inventory.is_dir() else inventory.parent
+        return max(path.lstat().st_mtime for path in (inventory, *folder.glob("*"), *folder.glob("*_vars/**/*")))
+
+    def read(self, topic: str) -> Any:
+        readers: dict[str, Callable[[], Any]] = {
+            "about": self._about,
+            "status": lambda: observe(self._nodes).verdict.to_dict(),
+            "runs": lambda: [item.to_dict() for item in list_runs(self._nodes, RUNS)],
+            "releases": self._releases,
+            "backups": self._backups,
+        }
+        return readers[topic]()
+
+    def journal(self, run: str) -> Data:
+        return read_run(self._nodes, run).to_dict()
+
+    def _about(self) -> Data:
+        environment = self._environment
+        return {
+            "size": environment.size,
+            "nodes": [node.name for node in environment.nodes],
+            "host": environment.domain,
+            "provider": environment.provider,
+            "backed_up": bool(environment.terms[ENABLED]),
+            "variables": shown(variables_of_inventory(environment).all().values()),
+        }
+
+    def _releases(self) -> Data:
+        nodes = deploy.releases(self._environment).values()
+        current = next((item["current"] for item in nodes if item["current"]), "")
+        return {"current": current, "kept": sorted({name for item in nodes for name in item["instances"]} - {current})}
+
+    def _backups(self) -> Data:
+        if not self._environment.terms[ENABLED]:
+            return {"backups": [], "told": []}
+        found = backups.listed(self._environment)
+        whole = [
+            {
+                "id": item.id,
+                "began": item.began,
+                "keep": item.keep,
+                "database_bytes": item.database.bytes,
+                "files_bytes": item.files.bytes,
+                "proof": asdict(item.proof) if item.proof else None,
+            }
+            for item in reversed(found.backups)
+        ]
+        damaged = (f"backup {name} cannot be restored: {why}" for name, why in found.damaged.items())
+        return {"backups": whole, "told": [*damaged, *found.told]}

@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The real desk, runner and web server in a process of their own; files stand for the nodes and for ``trivet``."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+import time
+from contextlib import nullcontext
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlencode
+
+from tests.unit.report.journals import BEGAN, NODES, plan, whole_journal
+from trivet.branches.state import ACTIVE, Registry
+from trivet.desk.credentials import SESSION, TOKEN, Credential
+from trivet.desk.door import Door
+from trivet.desk.site import Site
+from trivet.node.health.findings import Finding, State
+from trivet.node.verdict.assess import Verdict
+from trivet.push import settings
+
+HOSTILE = "<img src=x onerror=alert(1)>\"'{{7*7}}"
+ROLES = {
+    "olga": {"*": "operator"},
+    "anna": {"*": "admin"},
+    "ben": {},
+    "carl": {"main": "viewer", "production": "viewer"},
+    "vera": {"*": "viewer"},
+}
+PROJECTS = {
+    "shop": {"branches": {"production": "production", "staging": "staging"}, "pushers": [*ROLES], "roles": ROLES},
+    "blog": {"branches": {"live": "blog"}, "pushers": ["dora"], "roles": {"dora": {"*": "operator"}}},
+}
+RUN = {
+    "id": "20261124-080000-operator@desk:1",
+    "kind": "resize",
+    "what": "resize to size 12",
+    "owner": "operator@desk:1",
+    "began": BEGAN,
+    "seconds": 312.0,
+    "state": "done",
+    "error": None,
+}
+PLAN = {**plan()["plan"], "refusals": []}
+
+
+class StagedCluster:
+    """Healthy, but for ``staging``."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+    def outdated(self) -> bool:
+        return False
+
+    def read(self, topic: str) -> Any:
+        broken = Finding(
+            "database", NODES[1], State.BROKEN, f"it is down: {HOSTILE}", "trivet recover staging database"
+        )
+        backup = {
+            "id": "20261124-020000",
+            "began": time.time() - 7200,
+            "keep": "",
+            "proof": {"good": True, "seconds": 41},
+        }
+        return {
+            "about": {"size": "6", "nodes": NODES, "host": "shop.example", "provider": "incus", "backed_up": True},
+            "status": Verdict(self.name, NODES, (), (broken,) if self.name == "staging" else ()).to_dict(),
+            "runs": [RUN],
+            "releases": {"current": "shop-9f6214cfa7e1-02", "kept": ["shop-51c0be77d2a4-01"]},
+            "backups": {"backups": [{**backup, "database_bytes": 2**31, "files_bytes": 2**33}], "told": []},
+        }[topic]
+
+    def journal(self, run: str) -> dict[str, Any]:
+        return {**RUN, "lines": whole_journal()}
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+class Stage:
+    """A console with two projects. Browsers take every host below ``localhost`` for this machine."""
+
+    def __init__(self, folder: Path, port: int) -> None:
+        self.folder, self.port, self.script = folder, port, folder / "script"
+        self.address = f"http://console.shop.localhost:{port}"
+        self.registry = Registry(folder / "environments")
+        program = (sys.executable, "-S", str(Path(__file__).with_name("stand_in.py")), str(self.script))
+        self.site = Site(
+            self.address,
+            folder / "desk",
+            folder / "activities",
+            lambda: settings.read_settings(folder / "projects.json"),
+            self.registry,
+            folder / "keys",
+            program=program,
+        )
+        self.door = Door(self.site)
+
+    def furnish(self) -> None:
+        self.script.mkdir()
+        for project, branch, parent in (
+            ("shop", "main", ""),
+            ("shop", "feature/x", "main"),
+            ("shop", "<b>\"x'", "main"),
+            ("shop", "fix/" + "long" * 30, "feature/x"),
+            ("blog", "drafts", ""),
+        ):
+            made = self.registry.new(
+                project, branch, "shop.localhost", self.registry.get(project, parent) if parent else None
+            )
+            made.state, made.release, made.snapshots = ACTIVE, "shop-9f6214cfa7e1", {"before": "shop-51c0be77d2a4"}
+            made.variables, made.sensitive = {"env:KEY": "s3cret", "env:TEXT": HOSTILE}, ["env:KEY"]
+            self.registry.save(made)
+        self.git("init", "--bare", "--quiet")
+        self.commit("production", "The beginning")
+        self.commit("main", HOSTILE, "-p", "production")
+        self.reset()
+
+    def reset(self) -> None:
+        (self.folder / "projects.json").write_text(json.dumps({"queue_seconds": 1, "projects": PROJECTS}))
+        (self.folder / "keys").write_text(
+            "".join(f"restrict ssh-ed25519 KEY{name} {name}\n" for name in (*ROLES, "dora"))
+        )
+        for path in self.script.iterdir():
+            path.unlink()
+        (self.script / "calls").touch()
+        (self.script / "plan").write_text(json.dumps(PLAN))
+
+    def git(self, *words: str) -> str:
+        git = ["git", f"--git-dir={self.folder}/shop.git", "-c", "user.name=t", "-c", "user.email=t@example.org"]
+        return subprocess.check_output([*git, *words], input="", text=True).strip()
+
+    def commit(self, branch: str, subject: str, *parents: str) -> None:
+        self.git(
+            "update-ref", f"refs/heads/{branch}", self.git("commit-tree", self.git("mktree"), "-m", subject, *parents)
+        )
+
+    def start(self) -> None:
+        words = [sys.executable, "-m", "tests.console.stage", str(self.folder), str(self.port)]
+        self.process = subprocess.Popen(
+            words, cwd=Path(__file__).parents[2], stdout=subprocess.PIPE, start_new_session=True
+        )
+        with self.process.stdout:
+            assert self.process.stdout.readline() == b"listens\n"
+        assert self.request("GET", "/sign-in")[0] == 200
+
+    def kill(self) -> None:
+        os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+
+    def calls(self) -> list[dict[str, Any]]:
+        return [json.loads(line) for line in (self.script / "calls").read_text().splitlines()]
+
+    def id(self, branch: str, project: str = "shop") -> str:
+        return self.registry.get(project, branch).id
+
+    def token(self, person: str, role: str = "operator", project: str = "shop", seconds: float = 3600) -> str:
+        return self.door.credentials.issue(
+            Credential(TOKEN, person, self.site.keys_of(person), "ci", project, role), seconds
+        )[0]
+
+    def session(self, person: str) -> dict[str, str]:
+        """The headers of somebody's browser."""
+        secret = self.door.credentials.issue(Credential(SESSION, person, self.site.keys_of(person)), 3600)[0]
+        return {"Cookie": f"trivet-{self.port}={secret}", "Origin": self.address}
+
+    def request(
+        self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None
+    ) -> tuple[int, str]:
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
+        sent = urlencode(body) if isinstance(body, dict) else body
+        connection.request(method, path, sent, {"Host": self.address.removeprefix("http://"), **(headers or {})})
+        answer = connection.getresponse()
+        return answer.status, answer.read().decode()
+
+    def api(self, token: str, path: str, body: Any = None, once: str = "") -> tuple[int, Any]:
+        """GET, or with a body POST."""
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json", "Idempotency-Key": once}
+        sent = json.dumps(body) if isinstance(body, dict) else body
+        status, text = self.request("GET" if body is None else "POST", f"/api/v1/{path}", sent, headers)
+        return status, json.loads(text) if text.startswith("{") else text
+
+
+def main(stage: Stage) -> None:
+    from trivet.console.server import listening, serve
+    from trivet.desk.server import serving
+
+    settings.REPOSITORIES = stage.folder
+    with (
+        serving(stage.site, stage.folder / "socket", opened=lambda name: nullcontext(StagedCluster(name))),
+        listening(stage.port) as listener,
+    ):
+        print("listens", flush=True)
+        serve(listener, stage.address, stage.folder / "socket")
+
+
+if __name__ == "__main__":
+    main(Stage(Path(sys.argv[1]), int(sys.argv[2])))

@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The pages in Chromium."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Iterator
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, expect
+
+from tests.console.browsing import WIDE, chromium, forged, visiting
+from tests.console.stage import HOSTILE, RUN, Stage
+from trivet.desk.wire import TAIL_LINES
+
+COLLECT = """() => {
+  window.seen = [log.textContent];
+  const note = (changes) => changes.forEach((one) => one.addedNodes.forEach((node) => seen.push(node.textContent)));
+  new MutationObserver(note).observe(log, {childList: true});
+}"""
+
+
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
+    with chromium() as launched:
+        yield launched
+
+
+def test_by_keyboard_alone_from_a_branch_to_production(stage: Stage, browser: Browser) -> None:
+    (stage.script / "first").write_text(f"\x1b[31m{HOSTILE}\x07\n")
+    with visiting(browser, stage.door.link("ben"), keyboard=True) as ben:
+        for name in ("Environments", "main", "Branch"):
+            ben.press(name)
+        ben.enter("Name of the new branch", "feature/y")
+        ben.press("Branch", "button")
+        assert ben.sees_done() == f"{HOSTILE}\\x07\n"
+        ben.open("/environments/main/merge")
+        ben.enter("Into", "production")
+        ben.press("Merge", "button")
+        assert HOSTILE in ben.page.inner_text("main") and len(stage.calls()) == 1
+        ben.press("Merge as planned", "button")
+        ben.sees_done()
+    assert stage.calls()[1]["words"] == ["environment", "merge", "--", f"shop:{stage.id('main')}", "production"]
+
+
+def test_every_page_is_fit_for_everybody(stage: Stage, browser: Browser) -> None:
+    pages = {
+        "health": "/",
+        "broken": "/?environment=staging",
+        **{
+            name: f"/{name}"
+            for name in ("environments", "activities", "changes", "backups", "people", "audit", "sign-in", "missing")
+        },
+        "environment": f"/environments/{stage.id('feature/x')}",
+        "activity": f"/activities/production~{RUN['id']}",
+        "form": "/environments/production/restore",
+    }
+    with visiting(browser, stage.door.link("olga")) as olga:
+        assert olga.page.inner_text("h1") == "Your shop is healthy."
+        height = olga.page.evaluate("document.documentElement.scrollHeight")
+        for name, path in pages.items():
+            assert olga.open(path) == (404 if name == "missing" else 200)
+            if name == "activity":
+                expect(olga.page.locator("#chart .lane")).to_have_count(3)
+            if name in ("broken", "environment"):
+                assert HOSTILE in olga.page.inner_text("main")
+            olga.inspect(name)
+        olga.press("Show the plan", "button")
+        olga.inspect("plan")
+        olga.open(pages["activity"])
+        olga.press("Report")
+        assert "from size 6 to 12" in olga.page.inner_text("h1")
+        olga.open(pages["broken"])
+        olga.press("Recover")
+        assert olga.page.inner_text("h1") == "Recover: staging"
+    assert height <= WIDE["height"]
+
+
+def test_a_long_log_is_followed_through_the_death_of_the_console(stage: Stage, browser: Browser) -> None:
+    lines = [f"line {number} of a long log, ü\n" for number in range(50_000)]
+    for name, part in (("first", lines[:20_000]), ("second", lines[20_000:40_000]), ("third", lines[40_000:])):
+        (stage.script / name).write_text("".join(part))
+        (stage.script / f"hold-{name}").touch()
+    with visiting(browser, stage.door.link("olga")) as olga:
+        olga.press("Changes")
+        olga.press("Upscale")
+        olga.enter("Size", "12")
+        olga.press("Show the plan", "button")
+        olga.press("Upscale as planned", "button")
+        olga.page.evaluate(COLLECT)
+        olga.page.focus("#place")
+        (stage.script / "hold-first").unlink()
+        expect(olga.page.locator("#log")).to_contain_text("line")
+        stage.kill()
+        (stage.script / "hold-second").unlink()
+        expect(olga.page.locator("#stale")).to_be_visible()
+        stage.start()
+        (stage.script / "hold-third").unlink()
+        assert TAIL_LINES <= olga.sees_done().count("\n") < TAIL_LINES + 100
+        assert olga.page.evaluate("seen.join('')").splitlines(keepends=True) == lines
+        expect(olga.page.locator("#stale")).to_be_hidden()
+        expect(olga.page.locator("#place")).to_be_focused()
+        whole = stage.api(stage.token("vera"), f"activities/{olga.page.url.rpartition('/')[2]}/log")[1]
+        assert whole.splitlines(keepends=True) == lines
+
+
+def test_a_neighbour_cannot_post_for_somebody(stage: Stage, browser: Browser, tmp_path: Path) -> None:
+    with (
+        ThreadingHTTPServer(("127.0.0.1", 0), partial(SimpleHTTPRequestHandler, directory=tmp_path)) as neighbour,
+        visiting(browser, stage.door.link("olga")) as olga,
+    ):
+        threading.Thread(target=neighbour.serve_forever, daemon=True).start()
+        status = forged(olga, f"http://x.shop.localhost:{neighbour.server_port}/", "/environments/main/sleep")
+        neighbour.shutdown()
+    assert status == 403 and not stage.calls()
+
+
+def test_it_works_without_scripts(stage: Stage, browser: Browser) -> None:
+    with visiting(browser, stage.door.link("anna"), java_script_enabled=False) as anna:
+        for name in ("Environments", "<b>\"x'", "Delete"):
+            anna.press(name)
+        for typed in ("x", "<b>\"x'"):
+            assert not stage.calls()
+            anna.page.fill("#confirm", typed)
+            anna.press("Delete", "button")
+        stage.api(stage.token("anna"), f"activities/{anna.page.url.rpartition('/')[2]}?wait=60")
+        anna.page.reload()
+        assert anna.page.inner_text("h1") == "Delete done"
+
+
+def test_a_passkey_signs_in_until_it_is_revoked_and_its_answer_holds_once(stage: Stage, browser: Browser) -> None:
+    with visiting(browser, stage.door.link("anna")) as anna:
+        tools = anna.page.context.new_cdp_session(anna.page)
+        tools.send("WebAuthn.enable")
+        able = dict.fromkeys(("hasResidentKey", "hasUserVerification", "isUserVerified"), True)
+        tools.send(
+            "WebAuthn.addVirtualAuthenticator", {"options": {"protocol": "ctap2", "transport": "internal", **able}}
+        )
+        anna.press("People")
+        anna.enter("Name of the passkey", "laptop")
+        anna.press("Add a passkey", "button")
+        anna.press("Sign out", "button")
+        with anna.page.expect_request("**/sign-in/passkey") as sent:
+            anna.press("Use a passkey", "button")
+        assert anna.page.inner_text("h1") == "Your shop is healthy."
+        status, page = stage.request("POST", "/sign-in/passkey", sent.value.post_data, {"Origin": stage.address})
+        assert status == 401 and "its challenge is used" in page
+        anna.press("People")
+        for name in ("Revoke laptop", "Sign out", "Use a passkey"):
+            anna.press(name, "button")
+        assert "this passkey is unknown" in anna.page.inner_text("main")

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Verbs by REST: roles, bad input, plans, repeated requests."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.console.stage import HOSTILE, PLAN, RUN, Stage
+from trivet.desk.orders import MOST_RUNNING
+from trivet.model.verbs import FORMS
+from trivet.push.activity import find, names
+
+SLUGS = sorted({form.slug for form in FORMS.values()})
+
+
+def test_a_branch_is_made_for_the_person_and_names_the_token(stage: Stage) -> None:
+    token = stage.token("ben")
+    status, made = stage.api(token, "environments/feature/x/branch?wait=60", {"name": "$(id);ü"})
+    assert (status, made["state"], made["by"], made["token"]) == (202, "done", "ben", "ci")
+    assert stage.calls() == [{"words": ["branch", "--", "shop:$(id);ü", "feature/x"], "input": "", "by": "ben"}]
+    line = stage.api(stage.token("anna"), "audit")[1]["audit"][0]
+    assert (line["by"], line["token"], line["activity"]) == ("ben", "ci", made["id"])
+    assert made["id"] not in str(stage.api(stage.token("vera"), "audit"))
+    schema = stage.api("", "openapi.json")[1]["components"]["schemas"]["Activity"]["properties"]
+    assert set(made) == set(schema) == set(stage.api(token, f"activities/production~{RUN['id']}")[1])
+
+
+def test_a_viewer_has_no_verb_of_the_description_by_rest_or_by_page(stage: Stage) -> None:
+    before, browser = names(stage.site.activities), stage.session("vera")
+    paths = [path for path, methods in stage.api("", "openapi.json")[1]["paths"].items() if "post" in methods]
+    assert sorted(path.rpartition("/")[2] for path in paths) == SLUGS
+    token = stage.token("vera")
+    for path in (path.format(environment=name) for path in paths for name in ("main", "production")):
+        assert stage.api(token, path[1:], {})[0] == 403, path
+        assert stage.request("GET", path, None, browser)[0] == stage.request("POST", path, {}, browser)[0] == 403, path
+    seen = stage.api(token, "environments/main")[1]
+    assert (seen["verbs"], seen["variables"]) == ({}, None)
+    assert names(stage.site.activities) == before
+
+
+@pytest.mark.parametrize(
+    ("person", "role", "path", "body"),
+    [
+        ("olga", "viewer", "main/redeploy", {}),
+        ("olga", "contributor", "main/delete", {"confirm": "main"}),
+        ("anna", "operator", "production/upscale", {"size": "12"}),
+        ("anna", "operator", "production/restore", {"everything": True}),
+        ("carl", "operator", "main/branch", {"name": "mine"}),
+        ("carl", "operator", "feature/x/merge", {"target": "production"}),
+        ("carl", "operator", "feature/x/sync", {"what": "data", "confirm": "feature/x"}),
+    ],
+)
+def test_the_lower_role_of_person_and_token_holds_on_every_branch(
+    stage: Stage, person: str, role: str, path: str, body: Any
+) -> None:
+    token = stage.token(person, role)
+    assert stage.api(token, f"environments/{path}", body)[0] == 403
+    assert stage.api(token, "audit")[1]["audit"][0]["what"].startswith(f"was refused {path.rpartition('/')[2]}")
+
+
+def test_another_project_is_not_there(stage: Stage) -> None:
+    theirs = stage.api(stage.token("dora", project="blog"), "environments/drafts/sleep?wait=60", {})[1]["id"]
+    token, drafts = stage.token("olga"), stage.id("drafts", "blog")
+    for name in ("blog", "blog:drafts", drafts, f"shop:{drafts}"):
+        assert (
+            stage.api(token, f"environments/{name}")[0] == stage.api(token, f"environments/{name}/sleep", {})[0] == 404
+        )
+    for name in (theirs, f"{theirs}/log", f"{theirs}/events", f"blog~{RUN['id']}", "..%2Fprojects", "%00"):
+        assert stage.api(token, f"activities/{name}")[0] == 404
+    assert "blog" not in str([stage.api(token, path) for path in ("activities", "environments", "audit")])
+    assert stage.api(token, "environments/main/branch", {"name": drafts})[0] == 409
+
+
+@pytest.mark.parametrize(
+    ("path", "body", "status"),
+    [
+        *(
+            ("main/branch", {"name": name}, 400)
+            for name in ("", "--help", "a b", "a\n", "a:b", "../x", "\ud800", "x" * 201, 7)
+        ),
+        *(("main/branch", body, 400) for body in ("[]", "{", '{"name": ["x"]}', b"\xff")),
+        pytest.param("main/branch", "[" * 100_000, 400, id="deep"),
+        ("main/branch", {"name": "x" * 140_000}, 413),
+        ("main/branch", {"name": "production"}, 409),
+        ("main/branch", {"name": "feature/x"}, 409),
+        ("main/branch", {"name": "x", "project": "blog"}, 400),
+        ("main/branch?wait=-1", {"name": "x"}, 400),
+        ("main/delete", {}, 400),
+        ("main/delete", {"confirm": "Main"}, 400),
+        ("main/merge", {"target": "--yes"}, 400),
+        ("main/ssh", {}, 404),
+        ("main/upscale", {"size": "12"}, 409),
+        ("production/delete", {"confirm": "production"}, 409),
+        ("production/set-variable", {"name": "A"}, 409),
+        ("production/upscale", {"size": "13"}, 400),
+        ("production/restore", {"files": "a/../../etc"}, 400),
+        ("production/restore", {"everything": "no"}, 400),
+    ],
+)
+def test_bad_input_begins_nothing(stage: Stage, path: str, body: Any, status: int) -> None:
+    before = names(stage.site.activities)
+    got, said = stage.api(stage.token("olga"), f"environments/{path}", body)
+    assert (got, set(said)) == (status, {"message", "next_command"})
+    assert names(stage.site.activities) == before
+
+
+def test_a_cluster_changes_only_by_the_plan_that_was_shown(stage: Stage) -> None:
+    token, path = stage.token("olga"), "environments/production/upscale?wait=60"
+    status, said = stage.api(token, path, {"size": "12"})
+    agreed = {"size": "12", "digest": said["plan"]["digest"]}
+    assert status == 428
+    assert stage.api(token, path, {**agreed, "size": "96"})[0] == 412
+    for changed, wanted in (
+        ({"nodes": PLAN["nodes"][::-1]}, 412),
+        ({"refusals": [{"reason": "ill", "next": None}]}, 409),
+        ({"expected_seconds": 7}, 202),
+    ):
+        assert not stage.calls()
+        (stage.script / "plan").write_text(json.dumps({**PLAN, **changed}))
+        assert stage.api(token, path, agreed)[0] == wanted
+    assert stage.calls()[0]["words"] == ["upscale", "--yes", "--size=12", "--", "production"]
+
+
+def test_a_commit_after_the_plan_of_a_merge_needs_a_new_one(stage: Stage) -> None:
+    token, path = stage.token("ben"), "environments/main/merge"
+    plan = stage.api(token, path, {"target": "production"})[1]["plan"]
+    assert [item["what"] for item in plan["subjects"]] == [HOSTILE]
+    stage.commit("main", "One more", "-p", "main")
+    assert stage.api(token, path, {"target": "production", "digest": plan["digest"]})[0] == 412
+
+
+def test_a_repeated_request_is_one_activity(stage: Stage) -> None:
+    token, path = stage.token("ben"), "environments/main/snapshot?wait=60"
+    with ThreadPoolExecutor(8) as pool:
+        ids = set(pool.map(lambda _: stage.api(token, path, {"name": "a"}, "build-7")[1]["id"], range(8)))
+    assert len(ids) == len(stage.calls()) == 1
+    assert stage.api(token, path, {"name": "b"}, "build-7")[0] == 409
+
+
+def test_no_secret_is_kept_or_told(stage: Stage) -> None:
+    token = stage.token("anna")
+    stage.api(token, "environments/main/set-variable?wait=60", {"name": "env:A", "value": "hush\nü", "sensitive": True})
+    (call,) = stage.calls()
+    assert call["input"] == "hush\nü" and "hush" not in str(call["words"])
+    files = [*stage.site.folder.glob("*/*"), *stage.site.activities.iterdir()]
+    kept = "".join(path.name + path.read_text() for path in files)
+    assert "env:A" in kept and "hush" not in kept and token not in kept
+    told = str(stage.api(token, "environments/main"))
+    assert "env:KEY" in told and "s3cret" not in told
+    assert not any(secret in told for secret in stage.registry.get("shop", "main").secrets.values())
+
+
+def test_a_failure_is_told_in_the_words_of_the_command(stage: Stage) -> None:
+    (stage.script / "fail").touch()
+    ended = stage.api(stage.token("ben"), "environments/main/redeploy?wait=60", {})[1]
+    assert (ended["state"], ended["verdict"]) == ("failed", "the disk is full")
+
+
+def test_running_activities_have_a_limit_and_a_killed_one_has_failed(stage: Stage) -> None:
+    token, hold = stage.token("carl"), Path(stage.script / "hold-first")
+    hold.touch()
+    killed, *others = (stage.api(token, "environments/feature/x/redeploy", {})[1]["id"] for _ in range(MOST_RUNNING))
+    assert stage.api(token, "environments/feature/x/redeploy", {})[0] == 429
+    process = find(stage.site.activities, killed).process
+    assert process
+    os.killpg(os.getpgid(process), signal.SIGKILL)
+    hold.unlink()
+    states = [stage.api(token, f"activities/{name}?wait=60")[1]["state"] for name in (killed, *others)]
+    assert states == ["failed", *["done"] * len(others)]

@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The table of verbs fits the command line."""
+
+from __future__ import annotations
+
+import pytest
+from typer.main import get_command
+
+from trivet.cli.main import app
+from trivet.desk.order import Order
+from trivet.desk.places import Place
+from trivet.model.verb import Trait
+from trivet.model.verbs import FORMS, MERGE, ROLLBACK, VERBS
+
+COMMAND = get_command(app)
+
+
+@pytest.mark.parametrize("name", VERBS)
+def test_the_command_takes_all_that_the_table_gives_it(name: str) -> None:
+    command = COMMAND
+    for word in name.split():
+        command = command.commands[word]
+    assert set(VERBS[name].options) <= {option for item in command.params for option in item.opts}
+    if form := FORMS.get(name):
+        values = {item.name: "true" if item.flag else (*item.choices, f"a-{item.name}")[0] for item in form.arguments}
+        asked = form.planned and name not in (MERGE, ROLLBACK) and form.takes is not Trait.UNFINISHED
+        words = Order(name, Place("live", "shop", "main", "live"), form.checked(values)).words(
+            *(("--plan", "--json") if asked else ())
+        )
+        taken = command.make_context(name, words[len(name.split()) :]).params
+        assert all(values[item.name] in str(taken) for item in form.arguments if not (item.flag or item.piped))
+        assert taken.get("yes", True), "nobody could answer its question"
+
+
+def test_verbs_of_one_path_have_the_same_arguments() -> None:
+    assert len({(form.slug, form.arguments, form.typed) for form in FORMS.values()}) == len(
+        {form.slug for form in FORMS.values()}
+    )

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Readers cause no looks, and what fails or hangs hides nothing else."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable
+from contextlib import closing, nullcontext
+from typing import Any
+
+import pytest
+
+from trivet.desk import watch
+from trivet.errors import InputError, RemoteError
+
+
+class Counted:
+    def __init__(self) -> None:
+        self.asked: Counter[str] = Counter()
+        self.store = threading.Event()
+
+    def outdated(self) -> bool:
+        self.asked["round"] += 1
+        return False
+
+    def read(self, topic: str) -> Any:
+        self.asked[topic] += 1
+        if topic == "backups":
+            self.store.wait(60)
+        if topic == "runs":
+            raise RemoteError("no node answers")
+        return {"topic": topic}
+
+
+def until(holds: Callable[[], object]) -> None:
+    deadline = time.monotonic() + 30
+    while not holds():
+        assert time.monotonic() < deadline
+        time.sleep(0.001)
+
+
+def test_many_readers_are_one_look_while_the_store_hangs(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(watch, "TICK_SECONDS", 0.001)
+    monkeypatch.setitem(watch.PAUSES_SECONDS, "status", (60, 60))
+    sight = Counted()
+    with closing(watch.Watch("live", lambda name: nullcontext(sight))) as watching:
+        until(lambda: watching.last("status").value and sight.asked["round"] > 50)
+        assert (sight.asked["status"], sight.asked["backups"]) == (1, 1)
+        assert watching.last("runs").error == "no node answers"
+        sight.store.set()
+        watching.refresh()
+        until(lambda: sight.asked["backups"] == 2)
+
+
+def test_an_inventory_that_comes_later_is_told_and_then_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(watch, "RETRY_SECONDS", 0.001)
+    sight = Counted()
+
+    def opened(name: str) -> Any:
+        if not sight.store.is_set():
+            raise InputError("there is no inventory")
+        return nullcontext(sight)
+
+    with closing(watch.Watch("live", opened)) as watching:
+        until(lambda: watching.last("status").error == "there is no inventory")
+        sight.store.set()
+        until(lambda: watching.last("status").value)
