@@ -16,18 +16,22 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
-from tests.unit.report.journals import BEGAN, NODES, plan, whole_journal
+from tests.unit.report.journals import BEGAN, NODES, plan, steps, whole_journal
 from trivet.branches.state import ACTIVE, Registry
 from trivet.desk.credentials import SESSION, TOKEN, Credential
 from trivet.desk.door import Door
+from trivet.desk.sight import status_of
 from trivet.desk.site import Site
+from trivet.node.common.atomic import replace_file
 from trivet.node.health.findings import Finding, State
 from trivet.node.verdict.assess import Verdict
 from trivet.push import settings
+from trivet.push.activity import RUNNING, activities
 
 HOSTILE = "<img src=x onerror=alert(1)>\"'{{7*7}}"
 ROLES = {
     "olga": {"*": "operator"},
+    "otto": {"*": "operator"},
     "anna": {"*": "admin"},
     "ben": {},
     "carl": {"main": "viewer", "production": "viewer"},
@@ -47,14 +51,30 @@ RUN = {
     "state": "done",
     "error": None,
 }
+NOTE = Finding("web", NODES[0], State.HEALTHY, "waits for a restart", "trivet restart staging")
 PLAN = {**plan()["plan"], "refusals": []}
 
 
 class StagedCluster:
     """Healthy, but for ``staging``."""
 
-    def __init__(self, name: str) -> None:
-        self.name = name
+    def __init__(self, name: str, site: Site) -> None:
+        self.name, self.site = name, site
+
+    def running(self) -> list[dict[str, Any]]:
+        """A run for each command that is at this cluster."""
+        return [
+            {
+                **RUN,
+                "id": item.id,
+                "owner": f"root@{socket.gethostname()}:{item.process}",
+                "began": item.began,
+                "state": RUNNING,
+                "seconds": time.time() - item.began,
+            }
+            for item in activities(self.site.activities, self.name)
+            if item.state == RUNNING and item.process
+        ]
 
     def outdated(self) -> bool:
         return False
@@ -71,13 +91,16 @@ class StagedCluster:
         }
         return {
             "about": {"size": "6", "nodes": NODES, "host": "shop.example", "provider": "incus", "backed_up": True},
-            "status": Verdict(self.name, NODES, (), (broken,) if self.name == "staging" else ()).to_dict(),
-            "runs": [RUN],
+            "status": status_of(Verdict(self.name, NODES, (), (broken, NOTE) if self.name == "staging" else ())),
+            "runs": [*self.running(), RUN],
             "releases": {"current": "shop-9f6214cfa7e1-02", "kept": ["shop-51c0be77d2a4-01"]},
             "backups": {"backups": [{**backup, "database_bytes": 2**31, "files_bytes": 2**33}], "told": []},
         }[topic]
 
     def journal(self, run: str) -> dict[str, Any]:
+        for item in self.running():
+            if item["id"] == run:
+                return {**item, "lines": [{**plan(), "at": item["began"]}, steps(item["began"])[0]]}
         return {**RUN, "lines": whole_journal()}
 
 
@@ -101,6 +124,7 @@ class Stage:
             lambda: settings.read_settings(folder / "projects.json"),
             self.registry,
             folder / "keys",
+            openid_secret=folder / "openid-secret",
             program=program,
         )
         self.door = Door(self.site)
@@ -125,8 +149,11 @@ class Stage:
         self.commit("main", HOSTILE, "-p", "production")
         self.reset()
 
+    def settle(self, **more: Any) -> None:
+        replace_file(self.folder / "projects.json", json.dumps({"queue_seconds": 1, "projects": PROJECTS, **more}))
+
     def reset(self) -> None:
-        (self.folder / "projects.json").write_text(json.dumps({"queue_seconds": 1, "projects": PROJECTS}))
+        self.settle()
         (self.folder / "keys").write_text(
             "".join(f"restrict ssh-ed25519 KEY{name} {name}\n" for name in (*ROLES, "dora"))
         )
@@ -196,7 +223,7 @@ def main(stage: Stage) -> None:
 
     settings.REPOSITORIES = stage.folder
     with (
-        serving(stage.site, stage.folder / "socket", opened=lambda name: nullcontext(StagedCluster(name))),
+        serving(stage.site, stage.folder / "socket", opened=lambda name: nullcontext(StagedCluster(name, stage.site))),
         listening(stage.port) as listener,
     ):
         print("listens", flush=True)

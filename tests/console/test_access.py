@@ -45,7 +45,7 @@ def test_whose_key_or_role_goes_loses_it_at_once(stage: Stage) -> None:
     token, browser, keys = stage.token("ben"), stage.session("ben"), stage.site.keys
     keys.write_text(keys.read_text() + "restrict ssh-ed25519 SECOND ben\n")
     projects = {"shop": {**PROJECTS["shop"], "roles": {"ben": {"*": "viewer"}}}}
-    (stage.folder / "projects.json").write_text(json.dumps({"queue_seconds": 1, "projects": projects}))
+    stage.settle(projects=projects)
     assert stage.api(token, "token")[1]["roles"] == {"shop": {"*": "viewer"}}
     keys.write_text(keys.read_text().replace("KEYben", "ANOTHER"))
     assert stage.api(token, "token")[0] == stage.request("GET", "/", None, browser)[0] == 401

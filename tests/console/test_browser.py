@@ -98,6 +98,8 @@ def test_a_long_log_is_followed_through_the_death_of_the_console(stage: Stage, b
         (stage.script / "hold-second").unlink()
         expect(olga.page.locator("#stale")).to_be_visible()
         stage.start()
+        expect(olga.page.locator("#chart .block.done")).to_contain_text("hand over")
+        expect(olga.page.locator("#now a")).to_have_text(["production: upscale size 12"])
         (stage.script / "hold-third").unlink()
         assert TAIL_LINES <= olga.sees_done().count("\n") < TAIL_LINES + 100
         assert olga.page.evaluate("seen.join('')").splitlines(keepends=True) == lines
@@ -152,3 +154,23 @@ def test_a_passkey_signs_in_until_it_is_revoked_and_its_answer_holds_once(stage:
         for name in ("Revoke laptop", "Sign out", "Use a passkey"):
             anna.press(name, "button")
         assert "this passkey is unknown" in anna.page.inner_text("main")
+
+
+def test_a_restore_waits_for_a_second_operator(stage: Stage, browser: Browser) -> None:
+    stage.settle(approval=True)
+
+    def agreed(secret: str, database: str = "shop") -> int:
+        path, wish = "environments/production/restore", {"database": database, "confirm": "production"}
+        return stage.api(secret, path, {**wish, "digest": stage.api(secret, path, wish)[1]["plan"]["digest"]})[0]
+
+    olga, other = (stage.session(name)["Cookie"].partition("=")[2] for name in ("olga", "otto"))
+    assert [agreed(olga), agreed(olga), agreed(other, "blog"), agreed(stage.token("otto"))] == [423] * 4
+    assert not stage.calls() and "approval on" not in stage.request("GET", "/", None, stage.session("anna"))[1]
+    with visiting(browser, stage.door.link("otto")) as otto:
+        otto.inspect("approval")
+        otto.press("Review", "button")
+        otto.enter("Type production to confirm", "production")
+        otto.press("Restore as planned", "button")
+        otto.sees_done()
+    assert [call["words"] for call in stage.calls()] == [["restore", "--yes", "--database=shop", "--", "production"]]
+    assert agreed(olga) == 423

@@ -78,5 +78,7 @@ def _end_cleanly() -> None:
 
 
 def _need_extra() -> None:
-    if missing := [name for name in ("starlette", "uvicorn", "webauthn") if importlib.util.find_spec(name) is None]:
+    if missing := [
+        name for name in ("jwt", "starlette", "uvicorn", "webauthn") if importlib.util.find_spec(name) is None
+    ]:
         raise InputError(f"the console needs {', '.join(missing)}", "in Trivet's folder: pip install '.[console]'")

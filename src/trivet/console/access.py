@@ -11,23 +11,38 @@ from starlette.responses import JSONResponse, RedirectResponse, Response
 from starlette.routing import Route
 
 from trivet.console.rendering import bare, page
-from trivet.console.visit import ask, fields, with_session
-from trivet.desk.wire import Data, Refused
+from trivet.console.visit import ask, cookie, fields, with_cookie
+from trivet.desk.wire import OPENID_PATH, Data, Refused
+
+VERIFIER, VERIFIER_SECONDS = "-verifier", 600
 
 
-async def _welcome(request: Request) -> Response:
-    """A link is used by its button: a program that previews it uses nothing."""
-    return bare(request, "sign-in", code=request.query_params.get("code", ""), refused=None)
+async def welcome(request: Request, status: int = HTTPStatus.OK, refused: Refused | None = None) -> Response:
+    """The ways in. A link is used by its button: a program that previews it uses nothing."""
+    code = request.query_params.get("code", "")
+    return bare(request, "sign-in", status, code=code, refused=refused, **await ask(request, "ways in"))
+
+
+async def _to_provider(request: Request) -> Response:
+    begun = await ask(request, "provider")
+    there = RedirectResponse(begun["address"], HTTPStatus.SEE_OTHER)
+    return with_cookie(request, there, begun["verifier"], VERIFIER_SECONDS, VERIFIER)
+
+
+async def _from_provider(request: Request) -> Response:
+    told = {name: request.query_params.get(name, "") for name in ("code", "state")}
+    session = await ask(request, "sign in by provider", verifier=cookie(request, VERIFIER), **told)
+    return with_cookie(request, RedirectResponse("/", HTTPStatus.SEE_OTHER), **session)
 
 
 async def _sign_in(question: str, request: Request) -> Response:
     session = await ask(request, question, **await fields(request))
-    return with_session(request, RedirectResponse("/", HTTPStatus.SEE_OTHER), **session)
+    return with_cookie(request, RedirectResponse("/", HTTPStatus.SEE_OTHER), **session)
 
 
 async def _sign_out(request: Request) -> Response:
     await ask(request, "sign out")
-    return with_session(request, RedirectResponse("/sign-in", HTTPStatus.SEE_OTHER), "", 0)
+    return with_cookie(request, RedirectResponse("/sign-in", HTTPStatus.SEE_OTHER), "", 0)
 
 
 async def _people(request: Request, made: Data | None = None, refused: Refused | None = None) -> Response:
@@ -55,7 +70,9 @@ async def _audit(request: Request) -> Response:
 
 
 ROUTES = [
-    Route("/sign-in", _welcome),
+    Route("/sign-in", welcome),
+    Route("/sign-in/provider", _to_provider),
+    Route(OPENID_PATH, _from_provider),
     Route("/sign-in", partial(_sign_in, "sign in"), methods=["POST"]),
     Route("/sign-in/passkey", partial(_sign_in, "sign in by passkey"), methods=["POST"]),
     Route("/sign-in/passkey/options", partial(_options, "challenge"), methods=["POST"]),

@@ -76,6 +76,6 @@ def bare(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: 
 
 
 async def page(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: Any) -> Response:
-    """A page in its frame: who is signed in, and what runs now."""
-    who, recent = await asyncio.gather(ask(request, "who"), ask(request, "activities"))
-    return bare(request, name, status, who=who, recent=recent["activities"], **values)
+    """A page in its frame: who is signed in, what runs now, and what waits for them."""
+    who, recent, waiting = await asyncio.gather(*(ask(request, one) for one in ("who", "activities", "approvals")))
+    return bare(request, name, status, who=who, recent=recent["activities"], **waiting, **values)

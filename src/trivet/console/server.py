@@ -73,9 +73,7 @@ async def _refused(request: Request, error: Exception) -> Response:
     if is_api(request):
         return JSONResponse(refused.to_dict(), refused.status, {"WWW-Authenticate": "Bearer"} if unknown else None)
     if unknown:
-        return rendering.bare(
-            request, "sign-in", refused.status, code="", refused=refused if request.method == "POST" else None
-        )
+        return await access.welcome(request, refused.status, refused if request.method == "POST" else None)
     return rendering.bare(request, "refused", refused.status, refused=refused)
 
 

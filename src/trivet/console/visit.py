@@ -30,13 +30,20 @@ async def ask(request: Request, question: str, /, **values: Any) -> Data:
         scheme, _, secret = request.headers.get("authorization", "").partition(" ")
         secret = secret if scheme.lower() == "bearer" else ""
     else:
-        secret = request.cookies.get(_cookie(request), "")
+        secret = cookie(request)
     return await wire.ask(request.app.state.socket, question, secret, values)
 
 
-def with_session(request: Request, response: Response, secret: str, seconds: int) -> Response:
-    """Have the browser keep a session; for 0 seconds, forget it."""
-    response.set_cookie(_cookie(request), secret, seconds, secure=on_grid(request), httponly=True, samesite="lax")
+def cookie(request: Request, purpose: str = "") -> str:
+    """The secret of a session, or another one that the browser keeps."""
+    return request.cookies.get(_cookie(request) + purpose, "")
+
+
+def with_cookie(request: Request, response: Response, secret: str, seconds: int, purpose: str = "") -> Response:
+    """Have the browser keep such a secret; for 0 seconds, forget it."""
+    response.set_cookie(
+        _cookie(request) + purpose, secret, seconds, secure=on_grid(request), httponly=True, samesite="lax"
+    )
     return response
 
 

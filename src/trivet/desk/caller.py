@@ -37,14 +37,21 @@ class Caller:
         return {
             name: project
             for name, project in self.settings.projects.items()
-            if (everywhere or self.person in project.pushers) and self.credential.project in ("", name)
+            if (everywhere or self.person in project.pushers or self._of_groups(name))
+            and self.credential.project in ("", name)
         }
 
     def role(self, project: str, branch: str = EVERY_BRANCH) -> str:
         """Their role for a branch of one of their projects."""
+        if given := self._of_groups(project):
+            return max(given, key=ROLES.index)
         roles = self.projects[project].roles
         own = OPERATOR if isinstance(self.person, Administrator) else role_of(roles, self.person, branch)
         return min(own, self.credential.role, key=ROLES.index)
+
+    def _of_groups(self, project: str) -> list[str]:
+        known = self.settings.openid.groups if self.settings.openid else {}
+        return [known[group][project] for group in self.credential.groups if project in known.get(group, ())]
 
     def may(self, role: str, project: str, branch: str = EVERY_BRANCH) -> bool:
         """Whether they have a role, or more."""

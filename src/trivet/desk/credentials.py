@@ -35,6 +35,7 @@ class Credential:
         role: the most that it may do, whatever its owner may.
         created, expires: epoch seconds.
         public_key, count: of a passkey, and how often it has signed.
+        groups: of somebody who came by OpenID Connect; they give the roles.
     """
 
     kind: str
@@ -48,6 +49,7 @@ class Credential:
     expires: float = 0.0
     public_key: str = ""
     count: int = 0
+    groups: list[str] = field(default_factory=list)
 
 
 def hashed(text: str) -> str:

@@ -66,8 +66,9 @@ class Door:
 
     def admit(self, caller: Caller, by: str) -> Data:
         """A session for somebody who has shown who they are."""
-        draft = Credential(SESSION, caller.credential.person, caller.credential.keys)
-        self.audit.note(caller, f"signed in by {by}")
+        draft = Credential(SESSION, caller.credential.person, caller.credential.keys, groups=caller.credential.groups)
+        for project in caller.projects if draft.groups else ("",):
+            self.audit.note(caller, f"signed in by {by}", project)
         return {"secret": self.credentials.issue(draft, SESSION_SECONDS)[0], "seconds": SESSION_SECONDS}
 
     def sign_out(self, caller: Caller) -> Data:
@@ -116,6 +117,8 @@ class Door:
     def check_new(self, caller: Caller, kind: str, name: str) -> None:
         """Raise a TrivetError unless somebody may have a further token or passkey of this name."""
         caller.need_browser()
+        if caller.credential.groups:
+            raise Refused(HTTPStatus.FORBIDDEN, f"a {kind} would outlive your groups", "ask somebody with an SSH key")
         own = [item.name for item in self.credentials.of(kind, caller.credential.person) if self._has_keys(item)]
         if not _NAME.fullmatch(name):
             raise InputError(f"the name of a {kind} takes up to 40 letters, digits, blanks and . _ -")

@@ -10,6 +10,7 @@ from http import HTTPStatus
 
 from trivet.branches.names import environment_id
 from trivet.desk import runner
+from trivet.desk.approvals import Approvals
 from trivet.desk.audit import Audit
 from trivet.desk.caller import Caller
 from trivet.desk.credentials import DAY_SECONDS, hashed
@@ -20,6 +21,7 @@ from trivet.desk.plans import plan_of
 from trivet.desk.site import Site
 from trivet.desk.wire import Data, Refused
 from trivet.errors import InputError
+from trivet.model.people import Administrator
 from trivet.model.verbs import BRANCH, FORMS, VERBS
 from trivet.push.activity import RUNNING, Record, new_name
 
@@ -30,11 +32,12 @@ MOST_RUNNING = 10
 class Orders:
     """Takes them, for each person one after the other."""
 
-    def __init__(self, site: Site, places: Places, history: History, audit: Audit) -> None:
+    def __init__(self, site: Site, places: Places, history: History, audit: Audit, approvals: Approvals) -> None:
         self._site = site
         self._places = places
         self._history = history
         self._audit = audit
+        self._approvals = approvals
         self._turns: dict[str, threading.Lock] = {}
 
     def begin(self, caller: Caller, environment: str, verb: str, values: Data, once: str) -> Data:
@@ -65,6 +68,7 @@ class Orders:
             if sum(item.state == RUNNING for item in own) >= MOST_RUNNING:
                 raise Refused(HTTPStatus.TOO_MANY_REQUESTS, f"{MOST_RUNNING} of your activities run", "wait for one")
             _need_consent(order, plan_of(self._site.program, caller, order), digest, confirm)
+            self._approvals.need(caller, order, digest)
             return self._history.one(caller, self._start(caller, order, request))
 
     def _checked(self, caller: Caller, place: Place, slug: str, given: Data) -> Order:
@@ -111,7 +115,8 @@ class Orders:
             environment=environment_id(place.project, branch) if order.name == BRANCH else place.id,
             old="",
             new="",
-            by=caller.person,
+            # Git's hook knows no groups. The role was checked here, for each branch of this one command.
+            by=Administrator(caller.person) if caller.credential.groups else caller.person,
             state=RUNNING,
             began=now,
             what=order.what,

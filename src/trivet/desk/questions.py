@@ -10,8 +10,10 @@ from collections import deque
 from collections.abc import Callable
 from http import HTTPStatus
 
+from trivet.desk.approvals import Approvals
 from trivet.desk.door import Door
 from trivet.desk.history import History
+from trivet.desk.openid import RelyingParty
 from trivet.desk.orders import Orders
 from trivet.desk.passkeys import Passkeys
 from trivet.desk.places import Places
@@ -34,13 +36,18 @@ class Desk:
         door = self._door = Door(site)
         passkeys, places = Passkeys(door), Places(site, watches)
         history = History(site.activities, places)
+        openid, approvals = RelyingParty(door), Approvals(door.audit)
         self._open: Answerers = {
+            "ways in": openid.offered,
+            "provider": openid.begin,
+            "sign in by provider": openid.sign_in,
             "sign in": door.sign_in,
             "challenge": passkeys.challenge,
             "sign in by passkey": passkeys.sign_in,
         }
         self._reading: Answerers = {
             "who": door.who,
+            "approvals": approvals.waiting,
             "people": door.people,
             "audit": door.audit.read,
             "environments": places.listed,
@@ -51,7 +58,7 @@ class Desk:
             "log": history.log,
         }
         self._changing: Answerers = {
-            "begin": Orders(site, places, history, door.audit).begin,
+            "begin": Orders(site, places, history, door.audit, approvals).begin,
             "sign out": door.sign_out,
             "make token": door.make_token,
             "offer passkey": passkeys.offer,

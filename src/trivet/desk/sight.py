@@ -15,6 +15,7 @@ from trivet.desk.wire import Data
 from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes, observe
 from trivet.node.contracts.backup import ENABLED
+from trivet.node.verdict.assess import Verdict
 
 RUNS = 50
 
@@ -40,6 +41,11 @@ def opened(inventory: str) -> Iterator[Sight]:
     """A cluster, over connections that stay open."""
     with Nodes(load_environment(inventory)) as nodes:
         yield _OfNodes(nodes)
+
+
+def status_of(verdict: Verdict) -> Data:
+    """As ``trivet status --json`` has it, and its notes apart."""
+    return {**verdict.to_dict(), "notes": [asdict(item) for item in verdict.notes]}
 
 
 def shown(variables: Iterable[Variable]) -> list[Data]:
@@ -72,7 +78,7 @@ class _OfNodes:
     def read(self, topic: str) -> Any:
         readers: dict[str, Callable[[], Any]] = {
             "about": self._about,
-            "status": lambda: observe(self._nodes).verdict.to_dict(),
+            "status": lambda: status_of(observe(self._nodes).verdict),
             "runs": lambda: [item.to_dict() for item in list_runs(self._nodes, RUNS)],
             "releases": self._releases,
             "backups": self._backups,

@@ -18,6 +18,7 @@ from trivet.paths import environments_directory, state_directory
 from trivet.push.settings import ACTIVITIES, CONVERGE, FILE, Project, Settings, read_settings
 
 KEYS = FILE.with_name("git-keys")
+OPENID_SECRET = FILE.with_name("openid-secret")
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +43,7 @@ class Site:
     keys: Path | None = None
     inventory: str = ""
     scoped: bool = False
+    openid_secret: Path = OPENID_SECRET
     program: tuple[str, ...] = (sys.executable, "-P", "-m", "trivet.cli.main")
 
     @property

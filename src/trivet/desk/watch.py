@@ -16,8 +16,8 @@ from trivet.desk.wire import Data
 from trivet.errors import TrivetError
 
 PAUSES_SECONDS: Mapping[str, tuple[float, float]] = {
-    "status": (5, 60),
     "runs": (5, 300),
+    "status": (5, 60),
     "releases": (120, 900),
     "backups": (120, 1800),
 }

@@ -16,6 +16,8 @@ Data = dict[str, Any]
 LARGEST_QUESTION_BYTES = 2**20
 LARGEST_ANSWER_BYTES = 2**25
 ANSWER_SECONDS = 500.0
+OPENID_PATH = "/sign-in/openid"
+"""Where a provider sends people back to."""
 TAIL, TAIL_LINES = -1, 2000
 """The offset that asks for the last lines of a log, and how many."""
 

@@ -64,6 +64,20 @@ class Project:
 
 
 @dataclass(frozen=True, slots=True)
+class OpenId:
+    """The provider by which people without a key sign in to the console.
+
+    Attributes:
+        groups: roles by project, by the provider's name of a group.
+    """
+
+    issuer: str
+    client: str
+    scope: str
+    groups: Mapping[str, Mapping[str, str]]
+
+
+@dataclass(frozen=True, slots=True)
 class Settings:
     """All projects of this machine.
 
@@ -72,6 +86,7 @@ class Settings:
         domain: that the hosts of branch environments are below.
         machines: that branch environments live on.
         console: its address; empty without one.
+        approval: what takes an operator in the console takes two.
     """
 
     projects: Mapping[str, Project]
@@ -79,6 +94,8 @@ class Settings:
     domain: str = DOMAIN
     machines: Machines = ALONE
     console: str = ""
+    approval: bool = False
+    openid: OpenId | None = None
 
     def project(self, name: str) -> Project:
         """The project of a name.
@@ -112,7 +129,9 @@ def read_settings(file: Path = FILE) -> Settings:
         }
         machines = _machines(raw["machines"]) if "machines" in raw else ALONE
         domain, console = str(raw.get("domain") or DOMAIN), str(raw.get("console") or "")
-        return Settings(projects, float(raw["queue_seconds"]), domain, machines, console)
+        openid = OpenId(**formats.known_keys(OpenId, raw["openid"])) if raw.get("openid", {}).get("issuer") else None
+        approval = raw.get("approval") is True
+        return Settings(projects, float(raw["queue_seconds"]), domain, machines, console, approval, openid)
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
         raise InputError(f"{file} cannot be read: {error}", CONVERGE) from error
 

@@ -36,3 +36,7 @@ def test_verbs_of_one_path_have_the_same_arguments() -> None:
     assert len({(form.slug, form.arguments, form.typed) for form in FORMS.values()}) == len(
         {form.slug for form in FORMS.values()}
     )
+
+
+def test_what_takes_an_operator_has_a_plan_that_a_second_one_can_approve() -> None:
+    assert all(FORMS[name].planned for name, verb in VERBS.items() if verb.role == "operator")
