@@ -27,7 +27,7 @@ RETURN = r"""
 _raw:
   description:
     - One dictionary, C(projects) by name with C(branches), C(pushers) and C(roles), and C(keys), each once with
-      its C(name).
+      its C(name). C(roles) are those that there are.
   type: list
   elements: dict
 """
@@ -64,6 +64,7 @@ class LookupModule(LookupBase):
                     }
                     for name, project in found.items()
                 },
+                "roles": list(module("trivet.model.people").ROLES),
                 "keys": [
                     {"name": name, "key": key}
                     for name, key in dict.fromkeys(pair for project in found.values() for pair in project.keys)

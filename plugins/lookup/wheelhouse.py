@@ -103,6 +103,7 @@ def fetched(folder: Path, checkout: Path, python: str) -> None:
         wanted = str(repacked(folder))
     lock = checkout / "requirements.lock"
     locked = ["--constraint", str(lock)] if python == LOCKED and lock.is_file() else []
+    wanted += "[console]"
     pip("download", "--only-binary=:all:", "--python-version", python, "--dest", str(folder), *locked, wanted)
 
 

@@ -9,6 +9,15 @@ grid_cron_minutes: 5
 grid_replicate_hours: 4
 grid_login: false
 grid_login_password: ""
+grid_console: false
+grid_console_networks: ["0.0.0.0/0"]
+grid_console_port: 8323
+grid_console_approval: false
+grid_openid_issuer: ""
+grid_openid_client: ""
+grid_openid_secret: ""
+grid_openid_scope: openid email
+grid_openid_groups: {}
 grid_waker_port: 8321
 grid_webhook_port: 8322
 grid_search_package_directory: "{{ search_repository_local_directory | default('') }}"

@@ -48,6 +48,43 @@ argument_specs:
         description: That password, which belongs into the vault. Without it the machine makes one, which C(trivet environment info) tells.
         type: str
         default: ""
+      grid_console:
+        description: Whether the machine serves the console and its REST API, at the host C(console) below C(grid_domain).
+        type: bool
+        default: false
+      grid_console_networks:
+        description: IPv4 networks that may reach the console, such as those of an office or a VPN.
+        type: list
+        elements: str
+        default: ["0.0.0.0/0"]
+      grid_console_port:
+        description: Port of the machine itself, at which the router finds the console.
+        type: int
+        default: 8323
+      grid_console_approval:
+        description: Whether a second operator has to agree to a restore or a recovery in the console.
+        type: bool
+        default: false
+      grid_openid_issuer:
+        description: Issuer of OpenID Connect by which people sign in to the console, as it names itself; empty for none.
+        type: str
+        default: ""
+      grid_openid_client:
+        description: Id of the console at that provider.
+        type: str
+        default: ""
+      grid_openid_secret:
+        description: Its secret, which belongs into the vault.
+        type: str
+        default: ""
+      grid_openid_scope:
+        description: What is asked of the provider. Some tell groups only with the scope C(groups).
+        type: str
+        default: openid email
+      grid_openid_groups:
+        description: For each group of the claim C(groups), its role by project.
+        type: dict
+        default: {}
       grid_waker_port:
         description: Port of the machine itself, at which the router finds what wakes environments.
         type: int

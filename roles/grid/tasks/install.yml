@@ -46,7 +46,7 @@
           rm -rf "$new" wheels
           tar xf wheelhouse.tar
           python3 -m venv "$new"
-          "$new/bin/pip" install --quiet --disable-pip-version-check --no-compile --no-index --find-links wheels trivet
+          "$new/bin/pip" install --quiet --disable-pip-version-check --no-compile --no-index --find-links wheels 'trivet[console]'
           "$new/bin/trivet" --version >/dev/null
           before=$(readlink current || :)
           ln -s "$new" current.new

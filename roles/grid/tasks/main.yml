@@ -20,6 +20,25 @@
     - name: Let this machine deploy to the environment
       ansible.builtin.import_tasks: environment.yml
 
+    - name: Serve the console
+      ansible.builtin.include_tasks: console.yml
+      when: grid_console | bool
+
+    - name: Look for a console that is switched off
+      trivet.commerce.command:
+        script: for unit in {{ __grid_console_units | join(' ') }}; do test ! -f /etc/systemd/system/$unit || echo $unit; done
+      register: __grid_console_left
+      changed_when: false
+      check_mode: false
+      when: not grid_console | bool
+
+    - name: Have it run no more
+      trivet.commerce.unit:
+        name: "{{ __grid_console_left.stdout_lines }}"
+        state: stopped
+        enabled: false
+      when: __grid_console_left.stdout_lines | default([]) | length > 0
+
     - name: Let it have branch environments on the other machines
       ansible.builtin.include_tasks: members.yml
       when: __grid_members | length > 0

@@ -16,6 +16,11 @@ __grid_members_known: /etc/trivet/ssh/known_hosts.members
 __grid_incus_port: 8443
 __grid_router: /etc/trivet/router
 __grid_webhook: /etc/trivet/webhook
+__grid_console_account: trivet-console
+__grid_console_units: [trivet-desk.service, trivet-console.service]
+__grid_console_host: console.{{ grid_domain }}
+__grid_console_address: https://{{ __grid_console_host }}{{ (':' ~ __grid_contract.gateway_https_port) | regex_replace('^:443$', '') }}
+__grid_desk_socket: /run/trivet-desk/socket
 __grid_login_name: trivet
 __grid_contract: "{{ lookup('trivet.commerce.contract') }}"
 __grid_integration: "{{ __grid_projects.projects.values() | selectattr('integration') | list | length > 0 }}"
@@ -52,6 +57,13 @@ __grid_files:
 __grid_settings_file:
   queue_seconds: "{{ grid_queue_seconds | int }}"
   domain: "{{ grid_domain }}"
+  console: "{{ __grid_console_address if grid_console | bool else '' }}"
+  approval: "{{ grid_console_approval | bool }}"
+  openid:
+    issuer: "{{ grid_openid_issuer }}"
+    client: "{{ grid_openid_client | string }}"
+    scope: "{{ grid_openid_scope }}"
+    groups: "{{ grid_openid_groups }}"
   machines:
     first: "{{ __grid_first }}"
     addresses: "{{ dict(groups['trivet_grid'] | zip(groups['trivet_grid'] | map('extract', hostvars, 'trivet_address'))) }}"
