@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The console of a lab with a grid machine: `bin/test console-lab`.
+
+TRIVET_CONSOLE_LAB names a lab that is converged already, and stays as it is but for what a test does. Without it, the
+lab of ``tests/push`` is made.
+"""
+
+from __future__ import annotations
+
+import os
+
+import pytest
+
+from tests.push.conftest import lab, live  # noqa: F401
+from trivet.machines.lab import LabState
+
+pytest.register_assert_rewrite("tests.console.browsing")
+
+
+@pytest.fixture(scope="session")
+def standing(request: pytest.FixtureRequest) -> LabState:
+    name = os.environ.get("TRIVET_CONSOLE_LAB")
+    return LabState.load(name) if name else request.getfixturevalue("live")
