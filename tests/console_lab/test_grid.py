@@ -78,7 +78,8 @@ class Grid(Desk):
 def grid(standing: LabState, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Grid]:
     made = Grid(clone := cloned(standing, tmp_path_factory.mktemp("grid") / "shop"))
     made.converge()
-    if clone.there():
+    # Branches of one history, where production has the demo shop: Git merges no others.
+    if made.root("runuser -u git -- git -C /srv/trivet/git/shop.git ls-tree production application.yml || :"):
         clone.git("fetch", "--quiet", f"git@{clone.address}:shop.git", "production")
         clone.git("reset", "--hard", "FETCH_HEAD")
     changed(made, f"first {time.time()}")
@@ -140,6 +141,7 @@ def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browse
 
 @pytest.mark.parametrize("hand", ["mouse", "keyboard"])
 def test_a_merge_goes_to_production_and_is_rolled_back(grid: Grid, browser: Browser, hand: str) -> None:
+    assert grid.clone.there() in grid.clone.git("rev-list", "HEAD").split(), "production is not the demo shop"
     before, commit = shown(grid.clone), changed(grid, text := f"{hand} {time.time()}")
     assert grid.clone.push("HEAD:refs/heads/main")[0] == 0
     with visiting(browser, grid.link(), keyboard=hand == "keyboard") as developer:

@@ -16,7 +16,7 @@ from trivet.desk.wire import Data
 from trivet.errors import TrivetError
 
 PAUSES_SECONDS: Mapping[str, tuple[float, float]] = {
-    "runs": (5, 300),
+    "runs": (5, 60),
     "status": (5, 60),
     "releases": (120, 900),
     "backups": (120, 1800),
