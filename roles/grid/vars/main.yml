@@ -19,7 +19,7 @@ __grid_webhook: /etc/trivet/webhook
 __grid_console_account: trivet-console
 __grid_console_units: [trivet-desk.service, trivet-console.service]
 __grid_console_host: console.{{ grid_domain }}
-__grid_console_address: https://{{ __grid_console_host }}{{ (':' ~ __grid_contract.gateway_https_port) | regex_replace('^:443$', '') }}
+__grid_console_address: https://{{ __grid_console_host }}:{{ __grid_contract.gateway_https_port }}
 __grid_desk_socket: /run/trivet-desk/socket
 __grid_login_name: trivet
 __grid_contract: "{{ lookup('trivet.commerce.contract') }}"

@@ -10,7 +10,7 @@ from starlette.responses import JSONResponse
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from trivet.console.visit import API
-from trivet.desk.wire import Refused
+from trivet.desk.wire import Refused, origin
 
 HEADERS = {
     "Content-Security-Policy": "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
@@ -45,7 +45,7 @@ class Guard:
 
     def _refusal(self, scope: Scope) -> Refused | None:
         headers, there = Headers(scope=scope), f"open {self._address}"
-        if headers.get("host", "").lower().removesuffix(":443") != self._address.partition("//")[2]:
+        if origin(headers.get("host", "")) != self._address.partition("//")[2]:
             return Refused(HTTPStatus.MISDIRECTED_REQUEST, "this is not the host of the console", there)
         # The API takes no cookie, so no page can speak for somebody there.
         if scope["method"] in ("GET", "HEAD") or scope["path"].startswith(f"{API}/"):

@@ -18,7 +18,7 @@ from starlette.routing import Route
 from trivet.console import access, forms, pages, rendering, rest
 from trivet.console.guard import Guard
 from trivet.console.visit import is_api
-from trivet.desk.wire import Refused
+from trivet.desk.wire import Refused, origin
 from trivet.errors import InputError
 
 MOST_CONNECTIONS = 400
@@ -78,4 +78,4 @@ async def _refused(request: Request, error: Exception) -> Response:
 
 
 if __name__ == "__main__":
-    serve(listening(int(sys.argv[1])), sys.argv[2], Path(sys.argv[3]))
+    serve(listening(int(sys.argv[1])), origin(sys.argv[2]), Path(sys.argv[3]))

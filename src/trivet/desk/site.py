@@ -12,6 +12,7 @@ from pathlib import Path
 from trivet.branches.state import Registry
 from trivet.changes.run.directories import environment_directory
 from trivet.desk.credentials import hashed
+from trivet.desk.wire import origin
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.paths import environments_directory, state_directory
@@ -68,7 +69,7 @@ def of_grid() -> Site:
     Raises:
         InputError: it has no console.
     """
-    if not (address := read_settings().console):
+    if not (address := origin(read_settings().console)):
         raise InputError("this machine has no console: set grid_console: true", CONVERGE)
     registry = Registry(environments_directory())
     return Site(address, state_directory() / ".console", ACTIVITIES, read_settings, registry, KEYS, scoped=True)

@@ -7,6 +7,7 @@ import asyncio
 import json
 from collections.abc import Mapping
 from http import HTTPStatus
+from http.client import HTTPS_PORT
 from pathlib import Path
 from typing import Any
 
@@ -38,6 +39,11 @@ class Refused(TrivetError):
     def to_dict(self) -> Data:
         """As the REST API tells it."""
         return {"message": self.message, "next_command": self.next_command} | ({"plan": self.plan} if self.plan else {})
+
+
+def origin(address: str) -> str:
+    """An address or a host as a browser writes it: without the port that goes without saying."""
+    return address.lower().removesuffix(f":{HTTPS_PORT}")
 
 
 async def ask(socket: Path, question: str, secret: str, values: Mapping[str, Any]) -> Data:
