@@ -123,7 +123,7 @@ PANELS = {
     "Change the machines": ("upscale", "restart", "patch", "upgrade", "replace", "scale-out", "scale-in", "rotation"),
     "The application": (
         *("project", "build", "deploy", "rollback", "redeploy", "releases", "branch", "environment", "activity"),
-        "grid",
+        *("grid", "desk"),
         *("ssh", "logs", "relationships", "variable", "cron", "mail"),
     ),
     "Data and backups": ("backup", "restore", "sync", "db", "mount", "magento"),
