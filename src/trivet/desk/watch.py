@@ -157,5 +157,7 @@ def _reading(read: Callable[[], Any]) -> Reading:
     except TrivetError as error:
         return Reading(None, error.message, time.time())
     except Exception as error:
-        logging.exception("a look at a cluster failed")
+        # While Python ends, every look that is under way fails.
+        if threading.main_thread().is_alive():
+            logging.exception("a look at a cluster failed")
         return Reading(None, f"unexpected: {type(error).__name__}", time.time())
