@@ -64,6 +64,20 @@ class Project:
 
 
 @dataclass(frozen=True, slots=True)
+class OpenId:
+    """The provider by which people without a key sign in to the console.
+
+    Attributes:
+        groups: roles by project, by the provider's name of a group.
+    """
+
+    issuer: str
+    client: str
+    scope: str
+    groups: Mapping[str, Mapping[str, str]]
+
+
+@dataclass(frozen=True, slots=True)
 class Settings:
     """All projects of this machine.
 
@@ -71,12 +85,17 @@ class Settings:
         queue_seconds: how long a push waits for another change of the same environment.
         domain: that the hosts of branch environments are below.
         machines: that branch environments live on.
+        console: its address; empty without one.
+        approval: what takes an operator in the console takes two.
     """
 
     projects: Mapping[str, Project]
     queue_seconds: float
     domain: str = DOMAIN
     machines: Machines = ALONE
+    console: str = ""
+    approval: bool = False
+    openid: OpenId | None = None
 
     def project(self, name: str) -> Project:
         """The project of a name.
@@ -109,7 +128,10 @@ def read_settings(file: Path = FILE) -> Settings:
             for name, item in raw["projects"].items()
         }
         machines = _machines(raw["machines"]) if "machines" in raw else ALONE
-        return Settings(projects, float(raw["queue_seconds"]), str(raw.get("domain") or DOMAIN), machines)
+        domain, console = str(raw.get("domain") or DOMAIN), str(raw.get("console") or "")
+        openid = OpenId(**formats.known_keys(OpenId, raw["openid"])) if raw.get("openid", {}).get("issuer") else None
+        approval = raw.get("approval") is True
+        return Settings(projects, float(raw["queue_seconds"]), domain, machines, console, approval, openid)
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
         raise InputError(f"{file} cannot be read: {error}", CONVERGE) from error
 
