@@ -7,3 +7,4 @@ minor_changes:
 bugfixes:
   - converge - a password of the mail relay no longer hides why another file of the host was refused.
   - deploy - names the log of nginx when a page of the new release answers 403 or 404.
+  - rotation - no longer waits for the proxy of a web node to use a backend that it does not have.

@@ -188,6 +188,14 @@ def test_a_wait_ends_with_the_reason_when_its_time_is_over(monkeypatch: pytest.M
     assert proxy.run_wait(argparse.Namespace(**{**arguments, "server": "one"}), {}) == {"done": True, "why": ""}
 
 
+def test_a_proxy_waits_for_no_backend_that_it_lacks(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A rotation asks the proxies of web nodes the same as the others."""
+    monkeypatch.setattr(proxy, "Runtime", lambda: FakeRuntime("", up=("one",)))
+    arguments = {"used_in": ("web", "of_other_proxies"), "idle_in": None, "timeout": 0.0}
+    assert proxy.run_wait(argparse.Namespace(server="one", **arguments), {}) == {"done": True, "why": ""}
+    assert proxy.run_wait(argparse.Namespace(server="unknown", **arguments), {})["why"] == "web missing"
+
+
 @pytest.fixture
 def runtime(monkeypatch: pytest.MonkeyPatch) -> FakeRuntime:
     fake = FakeRuntime("", up=("one", "two"))

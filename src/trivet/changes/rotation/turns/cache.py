@@ -6,5 +6,5 @@ from __future__ import annotations
 from trivet.changes.rotation.turn import Turn
 from trivet.node.contracts.cache import BACKEND
 
-# No `used_in`: the HAProxy of a web node has no such backend, and the verdict after a turn waits for the others.
+# No `used_in`: the verdict after a turn waits for the cache.
 TURN = Turn(drained_in=(BACKEND.name,))

@@ -219,7 +219,7 @@ def run_wait(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
         _give_nothing_new(runtime, args.server)
     while True:
         servers = _called(runtime, args.server)
-        why = not_used(servers, args.used_in) if args.used_in else not_idle(servers, args.idle_in)
+        why = not_used(servers, _here(runtime, args.used_in)) if args.used_in else not_idle(servers, args.idle_in)
         if args.idle_in:
             former = [(worker, _called(worker, args.server)) for worker in former_workers()]
             why = why or _busy([item for _worker, seen in former for item in seen], args.idle_in)
@@ -229,6 +229,12 @@ def run_wait(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
             for worker, seen in ((runtime, servers), *former):
                 end_half_closed(worker, [item for item in seen if item.backend in args.idle_in])
         time.sleep(WAIT_POLL_SECONDS)
+
+
+def _here(runtime: Runtime, backends: Sequence[str]) -> list[str]:
+    """Those that this proxy has: that of a web node has none for customers."""
+    known = {item.backend for item in parse_stat(runtime.ask(stat_command()))}
+    return [name for name in backends if name in known]
 
 
 def _called(worker: Runtime, name: str) -> list[Server]:
