@@ -100,6 +100,10 @@ class Cluster:
                 self.each("started", of=machines)
                 return
             assert time.monotonic() < end, f"see the logs in {self.folder / 'outside'}: {reports}"
+            for machine, said in zip(machines, reports, strict=True):
+                # As the healer does: one whose transfer failed half-way runs on, outside of the cluster.
+                if said["component"] == "Disconnected" and not said["transfer"] and machines[1:]:
+                    machine.ask("kill")
             if down := [machine for machine, said in zip(machines, reports, strict=True) if said["down"]]:
                 self.each("start", of=down)
             time.sleep(POLL_SECONDS)

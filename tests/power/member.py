@@ -72,10 +72,14 @@ def report() -> dict[str, Any]:
     return command.report_of(NODE.name, facts).to_dict()
 
 
-def settle() -> None:
+def kill() -> None:
     for process in servers:
         process.kill()
         process.wait()
+
+
+def settle() -> None:
+    kill()
     command.recover()
 
 
