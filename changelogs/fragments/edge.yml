@@ -3,7 +3,6 @@
 minor_changes:
   - cache - ``cache_enabled`` gives each node a page cache that Magento purges by tags, and that outlasts the web servers.
   - cache - ``trivet cache status``, ``purge`` and ``why``.
-  - init - turns the page cache on for a Magento.
   - acme - ``acme_enabled`` has the nodes order and renew their certificate, by HTTP or DNS, and show it without a reload.
   - haproxy - ``haproxy_cdn_networks`` takes the customer's address and protocol from a CDN, which a secret header can prove.
 bugfixes:

@@ -197,7 +197,6 @@ def _environment(answers: Answers) -> str:
         login["ansible_ssh_private_key_file"] = answers.key
     if answers.jump:
         login["ansible_ssh_common_args"] = f"-J {answers.jump}"
-    cache = {"cache_enabled": True} if answers.shop is Shop.MAGENTO else {}
     return ENVIRONMENT.format(
         name=_flow(answers.name),
         branch=answers.kind.value,
@@ -205,7 +204,7 @@ def _environment(answers: Answers) -> str:
         size=_flow(answers.size),
         gateways=_flow(list(answers.gateways)),
         login=_lines(login),
-        further=_lines({**cache, **answers.variables}) or "{}",
+        further=_lines(answers.variables) or "{}",
     ).replace("\n{}\n", "\n")
 
 
@@ -278,6 +277,8 @@ trivet_provider: command
 # base_mail_relay_host: mail.example.com
 # The shared files want a file system of their own at /srv/glusterfs, unless you allow this:
 # files_brick_on_root_filesystem: true
+# A page cache that Magento purges: docs/how-to/cache.md.
+# cache_enabled: true
 # A certificate from Let's Encrypt, once the domains lead here: docs/how-to/certificates.md.
 # acme_enabled: true
 # acme_email: you@example.com
