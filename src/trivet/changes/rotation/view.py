@@ -166,7 +166,7 @@ def _why_out_of_service(facts: NodeFacts) -> str:
         return "is drained"
     page, haproxy = facts.of(WebFacts).direct, facts.of(GatewayFacts).haproxy
     if page.status != 200:
-        return f"its own page answers {page.status or page.error or 'nothing'}"
+        return f"its own page answers {page.status or page.error or facts.of(WebFacts).error or 'nothing'}"
     if haproxy not in ("active", "reloading"):
         return f"its HAProxy is {haproxy}"
     database = facts.of(DatabaseFacts)
