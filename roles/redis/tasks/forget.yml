@@ -13,7 +13,7 @@
       - |
         set -eu
         # That machine may have the other engine.
-        cli=$(command -v redis-cli valkey-cli | head -n 1)
+        cli=$(command -v redis-cli || command -v valkey-cli)
         for instance in cache session; do
           "$cli" -h "$1" -p "$2" SENTINEL RESET "$instance"
           until "$cli" -h "$1" -p "$2" SENTINEL MASTER "$instance" | paste -s -d ' ' \
