@@ -30,7 +30,7 @@
         loop_var: site_role
       when: site_role != 'gateway' or lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp'
       vars:
-        trivet_service_roles: [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, gateway, acme, backup]
+        trivet_service_roles: [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, gateway, acme, backup, metrics]
 
     - name: Check the input of the application's role
       ansible.builtin.include_role:
@@ -57,6 +57,7 @@
           + ((rabbitmq_enabled | bool) | ternary(rabbitmq_packages, []))
           + ((cache_enabled | bool) | ternary(cache_packages, []))
           + ((acme_enabled | bool) | ternary(acme_packages, []))
+          + ((metrics_enabled | bool) | ternary(metrics_packages + php_fpm_profiler_packages, []))
           + ((backup_enabled | bool) | ternary(backup_packages, []))) | unique | sort }}
     base_package_files_of_roles: "{{ search_package_files }}"
   # The arguments of every role were checked with its input: rolespec_validate would do it a second time.
@@ -179,6 +180,12 @@
         name: trivet.commerce.backup
         rolespec_validate: false
       tags: backup
+
+    - name: Bring metrics to what the inventory says
+      ansible.builtin.import_role:
+        name: trivet.commerce.metrics
+        rolespec_validate: false
+      tags: metrics
 
   post_tasks:
     - name: Let the nodes repair themselves from now on

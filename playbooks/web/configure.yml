@@ -14,6 +14,7 @@
   vars:
     base_packages_of_roles: >-
       {{ (files_packages + php_fpm_packages + nginx_packages + haproxy_packages + agent_packages
+          + ((metrics_enabled | bool) | ternary(php_fpm_profiler_packages, []))
           + ((mesh_enabled | bool) | ternary(mesh_packages, []))) | unique | sort }}
   tasks:
     - name: Bring the system itself to what the inventory says
@@ -48,3 +49,7 @@
     - name: Bring the web server to what the inventory says
       ansible.builtin.import_role:
         name: trivet.commerce.nginx
+
+    - name: Bring metrics to what the inventory says
+      ansible.builtin.import_role:
+        name: trivet.commerce.metrics

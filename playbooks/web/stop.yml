@@ -16,7 +16,7 @@
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ web_role }}"
         tasks_from: stop
-      loop: [nginx, php_fpm, haproxy, files, agent]
+      loop: [nginx, php_fpm, haproxy, metrics, files, agent]
       loop_control:
         loop_var: web_role
 
@@ -29,3 +29,9 @@
           - trivet-shared.service
           - trivet-agent.service
         enabled: false
+
+    - name: Keep the recorder of metrics from starting with the machine
+      trivet.commerce.unit:
+        name: trivet-metrics.service
+        enabled: false
+      when: lookup('trivet.commerce.contract', 'metrics_enabled')

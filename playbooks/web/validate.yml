@@ -15,7 +15,7 @@
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ web_role }}"
         tasks_from: validate
-      loop: [base, mesh, agent, files, php_fpm, nginx, haproxy]
+      loop: [base, mesh, agent, files, php_fpm, nginx, haproxy, metrics]
       loop_control:
         loop_var: web_role
 

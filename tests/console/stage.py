@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
+from tests.console.measured import measured
 from tests.unit.report.journals import BEGAN, NODES, plan, steps, whole_journal
 from trivet.branches.state import ACTIVE, Registry
 from trivet.desk.credentials import SESSION, TOKEN, Credential
@@ -56,7 +57,7 @@ PLAN = {**plan()["plan"], "refusals": []}
 
 
 class StagedCluster:
-    """Healthy, but for ``staging``."""
+    """Healthy, but for ``staging``, which alone has metrics."""
 
     def __init__(self, name: str, site: Site) -> None:
         self.name, self.site = name, site
@@ -89,13 +90,18 @@ class StagedCluster:
             "keep": "",
             "proof": {"good": True, "seconds": 41},
         }
+        about = {"size": "6", "nodes": NODES, "host": "shop.example", "provider": "incus", "backed_up": True}
         return {
-            "about": {"size": "6", "nodes": NODES, "host": "shop.example", "provider": "incus", "backed_up": True},
+            "about": {**about, "measured": self.name == "staging"},
+            "metrics": self.measured("overview", 3600) if self.name == "staging" else None,
             "status": status_of(Verdict(self.name, NODES, (), (broken, NOTE) if self.name == "staging" else ())),
             "runs": [*self.running(), RUN],
             "releases": {"current": "shop-9f6214cfa7e1-02", "kept": ["shop-51c0be77d2a4-01"]},
             "backups": {"backups": [{**backup, "database_bytes": 2**31, "files_bytes": 2**33}], "told": []},
         }[topic]
+
+    def measured(self, *question: Any) -> dict[str, Any]:
+        return measured(self.name, HOSTILE, *question)
 
     def journal(self, run: str) -> dict[str, Any]:
         for item in self.running():

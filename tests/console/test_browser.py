@@ -13,6 +13,7 @@ import pytest
 from playwright.sync_api import Browser, expect
 
 from tests.console.browsing import WIDE, chromium, forged, visiting
+from tests.console.measured import REQUEST
 from tests.console.stage import HOSTILE, RUN, Stage
 from trivet.desk.wire import TAIL_LINES
 
@@ -77,6 +78,30 @@ def test_every_page_is_fit_for_everybody(stage: Stage, browser: Browser) -> None
         olga.press("Recover")
         assert olga.page.inner_text("h1") == "Recover: staging"
     assert height <= WIDE["height"]
+
+
+def test_the_slowest_route_says_why_after_one_click(stage: Stage, browser: Browser) -> None:
+    (stage.script / "first").write_text(f"next: trivet trace staging {REQUEST} --flame page.svg\n")
+    with visiting(browser, stage.door.link("ben")) as ben:
+        ben.press("Performance")
+        assert "metrics_enabled: true" in ben.page.inner_text("main")
+        ben.open("/?environment=staging")
+        ben.press(ben.page.locator(".amounts a").first.inner_text())
+        assert ben.page.inner_text("h1") == "rest/V1/carts/*/totals"
+        assert f"{HOSTILE}\nfor Acme\\Feed::load" in ben.page.inner_text("main")
+        ben.inspect("route")
+        ben.press("Beside production")
+        expect(ben.page.locator("svg.flame")).to_have_count(2)
+        ben.press("Performance of staging")
+        ben.inspect("performance")
+        ben.press("Profile a page")
+        ben.enter("Page", "/sale.html?a=1")
+        ben.press("Profile a page", "button")
+        ben.sees_done()
+        ben.press("Flame graph")
+        assert ben.page.inner_text("h1") == f"Request {REQUEST}"
+        ben.inspect("request")
+    assert stage.calls()[0]["words"] == ["profile", "--", "staging", "/sale.html?a=1"]
 
 
 def test_a_long_log_is_followed_through_the_death_of_the_console(stage: Stage, browser: Browser) -> None:

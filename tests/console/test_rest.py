@@ -174,3 +174,15 @@ def test_running_activities_have_a_limit_and_a_killed_one_has_failed(stage: Stag
     hold.unlink()
     states = [stage.api(token, f"activities/{name}?wait=60")[1]["state"] for name in (killed, *others)]
     assert states == ["failed", *["done"] * len(others)]
+
+
+def test_a_viewer_gets_figures_but_no_paths_statements_or_errors(stage: Stage) -> None:
+    vera, ben = stage.token("vera"), stage.token("ben")
+    for path in ("metrics/staging", "metrics/staging?route=kept&since=7d"):
+        (_, viewed), (_, whole) = stage.api(vera, path), stage.api(ben, path)
+        assert viewed.get("routes") and whole["statements"] and whole["errors"], viewed
+        assert viewed["statements"] == viewed["errors"] == viewed["requests"] == []
+    request = f"/performance/request?environment=staging&id={'a' * 32}"
+    assert stage.request("GET", request, None, stage.session("vera"))[0] == 403
+    assert stage.api(ben, "metrics/staging?since=always")[0] == 400
+    assert stage.api(ben, "metrics/blog")[0] == stage.api(ben, "metrics/main")[0] == 404

@@ -28,7 +28,7 @@ from pathlib import Path
 from socketserver import TCPServer
 from typing import Any
 
-from tests.templates.conftest import FACTS, ROOT, Environment
+from tests.templates.conftest import FACTS, ROOT, Environment, Written
 from tests.templates.daemons import Daemons
 from tests.templates.test_daemons import CERTIFICATE
 from trivet.node.agent.archive import build
@@ -188,10 +188,13 @@ class Node:
         path.write_bytes(content.encode() if isinstance(content, str) else content)
         path.chmod(mode)
 
+    def files(self, role: str, **variables: Any) -> dict[str, Written]:
+        given = {"base_debian_release": RELEASE.name, "trivet_domains": [DOMAIN], "haproxy_maxconn": 200, **variables}
+        return self._environment.written(role, self.name, **given)
+
     def configure(self, role: str, **variables: Any) -> None:
         """Write the files of a role."""
-        given = {"base_debian_release": RELEASE.name, "trivet_domains": [DOMAIN], "haproxy_maxconn": 200, **variables}
-        for file in self._environment.written(role, self.name, **given).values():
+        for file in self.files(role, **variables).values():
             self.write(file.dest, file.content, int(file.mode, 8))
 
     def _inside(self, *words: str) -> list[str]:
@@ -207,12 +210,14 @@ class Node:
         assert done.stdout, done.stderr
         return dict(json.loads(done.stdout))
 
+    def command_of(self, name: str) -> str:
+        unit = self.root / f"etc/systemd/system/{name}.service"
+        text = (unit if unit.exists() else Path(f"{unit}.d/trivet.conf")).read_text().replace("\\\n", "")
+        return re.findall(r"(?m)^ExecStart=(.+)", text)[0]
+
     def start(self, name: str, command: str = "") -> None:
         """Start a command, by default that of the unit of this name."""
-        if not command:
-            unit = self.root / f"etc/systemd/system/{name}.service"
-            text = (unit if unit.exists() else Path(f"{unit}.d/trivet.conf")).read_text().replace("\\\n", "")
-            command = re.findall(r"(?m)^ExecStart=(.+)", text)[0]
+        command = command or self.command_of(name)
         with self._folder.with_suffix(f".{name}.log").open("a") as log:
             words = self._inside("sh", "-c", f"exec {command}")
             self._running[name] = subprocess.Popen(
@@ -269,9 +274,11 @@ class Node:
 
 
 @contextmanager
-def edge(folder: Path, shop: Shop, roles: Sequence[str], count: int = 3, **variables: Any) -> Iterator[list[Node]]:
-    """Nodes with the files of some roles, whose HAProxy runs."""
-    debian = Daemons(RELEASE.name, PACKAGES)
+def machines(
+    folder: Path, packages: Sequence[str], roles: Sequence[str], count: int, **variables: Any
+) -> Iterator[list[Node]]:
+    """Nodes with the files of some roles, on which nothing runs."""
+    debian = Daemons(RELEASE.name, packages)
     with debian.locked():
         debian.ensure()
     facts = {**FACTS, "distribution_major_version": RELEASE.version}
@@ -292,6 +299,14 @@ def edge(folder: Path, shop: Shop, roles: Sequence[str], count: int = 3, **varia
                 node.configure(role, **variables)
             node.write("/usr/local/lib/trivet/agent.pyz", archive)
             node.run("sh", "-c", CERTIFICATE).check_returncode()
+        yield nodes
+
+
+@contextmanager
+def edge(folder: Path, shop: Shop, roles: Sequence[str], count: int = 3, **variables: Any) -> Iterator[list[Node]]:
+    """Nodes with the files of some roles, whose HAProxy runs."""
+    with machines(folder, PACKAGES, roles, count, **variables) as nodes, ExitStack() as stack:
+        for node in nodes:
             with network(node.process):
                 stack.callback(stack.enter_context(shop.serve(node.address)).shutdown)
         for node in nodes:

@@ -14,6 +14,7 @@ WHO = {
     Peer.NODE: "service nodes",
     Peer.CLIENT: "web nodes",
     Peer.ADMIN: "`trivet_admin_networks`",
+    Peer.MONITOR: "`base_firewall_monitor_networks`",
     Peer.BALANCER: "`trivet_balancer_networks`",
 }
 

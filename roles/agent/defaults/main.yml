@@ -15,5 +15,6 @@ agent_heal_look_seconds: 60
 agent_heal_memory_max_mib: 128
 agent_heal_watchdog_seconds: 60
 agent_channel_secret: "{{ trivet_secrets.agent_channel_secret }}"
+agent_alert_receivers: []
 agent_alert_command: []
 agent_alert_webhook: ""

@@ -74,6 +74,14 @@ argument_specs:
         type: str
         no_log: true
         default: "{{ trivet_secrets.agent_channel_secret }}"
+      agent_alert_receivers:
+        description:
+          - Who gets alerts. Each has a C(kind) and its address; C(mail) takes C(to), C(slack), C(teams) and C(webhook) take C(url), C(command) takes the list C(command).
+          - With C(escalated_only) a receiver hears only of what needs a human.
+        type: list
+        elements: dict
+        no_log: true
+        default: []
       agent_alert_command:
         description: >-
           Program and arguments that get each alert as JSON on standard input; 10 s at most. It runs with the limits of the service: no setuid or

@@ -13,3 +13,10 @@
     that: agent_channel_secret | length >= 16
     fail_msg: trivet_secrets.agent_channel_secret of {{ trivet_environment }} is missing or shorter than 16 characters; trivet converge generates it
     quiet: true
+
+- name: Every receiver of alerts can be sent one
+  ansible.builtin.assert:
+    that: agent_alert_receivers | trivet.commerce.receiver_problems(base_mail_relay_host | default('')) == []
+    fail_msg: "agent_alert_receivers: {{ agent_alert_receivers | trivet.commerce.receiver_problems(base_mail_relay_host | default('')) | join('; ') }}"
+    quiet: true
+  when: agent_alert_receivers != []

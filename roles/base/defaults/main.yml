@@ -94,6 +94,7 @@ base_firewall_node_tcp_ports: []
 base_firewall_node_udp_ports: []
 base_firewall_client_tcp_ports: []
 base_firewall_web_tcp_ports: []
+base_firewall_monitor_networks: []
 
 base_hosts_extra: []
 base_journal_max_mib: 200

@@ -221,6 +221,11 @@ argument_specs:
         type: list
         elements: str
         default: []
+      base_firewall_monitor_networks:
+        description: IPv4 networks of your Prometheus or Grafana. They may reach the stores of metrics, by HTTP without TLS.
+        type: list
+        elements: str
+        default: []
       base_firewall_web_tcp_ports:
         description: Further TCP ports and ranges of a web node that are open to the nodes and to other web nodes.
         type: list

@@ -227,6 +227,10 @@ __base_checks:
     message: >-
       with trivet_gateway_mode balancer, trivet_balancer_addresses takes a list of IPv4 addresses, trivet_balancer_networks a list of
       IPv4 networks that are not everybody, and trivet_gateway_addresses stays unset
+  - passes: >-
+      {{ base_firewall_monitor_networks is not string and base_firewall_monitor_networks | trivet.commerce.no_networks == []
+         and base_firewall_monitor_networks | select('search', ':') | list == [] }}
+    message: "base_firewall_monitor_networks takes a list of IPv4 networks, such as 198.51.100.7/32"
   - passes: "{{ __base_application_missing | length == 0 }}"
     message: "trivet_application lacks {{ __base_application_missing | join(', ') }} (docs/reference/application.md)"
   - passes: >-

@@ -12,6 +12,7 @@ database_max_allowed_packet_mib: 64
 database_max_transaction_mib: 0
 database_sync_commits: "{{ hostvars[inventory_hostname].database_flush_log_at_commit | default(1) | int == 1 }}"
 database_flush_log_at_commit: 2
+database_slow_statement_seconds: 0.25
 
 # A change waits for the next rotation.
 database_gcache_mib: "{{ trivet_sizing.mariadb_gcache_mib }}"

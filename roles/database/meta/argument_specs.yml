@@ -51,6 +51,10 @@ argument_specs:
           - True unless your inventory sets O(database_flush_log_at_commit) to V(0) or V(2). Set live.
         type: bool
         default: "{{ hostvars[inventory_hostname].database_flush_log_at_commit | default(1) | int == 1 }}"
+      database_slow_statement_seconds:
+        description: With C(metrics_enabled), a statement that takes longer is recorded without its values. Set live.
+        type: float
+        default: 0.25
       database_flush_log_at_commit:
         description:
           - When InnoDB writes its log to disk without O(database_sync_commits). C(2) writes at commit and flushes once a second; C(0) does both once a second.

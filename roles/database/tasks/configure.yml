@@ -4,6 +4,7 @@
   trivet.commerce.files:
     directories:
       - {path: /etc/systemd/system/mariadb.service.d, mode: "0755"}
+      - {path: "{{ __database_slow_log | dirname }}", owner: mysql, group: mysql, mode: "0750"}
     files:
       - src: trivet.cnf.j2
         dest: "{{ __database_folder }}/90-trivet.cnf"

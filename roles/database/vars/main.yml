@@ -19,7 +19,8 @@ __database_folder: /etc/mysql/mariadb.conf.d
 # System variables that a running server takes over: one list for the file and for SET GLOBAL.
 __database_live: >-
   {{ __database_live_of_all
-     | combine({} if lookup('trivet.commerce.contract', 'base_debian_release') == 'bookworm' else __database_live_of_11) }}
+     | combine({} if lookup('trivet.commerce.contract', 'base_debian_release') == 'bookworm' else __database_live_of_11,
+               __database_live_of_metrics if lookup('trivet.commerce.contract', 'metrics_enabled') else {}) }}
 __database_live_of_all:
   innodb_buffer_pool_size: "{{ database_buffer_pool_mib | int * 1048576 }}"
   innodb_flush_log_at_trx_commit: "{{ 1 if database_sync_commits | bool else database_flush_log_at_commit | int }}"
@@ -32,6 +33,12 @@ __database_live_of_all:
   # 2147483647, the maximum, is no limit; see database_max_transaction_mib.
   wsrep_max_ws_size: "{{ 2147483647 if database_max_transaction_mib | int == 0 else database_max_transaction_mib | int * 1048576 }}"
   wsrep_slave_threads: "{{ database_applier_threads | int }}"
+__database_slow_log: "{{ lookup('trivet.commerce.contract', 'metrics_slow_log') }}"
+__database_live_of_metrics:
+  slow_query_log_file: "'{{ __database_slow_log }}'"
+  long_query_time: "{{ database_slow_statement_seconds | float }}"
+  log_slow_verbosity: "'query_plan'"
+  slow_query_log: "ON"
 # MariaDB 10.11 does not know these.
 __database_live_of_11:
   # The collation of a table that names only its character set. By default it is another one than in 10.11: new tables could not be joined with

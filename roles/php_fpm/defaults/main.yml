@@ -4,6 +4,7 @@ php_fpm_version: "{{ lookup('trivet.commerce.contract', 'php_fpm_version') }}"
 php_fpm_extensions: [apcu, bcmath, curl, gd, intl, mbstring, mysql, opcache, redis, soap, xml, zip]
 php_fpm_packages: >-
   {{ (['fpm', 'cli'] + php_fpm_extensions) | map('regex_replace', '^', 'php' ~ php_fpm_version ~ '-') | list }}
+php_fpm_profiler_packages: ["{{ 'php-excimer' if php_fpm_version == '8.2' else 'php' ~ php_fpm_version ~ '-excimer' }}"]
 
 php_fpm_max_children: "{{ trivet_sizing.php_fpm_max_children }}"
 php_fpm_process_manager: dynamic
@@ -11,6 +12,7 @@ php_fpm_max_requests: 10000
 php_fpm_process_control_timeout_seconds: 10
 php_fpm_stop_timeout_seconds: 60
 php_fpm_slow_log_seconds: 10
+php_fpm_profile_one_in: 100
 php_fpm_environment: {}
 
 php_fpm_memory_limit: 256M

@@ -21,6 +21,11 @@ argument_specs:
         type: list
         elements: str
         default: '{{ ([''fpm'', ''cli''] + php_fpm_extensions) | map(''regex_replace'', ''^'', ''php'' ~ php_fpm_version ~ ''-'') | list }}'
+      php_fpm_profiler_packages:
+        description: Packages of Excimer, installed with C(metrics_enabled). Without any there are no profiles.
+        type: list
+        elements: str
+        default: ["{{ 'php-excimer' if php_fpm_version == '8.2' else 'php' ~ php_fpm_version ~ '-excimer' }}"]
       php_fpm_max_children:
         description: Most processes of the pool (docs/sizing.md has the formula).
         type: int
@@ -46,6 +51,10 @@ argument_specs:
         description: Requests that take longer are logged with their stack.
         type: int
         default: 10
+      php_fpm_profile_one_in:
+        description: With C(metrics_enabled), one of so many requests is profiled. With 0, only those of C(trivet profile) are.
+        type: int
+        default: 100
       php_fpm_environment:
         description: Environment variables of the pool; it has no others.
         type: dict

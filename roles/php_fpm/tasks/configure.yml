@@ -1,5 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
+- name: Write what measures each request
+  ansible.builtin.import_tasks: measure.yml
+  when: __php_fpm_contract.metrics_enabled
+
 - name: Write the configuration of PHP-FPM
   trivet.commerce.files:
     directories:

@@ -2,6 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 - name: Install the packages of PHP
   ansible.builtin.apt:
-    name: "{{ php_fpm_packages }}"
+    name: "{{ __php_fpm_all_packages }}"
     install_recommends: false
-  when: php_fpm_packages | difference(ansible_facts['packages'] | default({})) | length > 0
+  when: __php_fpm_all_packages | difference(ansible_facts['packages'] | default({})) | length > 0

@@ -5,6 +5,9 @@ __php_fpm_reload_script: trivet-agent web reload --wait {{ php_fpm_stop_timeout_
 __php_fpm_etc: /etc/php/{{ php_fpm_version }}
 __php_fpm_contract: "{{ lookup('trivet.commerce.contract') }}"
 __php_fpm_pool_file: /etc/trivet/php-fpm/pool.conf
+# It stays when metrics are turned off: a pool that is not reloaded yet still runs it.
+__php_fpm_measure_file: /etc/trivet/php-fpm/measure.php
+__php_fpm_all_packages: "{{ php_fpm_packages + (php_fpm_profiler_packages if __php_fpm_contract.metrics_enabled else []) }}"
 # What an instance of a release reads of these files.
 __php_fpm_instance_settings: "^({{ __php_fpm_pool_file | dirname }}/.*|{{ __php_fpm_etc }}/fpm/conf.d/.*)$"
 

@@ -116,7 +116,7 @@ def purge_cache(
     _need_cache(environment)
     if everything == bool(tags or urls):
         raise InputError("name what is to be purged: URLs and --tag, or --all", "trivet cache purge --help")
-    pages = [_address(environment, url) for url in urls]
+    pages = [page_address(environment, url) for url in urls]
     wanted = [keys.ALL] if everything else [*tags, *(keys.of_path(page.netloc, page.path) for page in pages)]
     if bad := [key for key in wanted if not keys.KEY.fullmatch(key)]:
         raise InputError(
@@ -138,7 +138,7 @@ def explain_page(environment: Environment, url: str) -> Explanation:
         RemoteError: no node answers.
     """
     _need_cache(environment)
-    url, rule = _address(environment, url).geturl(), ""
+    url, rule = page_address(environment, url).geturl(), ""
     with Nodes(environment) as nodes:
         fresh = _fresh(nodes, environment, url)
         if fetched := not fresh:
@@ -162,8 +162,12 @@ def _need_cache(environment: Environment) -> None:
         )
 
 
-def _address(environment: Environment, given: str) -> SplitResult:
-    """An address as a browser asks for it."""
+def page_address(environment: Environment, given: str) -> SplitResult:
+    """An address, or a path of the main domain, as a browser asks for it.
+
+    Raises:
+        InputError: it is neither.
+    """
     refusal = InputError(
         f"{given[:80]!r} is no address of a page",
         f"write /path or https://{environment.domain}/path, in at most {LONGEST_URL} characters",

@@ -344,6 +344,8 @@ trivet_size: {size}
 # files_brick_on_root_filesystem: true
 # A page cache that Magento purges: docs/how-to/cache.md.
 # cache_enabled: true
+# How fast the shop is, and why: docs/how-to/metrics.md.
+# metrics_enabled: true
 # A certificate from Let's Encrypt, once the domains lead here: docs/how-to/certificates.md.
 # acme_enabled: true
 # acme_email: you@example.com

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from trivet.console.visit import API
-from trivet.desk.wire import Data
+from trivet.desk.wire import PERIODS, Data
 from trivet.model.verb import Argument
 from trivet.model.verbs import FORMS, VERBS
 from trivet.version import trivet_version
@@ -24,6 +24,8 @@ _PARAMETERS: dict[str, Data] = {
         "description": "Seconds to wait for the end of the activity. Look at its state then.",
         "schema": {"type": "integer", "minimum": 0, "maximum": LONGEST_WAIT_SECONDS},
     },
+    "since": {"description": "How far back; by default 1h.", "schema": {**_TEXT, "enum": list(PERIODS)}},
+    "route": {"description": "Only this route, with its profile and its slow requests.", "schema": _TEXT},
     "offset": {"description": "The id of the last event that you got.", "schema": {"type": "integer", "minimum": 0}},
     "Idempotency-Key": {"description": "The same key gives the same activity, for a day.", "schema": _TEXT},
 }

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from functools import partial
 from http import HTTPStatus
@@ -17,21 +18,26 @@ from trivet.changes.report.page import render, render_chart
 from trivet.console import logs
 from trivet.console.rendering import page
 from trivet.console.visit import ask
-from trivet.desk.wire import TAIL, Refused
+from trivet.desk.wire import TAIL, Data, Refused
 
 REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 
 
-async def _of_cluster(name: str, request: Request) -> Response:
-    """A page about the cluster that the query names; else about production."""
+async def chosen_cluster(request: Request) -> Data:
+    """All ``clusters``, and as ``place`` the one that the query names; else production."""
     clusters = [item for item in (await ask(request, "environments"))["environments"] if item["cluster"]]
     clusters.sort(key=lambda item: item["branch"] != "production")
     chosen = request.query_params.get("environment") or clusters[0]["id"]
     found = await ask(request, "environment", environment=chosen)
     if not found["cluster"]:
         raise Refused(HTTPStatus.NOT_FOUND, f"{found['branch']} is no cluster")
-    own = await ask(request, "activities", environment=chosen) if name == "changes" else {}
-    return await page(request, name, clusters=clusters, place=found, **own)
+    return {"clusters": clusters, "place": found}
+
+
+async def _of_cluster(name: str, request: Request) -> Response:
+    chosen, question = await chosen_cluster(request), {"changes": "activities", "health": "glance"}.get(name)
+    own = await ask(request, question, environment=chosen["place"]["id"]) if question else {}
+    return await page(request, name, **chosen, **own)
 
 
 async def _environments(request: Request) -> Response:
@@ -55,7 +61,14 @@ async def _activity(request: Request) -> Response:
     # A page that refreshes itself keeps its log, which has a stream of its own.
     log = None if "hx-request" in request.headers else await ask(request, "log", offset=TAIL, **request.path_params)
     there = any(item["id"] == found["environment"] for item in (await ask(request, "environments"))["environments"])
-    return await page(request, "activity", activity=found, chart=chart, log=log, there=there)
+    profiled = await _profiled(request) if (found["kind"], found["state"]) == ("profile", "done") else ""
+    return await page(request, "activity", activity=found, chart=chart, log=log, there=there, profiled=profiled)
+
+
+async def _profiled(request: Request) -> str:
+    """The id of the request that ``trivet profile`` has made; its last line names it."""
+    lines = (await ask(request, "log", offset=TAIL, **request.path_params))["lines"]
+    return "".join(re.findall(r"trivet trace \S+ ([0-9a-f]{32})\b", "\n".join(lines))[-1:])
 
 
 async def _report(request: Request) -> Response:

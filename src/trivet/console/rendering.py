@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from jinja2 import Environment, PackageLoader, StrictUndefined
+from markupsafe import Markup
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, Response
@@ -21,6 +22,9 @@ from trivet.changes.report.wording import duration
 from trivet.console import wording
 from trivet.console.visit import ask, on_grid
 from trivet.desk.wire import TAIL_LINES
+from trivet.metrics import plot
+from trivet.metrics import wording as figures
+from trivet.metrics.flame import flame_graph
 from trivet.model.people import ROLES
 from trivet.model.verbs import FORMS
 
@@ -63,6 +67,10 @@ def templates() -> Environment:
     of_states = (wording.tone, wording.sentence, wording.problems, wording.proof, wording.tree)
     of_texts = (wording.ago, wording.utc, wording.capital, wording.segment, duration)
     made.filters.update({function.__name__: function for function in (*of_states, *of_texts)})
+    of_figures = (figures.amount, figures.period, figures.route_cells, figures.statement_told, plot.plot)
+    made.filters.update({function.__name__: function for function in of_figures})
+    made.filters["flame"] = lambda stacks, width: Markup(flame_graph(stacks, width))
+    made.globals.update(PLOT=plot, ROUTE_COLUMNS=figures.ROUTE_COLUMNS)
     made.globals.update(static=_address_of, FORMS=FORMS, ROLES=ROLES, TAIL_LINES=TAIL_LINES)
     for name in made.list_templates():
         made.get_template(name)

@@ -27,6 +27,11 @@ async def _activities(request: Request) -> Response:
     return JSONResponse(await ask(request, "activities", environment=request.query_params.get("environment", "")))
 
 
+async def _metrics(request: Request) -> Response:
+    asked = {"since": request.query_params.get("since", "1h"), "route": request.query_params.get("route", "")}
+    return JSONResponse(await ask(request, "metrics", **request.path_params, **asked))
+
+
 def _deadline(request: Request) -> float:
     return time.monotonic() + number(request.query_params.get("wait", "0"), "wait", LONGEST_WAIT_SECONDS)
 
@@ -67,6 +72,9 @@ READINGS: dict[Reading, Callable[[Request], Awaitable[Response]]] = {
     Reading("/environments/{environment:path}", "One with its status, backups, variables and verbs"): partial(
         _passed, "environment"
     ),
+    Reading(
+        "/metrics/{environment}", "Charts, routes, statements and errors of a cluster", ("since", "route")
+    ): _metrics,
     Reading("/activities", "The last activities", ("environment",)): _activities,
     Reading("/activities/{id}", "One activity", ("wait",), schema="Activity"): _activity,
     Reading("/activities/{id}/log", "Its log until now", media="text/plain"): logs.whole,

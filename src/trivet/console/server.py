@@ -15,7 +15,7 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
 
-from trivet.console import access, forms, pages, rendering, rest
+from trivet.console import access, forms, pages, performance, rendering, rest
 from trivet.console.guard import Guard
 from trivet.console.visit import is_api
 from trivet.desk.wire import Refused, origin
@@ -48,7 +48,8 @@ def serve(listener: socket.socket, address: str, desk: Path) -> None:
         address: of the console, as a browser has it.
         desk: its socket.
     """
-    routes = [*pages.ROUTES, *forms.ROUTES, *access.ROUTES, *rest.ROUTES, Route("/static/{name}", rendering.static)]
+    routes = [*pages.ROUTES, *performance.ROUTES, *forms.ROUTES, *access.ROUTES, *rest.ROUTES]
+    routes.append(Route("/static/{name}", rendering.static))
     app = Starlette(routes=routes, exception_handlers={Refused: _refused, HTTPException: _refused})
     app.state.address, app.state.socket = address, desk
     rendering.templates()

@@ -106,6 +106,7 @@ class Places:
                 Trait.GIT: not self._site.inventory,
                 Trait.VARIABLES: bool(self._site.inventory),
                 Trait.BACKUPS: about.get("backed_up", False),
+                Trait.METRICS: about.get("measured", False),
                 Trait.MACHINES: machines,
                 Trait.UNFINISHED: machines and place.unfinished is not None,
             }

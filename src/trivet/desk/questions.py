@@ -16,6 +16,7 @@ from trivet.desk.history import History
 from trivet.desk.openid import RelyingParty
 from trivet.desk.orders import Orders
 from trivet.desk.passkeys import Passkeys
+from trivet.desk.performance import Performance
 from trivet.desk.places import Places
 from trivet.desk.site import Site
 from trivet.desk.watch import Watches
@@ -37,6 +38,7 @@ class Desk:
         passkeys, places = Passkeys(door), Places(site, watches)
         history = History(site.activities, places)
         openid, approvals = RelyingParty(door), Approvals(door.audit)
+        performance = Performance(places)
         self._open: Answerers = {
             "ways in": openid.offered,
             "provider": openid.begin,
@@ -56,6 +58,9 @@ class Desk:
             "activity": history.one,
             "journal": history.journal,
             "log": history.log,
+            "glance": performance.glance,
+            "metrics": performance.metrics,
+            "request": performance.request,
         }
         self._changing: Answerers = {
             "begin": Orders(site, places, history, door.audit, approvals).begin,

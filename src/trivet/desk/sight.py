@@ -14,10 +14,13 @@ from trivet.changes.run.runs import list_runs, read_run
 from trivet.desk.wire import Data
 from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes, observe
+from trivet.metrics.read import Reader
+from trivet.node.contracts import metrics
 from trivet.node.contracts.backup import ENABLED
 from trivet.node.verdict.assess import Verdict
 
 RUNS = 50
+GLANCE_SECONDS = 3600
 
 
 class Sight(Protocol):
@@ -27,7 +30,10 @@ class Sight(Protocol):
         """Whether its inventory has changed."""
 
     def read(self, topic: str) -> Any:
-        """``about``, ``status``, ``runs``, ``releases`` or ``backups``."""
+        """``about``, ``status``, ``runs``, ``releases``, ``backups`` or ``metrics``."""
+
+    def measured(self, question: str, *arguments: str | int) -> Data:
+        """What a method of :class:`trivet.metrics.read.Reader` says."""
 
     def journal(self, run: str) -> Data:
         """A run with its lines."""
@@ -82,8 +88,16 @@ class _OfNodes:
             "runs": lambda: [item.to_dict() for item in list_runs(self._nodes, RUNS)],
             "releases": self._releases,
             "backups": self._backups,
+            "metrics": lambda: self.measured("overview", GLANCE_SECONDS) if self._is_measured else None,
         }
         return readers[topic]()
+
+    @property
+    def _is_measured(self) -> bool:
+        return self._environment.terms[metrics.ENABLED]
+
+    def measured(self, question: str, *arguments: str | int) -> Data:
+        return dict(getattr(Reader(self._nodes), question)(*arguments))
 
     def journal(self, run: str) -> Data:
         return read_run(self._nodes, run).to_dict()
@@ -96,6 +110,7 @@ class _OfNodes:
             "host": environment.domain,
             "provider": environment.provider,
             "backed_up": bool(environment.terms[ENABLED]),
+            "measured": self._is_measured,
             "variables": shown(variables_of_inventory(environment).all().values()),
         }
 

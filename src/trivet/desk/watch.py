@@ -9,10 +9,11 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
+from http import HTTPStatus
 from typing import Any
 
 from trivet.desk.sight import Open, Sight
-from trivet.desk.wire import Data
+from trivet.desk.wire import Data, Refused
 from trivet.errors import TrivetError
 
 PAUSES_SECONDS: Mapping[str, tuple[float, float]] = {
@@ -20,9 +21,10 @@ PAUSES_SECONDS: Mapping[str, tuple[float, float]] = {
     "status": (5, 60),
     "releases": (120, 900),
     "backups": (120, 1800),
+    "metrics": (30, 3600),
 }
 """Between two looks: while somebody watches, and while nobody does."""
-SLOW = ("releases", "backups")
+SLOW = ("releases", "backups", "metrics")
 """Have threads of their own: a store may be silent for minutes."""
 WATCHED_SECONDS = 30.0
 JOURNAL_SECONDS = 3.0
@@ -30,6 +32,9 @@ REOPEN_SECONDS = 900.0
 """After which the inventory is read anew in any case: it may be a cloud's."""
 RETRY_SECONDS = 15.0
 TICK_SECONDS = 0.5
+MEASURED_SECONDS = 10.0
+"""For so long an answer about metrics is given again."""
+TURN_SECONDS = 60.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +62,9 @@ class Watch:
         self._outdated: set[str] = set()
         self._slow: dict[str, threading.Thread] = {}
         self._asked = 0.0
+        self._sight: Sight | None = None
+        self._measuring = threading.Lock()
+        self._measured: dict[tuple[str | int, ...], Reading] = {}
         self._closed = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
@@ -74,8 +82,27 @@ class Watch:
             self._wanted.add(run["id"])
         return dict(known.value) if known.value else None
 
+    def measured(self, *question: str | int) -> Data:
+        """Ask about metrics now. One question at a time reaches the nodes, however many browsers ask.
+
+        Raises:
+            TrivetError: there is no answer.
+        """
+        if (sight := self._sight) is None or not self._measuring.acquire(timeout=TURN_SECONDS):
+            raise Refused(HTTPStatus.SERVICE_UNAVAILABLE, "the nodes cannot be asked now", "load the page again")
+        try:
+            self._measured = {
+                key: old for key, old in self._measured.items() if time.time() - old.at < MEASURED_SECONDS
+            }
+            if question not in self._measured:
+                self.looks += 1
+                self._measured[question] = Reading(sight.measured(str(question[0]), *question[1:]), at=time.time())
+            return dict(self._measured[question].value)
+        finally:
+            self._measuring.release()
+
     def refresh(self) -> None:
-        """Something has changed: read releases and backups soon."""
+        """Something has changed: read the slow topics soon."""
         self._outdated.update(SLOW)
 
     def close(self) -> None:
@@ -85,7 +112,9 @@ class Watch:
 
     def _run(self) -> None:
         while not self._closed.is_set():
-            if (failed := _reading(self._watch)).error:
+            failed = _reading(self._watch)
+            self._sight = None
+            if failed.error:
                 self._readings["status"] = failed
                 self._outdated.add("status")
                 self._closed.wait(RETRY_SECONDS)
@@ -93,6 +122,7 @@ class Watch:
     def _watch(self) -> None:
         with self._open() as sight:
             self._readings["about"] = Reading(sight.read("about"), at=time.time())
+            self._sight = sight
             ends = time.monotonic() + REOPEN_SECONDS
             while time.monotonic() < ends and not sight.outdated():
                 self._round(sight)

@@ -19,6 +19,8 @@ LARGEST_ANSWER_BYTES = 2**25
 ANSWER_SECONDS = 500.0
 OPENID_PATH = "/sign-in/openid"
 """Where a provider sends people back to."""
+PERIODS = {"15m": 900, "1h": 3600, "6h": 6 * 3600, "1d": 86400, "7d": 7 * 86400, "30d": 30 * 86400, "400d": 400 * 86400}
+"""Of metrics, in seconds."""
 TAIL, TAIL_LINES = -1, 2000
 """The offset that asks for the last lines of a log, and how many."""
 

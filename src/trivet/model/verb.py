@@ -31,6 +31,7 @@ class Trait(StrEnum):
     CLUSTER = "a cluster"
     VARIABLES = "a branch environment, or the console of the controller, which has the inventory"
     BACKUPS = "a cluster that is backed up"
+    METRICS = "a cluster that records metrics"
     MACHINES = "the console of the controller, which has the provider"
     UNFINISHED = "an unfinished rotation, and the console of the controller"
 
@@ -88,7 +89,8 @@ class Form:
 
     Attributes:
         slug: last part of that path.
-        page: where the button stands: ``environment``, ``changes``, ``backups``, ``variables`` or ``snapshots``.
+        page: where the button stands: ``environment``, ``changes``, ``backups``, ``performance``, ``variables``
+            or ``snapshots``.
         planned: where it changes a cluster, its plan is shown first.
         typed: data are replaced or removed, so the name of the environment has to be typed.
     """

@@ -192,6 +192,18 @@ VERBS: Mapping[str, Verb] = {
             planned=True,
         ),
     ),
+    "profile": _of_cluster(
+        CONTRIBUTOR,
+        Form(
+            "profile",
+            "Profile a page",
+            "Request a page once as a guest, past every cache, and see where PHP spends its time.",
+            Trait.METRICS,
+            (Argument("url", "Page", "A path, such as /sale.html.", pattern=r"(/|https?://)\S*", longest=2000),),
+            "performance",
+        ),
+        added=(),
+    ),
     "backup create": _of_cluster(
         ADMIN,
         Form(

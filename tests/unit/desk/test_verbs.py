@@ -22,7 +22,10 @@ def test_the_command_takes_all_that_the_table_gives_it(name: str) -> None:
         command = command.commands[word]
     assert set(VERBS[name].options) <= {option for item in command.params for option in item.opts}
     if form := FORMS.get(name):
-        values = {item.name: "true" if item.flag else (*item.choices, f"a-{item.name}")[0] for item in form.arguments}
+        values = {
+            item.name: "true" if item.flag else (*item.choices, "/a" if item.name == "url" else f"a-{item.name}")[0]
+            for item in form.arguments
+        }
         asked = form.planned and name not in (MERGE, ROLLBACK) and form.takes is not Trait.UNFINISHED
         words = Order(name, Place("live", "shop", "main", "live"), form.checked(values)).words(
             *(("--plan", "--json") if asked else ())

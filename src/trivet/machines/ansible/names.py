@@ -20,7 +20,7 @@ TOPOLOGY = frozenset(
     for name in (
         *("address", "admin_networks", "application", "branch", "domains", "environment", "gateway_addresses"),
         *("interface", "lab", "node_id", "projects", "provider", "provider_command", "secrets"),
-        *("sensitive_variables", "size", "sizing", "variables", "web_given"),
+        *("sensitive_variables", "size", "sizing", "variables", "web_given", "autoscale"),
         *("aws_endpoint", "aws_environment", "aws_filters", "aws_image", "aws_instance_id", "aws_instance_type"),
         *("aws_instance_types", "aws_key_name", "aws_profile", "aws_region", "aws_root_login", "aws_security_groups"),
         *("aws_subnet",),

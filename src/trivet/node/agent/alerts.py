@@ -1,19 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tells people of an incident: by a program of theirs, and by an HTTP request. Once when it is noticed, once when the
-agent gives up, and once when it is over."""
+"""Tells people of an incident: when it is noticed, when the agent gives up, and when it is over. ``alert test``."""
 
 from __future__ import annotations
 
+import argparse
 import json
-import subprocess
+import time
 from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
-from urllib.parse import urlsplit
 
-from trivet.node.agent.repair import News, Notice
+from trivet.node.agent.receivers import FAILURES, Alert, Receiver
+from trivet.node.agent.repair import News, Notice, Policy
+from trivet.node.common.symptom import Symptom
+from trivet.node.contracts.host import HEAL_FILE
 
-SECONDS = 10.0
+PAUSES_SECONDS = (5.0, 30.0)
+"""Between the attempts to reach a receiver of the list."""
 
 
 @dataclass(frozen=True)
@@ -21,44 +25,35 @@ class Alerts:
     """Where alerts go; nowhere by default."""
 
     command: tuple[str, ...] = ()
-    """A program and its arguments, which gets the alert as JSON on its standard input."""
+    """A program and its arguments, which gets the alert as JSON on its standard input, once."""
     webhook: str = ""
-    """A URL, which gets the alert as JSON by POST."""
+    """A URL, which gets the alert as JSON by POST, once."""
+    receivers: tuple[Receiver, ...] = ()
 
-    def send(self, alert: Mapping[str, Any]) -> list[str]:
-        """Send an alert everywhere; what went wrong, in words."""
-        text = json.dumps(alert)
-        problems = []
-        for configured, way in ((self.command, self._run), (self.webhook, self._post)):
-            try:
-                if configured:
-                    way(text)
-            except (OSError, ValueError, subprocess.SubprocessError) as problem:
-                problems.append(str(problem))
-        return problems
+    def send(self, alert: Alert) -> list[str]:
+        """Send an alert to all who want it; what went wrong, in words."""
+        wanting = [item for item in self.receivers if alert["escalated"] or not item.escalated_only]
+        return [problem for _, problem in self.sent(alert, wanting, PAUSES_SECONDS) if problem]
 
-    def _run(self, text: str) -> None:
-        subprocess.run(self.command, input=text, text=True, capture_output=True, timeout=SECONDS, check=True)
+    def sent(self, alert: Alert, receivers: Sequence[Receiver], pauses: Sequence[float]) -> list[tuple[str, str]]:
+        """Send it to the command, the webhook and some receivers at once; the name of each, and what went wrong."""
+        single = [Receiver("command", self.command)] if self.command else []
+        single += [Receiver("webhook", (self.webhook,))] if self.webhook else []
+        ways = [*((item, ()) for item in single), *((item, pauses) for item in receivers)]
+        with ThreadPoolExecutor(len(ways) or 1) as pool:
+            return list(pool.map(lambda way: (way[0].name, _tried(way[0], alert, way[1])), ways))
 
-    def _post(self, text: str) -> None:
-        # Here, not above: it is as large as the rest of the agent, and most of the time nothing is told.
-        import http.client
 
-        parts = urlsplit(self.webhook)
-        secure = parts.scheme == "https"
-        kind = http.client.HTTPSConnection if secure else http.client.HTTPConnection
-        connection = kind(parts.hostname or "", parts.port, timeout=SECONDS)
-        path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
-        try:
-            headers = {"Content-Type": "application/json", "User-Agent": "trivet-agent"}
-            connection.request("POST", path, text.encode(), headers)
-            status = connection.getresponse().status
-        except http.client.HTTPException as problem:
-            raise ValueError(f"{parts.hostname} did not answer as a web server: {problem!r}") from problem
-        finally:
-            connection.close()
-        if not 200 <= status < 300:
-            raise ValueError(f"{parts.hostname} answered {status}")
+def _tried(receiver: Receiver, alert: Alert, pauses: Sequence[float]) -> str:
+    """Why the last attempt failed; empty when one did not."""
+    try:
+        receiver.send(alert)
+    except FAILURES as problem:
+        if not pauses:
+            return str(problem)
+        time.sleep(pauses[0])
+        return _tried(receiver, alert, pauses[1:])
+    return ""
 
 
 def alert_of(environment: str, node: str, notice: Notice) -> dict[str, Any]:
@@ -66,6 +61,8 @@ def alert_of(environment: str, node: str, notice: Notice) -> dict[str, Any]:
     symptom = notice.symptom
     hopeless = symptom.remedy is None and not symptom.waits
     where = "cluster" if symptom.cluster_wide else node
+    human_needed = notice.news is News.GAVE_UP or (notice.news is News.NOTICED and hopeless)
+    was_needed = notice.news is News.RESOLVED and (hopeless or notice.attempts >= Policy().attempts)
     return {
         "incident": f"{environment}/{where}/{symptom.key}",
         "state": str(notice.news),
@@ -76,7 +73,8 @@ def alert_of(environment: str, node: str, notice: Notice) -> dict[str, Any]:
         "problem": symptom.problem,
         "reason": symptom.reason,
         "attempts": notice.attempts,
-        "human_needed": notice.news is News.GAVE_UP or (notice.news is News.NOTICED and hopeless),
+        "human_needed": human_needed,
+        "escalated": human_needed or was_needed,
         "next_command": symptom.next_command,
     }
 
@@ -85,7 +83,7 @@ def alerts_from(settings: Mapping[str, Any]) -> Alerts:
     """Read the settings.
 
     Raises:
-        ValueError: the webhook is no HTTP address, or the command no list.
+        ValueError: the webhook is no HTTP address, the command no list, or a receiver does not fit.
     """
     command: Sequence[Any] = settings.get("alert_command") or ()
     webhook = str(settings.get("alert_webhook") or "")
@@ -93,4 +91,20 @@ def alerts_from(settings: Mapping[str, Any]) -> Alerts:
         raise ValueError("alert_command is a list: a program and its arguments")
     if webhook and not webhook.startswith(("http://", "https://")):
         raise ValueError(f"alert_webhook is no HTTP address: {webhook}")
-    return Alerts(tuple(map(str, command)), webhook)
+    receivers = tuple(map(Receiver.from_mapping, settings.get("alert_receivers") or ()))
+    return Alerts(tuple(map(str, command)), webhook, receivers)
+
+
+def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
+    """Add ``alert test`` to the agent's command line."""
+    commands = subparsers.add_parser("alert", help="who is told of incidents").add_subparsers(required=True)
+    commands.add_parser("test", help="send every receiver an alert, once").set_defaults(run=run_test)
+
+
+def run_test(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+    """Send one that needs nobody; what became of it for each receiver."""
+    alerts = alerts_from(json.loads(HEAL_FILE.default.read_text(encoding="utf-8")))
+    reason = "this is a test of the alerts; nothing is wrong"
+    symptom = Symptom(service="host", subject="alerts", problem="test", reason=reason, looks=1, waits=True)
+    alert = alert_of(config["environment"], config["name"], Notice(News.NOTICED, symptom, 0.0, 0, alert=True))
+    return {"sent": [{"receiver": name, "error": error} for name, error in alerts.sent(alert, alerts.receivers, ())]}

@@ -46,6 +46,8 @@ MODULES = {
     "logs": "services.application.logs",
     "backup": "services.backup.command",
     "mail": "services.host.mail",
+    "metrics": "services.metrics.command",
+    "alert": "agent.alerts",
 }
 """Which module of ``trivet.node`` has a command. Only that one is loaded: a hand-over waits for every import."""
 

@@ -33,6 +33,8 @@ class Peer(StrEnum):
     """The networks of ``trivet_admin_networks``, on every machine."""
     BALANCER = "balancer"
     """The networks of ``trivet_balancer_networks``, on a service node."""
+    MONITOR = "monitor"
+    """The networks of ``base_firewall_monitor_networks``, on a service node."""
 
 
 class Listen(StrEnum):

@@ -16,6 +16,7 @@ from trivet.node.contracts import (
     gateway,
     host,
     mesh,
+    metrics,
     rabbitmq,
     redis,
     search,
@@ -35,6 +36,7 @@ CONTRACTS: tuple[Contract, ...] = (
     rabbitmq.CONTRACT,
     files.CONTRACT,
     backup.CONTRACT,
+    metrics.CONTRACT,
     mesh.CONTRACT,
     host.CONTRACT,
 )

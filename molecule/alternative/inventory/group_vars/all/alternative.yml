@@ -12,6 +12,7 @@ search_http_port: 9210
 search_transport_port: 9310
 rabbitmq_enabled: true
 mesh_enabled: true
+metrics_enabled: true
 rabbitmq_port: 5772
 rabbitmq_virtual_host: orders
 rabbitmq_user: clerk

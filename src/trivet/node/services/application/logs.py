@@ -68,11 +68,14 @@ def reader(name: str, own: Mapping[str, Path], lines: int, *, follow: bool) -> l
 
 def own_files(found: Instance) -> dict[str, Path]:
     """The logs that the application keeps in its mounts, by their names."""
-    files = {}
-    for folder in OWN_FOLDERS:
-        inside = f"{HOME}/{folder}/"
-        for mount in found.mounts:
-            if inside.startswith(f"{mount.target}/"):
-                source = Path(mount.source) / inside.removeprefix(f"{mount.target}/")
-                files.update({path.name: path for path in sorted(source.glob("*.log"))})
-    return files
+    return {path.name: path for folder in own_folders(found) for path in sorted(folder.glob("*.log"))}
+
+
+def own_folders(found: Instance) -> list[Path]:
+    """Where on the node the application may keep logs, in the order of :data:`OWN_FOLDERS`."""
+    folders = []
+    for inside in (f"{HOME}/{folder}/" for folder in OWN_FOLDERS):
+        around = [mount for mount in found.mounts if inside.startswith(f"{mount.target}/")]
+        if mount := max(around, key=lambda item: len(item.target), default=None):
+            folders.append(Path(mount.source) / inside.removeprefix(f"{mount.target}/"))
+    return folders

@@ -43,10 +43,8 @@ def run_test(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     """
     if not ADDRESS.fullmatch(args.to):
         raise AgentError(f"{args.to!r} is no e-mail address")
-    if not SETTINGS.is_file():
-        raise AgentError("no message leaves this machine: it knows no relay")
-    began = time.time()
-    said = _sent(args.to, str(config.get("name") or "this machine"))
+    began, name = time.time(), config.get("name") or "this machine"
+    said = hand_over(args.to, f"To: {args.to}\nSubject: Test from {name}\n\nMessages of the shop leave {name}.\n")
     queued = QUEUED.search(said)
     if queued is None:
         # A relay on the machine itself has taken it.
@@ -74,9 +72,14 @@ def fate(queue_id: str, log: str) -> dict[str, str] | None:
     return {"state": STATES.get(status, status), "relay": "" if relay == "none" else relay, "said": said}
 
 
-def _sent(to: str, name: str) -> str:
-    """What was said while the message was handed over."""
-    message = f"To: {to}\nSubject: Test from {name}\n\nMessages of the shop leave {name}.\n"
+def hand_over(to: str, message: str) -> str:
+    """Send a message as the application does; what was said meanwhile.
+
+    Raises:
+        AgentError: no relay is named, or the machine does not take the message itself.
+    """
+    if not SETTINGS.is_file():
+        raise AgentError("no message leaves this machine: it knows no relay")
     words = [SENDMAIL, "-v", "-i", "--", to]
     environment = {**os.environ, "USER": SETTINGS.group(), "LC_ALL": "C"}
     try:

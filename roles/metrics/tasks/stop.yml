@@ -1,0 +1,7 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Stop the recorder and the store
+  trivet.commerce.unit:
+    name: "{{ __metrics_units }}"
+    state: stopped
+  when: metrics_enabled | bool

@@ -1,0 +1,22 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Write the configuration of metrics
+  trivet.commerce.files:
+    files: "{{ __metrics_files + (__metrics_store_files if __metrics_stores else []) }}"
+    links: "{{ __metrics_store_links if __metrics_stores else [] }}"
+    pending:
+      - {reload: trivet-metrics, path: '/(metrics\.json|trivet-metrics\.service)$'}
+      - {reload: trivet-metrics-store, path: 'metrics-store\.'}
+  register: __metrics_written
+  no_log: true
+
+- name: Let systemd read the changed units of metrics # noqa: no-handler
+  trivet.commerce.unit:
+    daemon_reload: true
+  when: __metrics_written is changed
+
+- name: Have metrics take the changes that wait
+  trivet.commerce.reload:
+    services:
+      - {name: trivet-metrics-store, verb: restart}
+      - {name: trivet-metrics, verb: restart, files: ["{{ __metrics_contract.agent_archive }}", "{{ __metrics_contract.node_file }}"]}

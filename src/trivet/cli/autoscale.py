@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""``trivet autoscale``: web nodes come and go with the load."""
+
+from __future__ import annotations
+
+import time
+from typing import Annotated
+
+import typer
+
+from trivet.api import autoscale as api
+from trivet.api import load_environment
+from trivet.api.changes import StopRequest
+from trivet.cli.arguments import Json, OnlyEnv
+from trivet.cli.change import stoppable
+from trivet.cli.output import Output, output_for
+from trivet.cli.tell import tell
+from trivet.errors import TrivetError
+
+LOOK_SECONDS = 30
+
+
+def autoscale(
+    env: OnlyEnv,
+    plan: Annotated[bool, typer.Option("--plan", help="Only show how many web nodes there would be, and why.")] = False,
+    watch: Annotated[
+        bool, typer.Option("--watch", help=f"Look again every {LOOK_SECONDS} s, until it is stopped.")
+    ] = False,
+    json: Json = False,
+) -> None:
+    """Add or take away web nodes as the load asks, within trivet_autoscale. It does not ask.
+
+    The load is what PHP's workers and processors say, and what they said at this time of the last two weeks. Nothing is
+    done during another change. Run it with --watch as a service, where the provider's credentials are.
+
+    Example: trivet autoscale production --plan
+    """
+    output = output_for(json)
+    if not watch:
+        with stoppable(output, after_step=True) as stop:
+            _look(env, output, stop, plan=plan)
+        return
+    api.check_autoscale(load_environment(env))
+    with stoppable(output, after_step=True) as stop:
+        while not stop.by:
+            try:
+                _look(env, output, stop, plan=plan)
+            except TrivetError as error:
+                if stop.by:
+                    raise
+                output.event("failed", style="red", text=error.message, next_command=error.next_command)
+            end = time.monotonic() + LOOK_SECONDS
+            while not stop.by and time.monotonic() < end:
+                time.sleep(0.2)
+
+
+def _look(env: str, output: Output, stop: StopRequest, *, plan: bool) -> None:
+    environment = load_environment(env)
+    decision = api.plan_autoscale(environment)
+    if output.json:
+        output.event("decided", **decision.to_dict())
+    else:
+        change = "stay" if decision.wanted == decision.web_nodes else f"become {decision.wanted}"
+        output.print(
+            f"{environment.label}: {decision.web_nodes} web nodes {'would ' * plan}{change}: {decision.reason}"
+        )
+    if not plan:
+        api.autoscale(environment, decision, listener=lambda event: tell(output, event), stop=stop)

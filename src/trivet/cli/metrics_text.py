@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Metrics as lines and tables for a terminal."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from rich.table import Column, Table
+from rich.text import Text
+
+from trivet.api.metrics import ROUTE_COLUMNS, amount, period, route_cells, statement_told
+
+BARS = "▁▂▃▄▅▆▇█"
+COLUMNS = 40
+SHOWN_ROUTES, SHOWN_FRAMES, SHOWN = 15, 12, 5
+
+Data = dict[str, Any]
+Parts = Iterator[str | Table | Text]
+Writer = Callable[[Any], Parts]
+
+
+def overview(found: Data) -> Parts:
+    """Of all routes."""
+    yield from _figures(found, found["environment"])
+    yield from _statements(found["statements"], "Slow statements")
+    if found["errors"]:
+        new = sum(item["new"] for item in found["errors"])
+        yield ""
+        yield f"kinds of errors: {len(found['errors'])}, {new} of them new: trivet errors {found['environment']}"
+    yield from _problems(found)
+
+
+def route(found: Data) -> Parts:
+    """Of one."""
+    yield from _figures(found, f"{found['route']} on {found['environment']}")
+    yield from _profile(found["profile"])
+    yield from _statements(found["statements"], "Slow statements during its slow requests, matched by time")
+    if found["requests"]:
+        yield from _heading(f"Slow or failed requests; trivet trace {found['environment']} ID follows one")
+        yield _requests(found["requests"][:SHOWN])
+    yield from _problems(found)
+
+
+def request(found: Data) -> Parts:
+    """Of one request."""
+    if found.get("location"):
+        yield f"{found['url']} only redirects to {found['location']}"
+    yield from (f"{line['log']} on {line['node']}: {line['line']}" for line in found["lines"])
+    if found["requests"]:
+        yield _requests(found["requests"])
+        yield from _profile(found["profile"])
+    elif found["lines"]:
+        yield "PHP has kept no record: the request was neither slow, failed nor profiled, or PHP did not answer it"
+    else:
+        yield f"nothing is known of {found['id']}; a request of the last seconds may not be in the logs yet"
+    yield from _statements(found["statements"], "Slow statements of that time, which may be another request's")
+    yield from _problems(found)
+
+
+def errors(found: Data) -> Parts:
+    """Each group with the stack of its last error."""
+    for item in found["errors"]:
+        yield Text(f"{'NEW ' if item['new'] else ''}{item['kind']}: {item['message']}", "bold")
+        request_id = f", request {item['request']}" if item["request"] else ""
+        yield f"  {item['count']:,} times since {_utc(item['first'])}, last {_utc(item['last'])}{request_id}"
+        yield from (f"  {line}" for line in (f"at {item['place']}", *item["stack"][:SHOWN_FRAMES]))
+    if not found["errors"]:
+        yield "no error was recorded in this period"
+    yield from _problems(found)
+
+
+def series(found: Sequence[Data]) -> Parts:
+    """The answer to a query."""
+    for item in found:
+        yield " ".join([f"{item['value']:g}", *(f"{name}={value}" for name, value in item["labels"].items())])
+    if not found:
+        yield "no series matches"
+
+
+def _figures(found: Data, subject: str) -> Parts:
+    yield Text(f"{subject}, {period(found['seconds'])}", "bold")
+    table = Table("", "", "", _right("last"), _right("most"), box=None, pad_edge=False)
+    for chart in found["charts"]:
+        lines = {name: line for name, line in chart["lines"].items() if any(one is not None for one in line)}
+        for index, (name, line) in enumerate(lines.items()):
+            known = [value for value in line if value is not None]
+            told = (amount(value, chart["unit"]) for value in (known[-1], max(known)))
+            table.add_row("" if index else chart["title"], name, _bars(line, max(known)), *told)
+    yield table if table.rows else "nothing was recorded in this period"
+    yield from (f"{_utc(mark['began'])}: {mark['what']}" for mark in reversed(found["marks"][:SHOWN]))
+    if found["routes"]:
+        routes = Table(Column("route", overflow="fold"), *map(_right, ROUTE_COLUMNS), box=None, pad_edge=False)
+        for item in found["routes"][:SHOWN_ROUTES]:
+            routes.add_row(item["route"], *route_cells(item))
+        yield from _heading(f"Routes of {period(found['routes_seconds'])}, by their time")
+        yield routes
+
+
+def _bars(line: Sequence[float | None], top: float) -> str:
+    size = -(-len(line) // COLUMNS)
+    parts = ([value for value in line[at : at + size] if value is not None] for at in range(0, len(line), size))
+    return "".join(BARS[max(0, round(max(part) / (top or 1) * (len(BARS) - 1)))] if part else " " for part in parts)
+
+
+def _profile(profile: Data) -> Parts:
+    if not profile["hot_spots"]:
+        yield from _heading("No profile with a stack yet")
+        return
+    yield from _heading(f"Where the time goes; requests with a profile: {profile['requests']}")
+    for spot in profile["hot_spots"]:
+        yield f"{amount(spot['share'], 'ratio'):>6}  {spot['function']}" + (
+            f"  for {spot['for']}" if spot["for"] else ""
+        )
+
+
+def _statements(statements: Sequence[Data], title: str) -> Parts:
+    if statements:
+        yield from _heading(title)
+    for item in statements[:SHOWN]:
+        yield f"{amount(item['seconds'], 'seconds'):>6}  {statement_told(item)}"
+        yield f"        {item['text'][:400]}"
+
+
+def _requests(requests: Sequence[Data]) -> Table:
+    folded = (Column(name, overflow="fold") for name in ("id", "path"))
+    table = Table(*folded, "route", "node", "status", "time", "processor", "began", box=None, pad_edge=False)
+    for item in requests:
+        names = (str(item[key]) for key in ("id", "path", "route", "node", "status"))
+        table.add_row(*names, *(amount(item[key], "seconds") for key in ("seconds", "cpu_seconds")), _utc(item["at"]))
+    return table
+
+
+def _problems(found: Data) -> Parts:
+    yield from (Text(f"without: {problem}", "yellow") for problem in found["problems"])
+
+
+def _heading(title: str) -> Parts:
+    yield ""
+    yield Text(title, "bold")
+
+
+def _right(name: str) -> Column:
+    return Column(name, justify="right", no_wrap=True)
+
+
+def _utc(moment: float) -> str:
+    return time.strftime("%m-%d %H:%M:%S UTC", time.gmtime(moment))

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A profile as a flame graph and as a short list. Pure. Stacks are functions with semicolons, the outermost first."""
+
+from __future__ import annotations
+
+import re
+import zlib
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from html import escape
+from typing import Any
+
+from trivet.text import visible
+
+ROW, LETTER = 17, 6.7
+NARROWEST = 2.0
+DEEPEST = 260
+HOT_SPOTS = 10
+LIBRARY = re.compile(
+    r"(\{closure:)?(Magento\\Framework\\|Zend|Laminas\\|Composer\\|Symfony\\|Guzzle|Monolog\\|Credis|Cm[_\\]|PDO"
+    r"|Redis::|/app/vendor/magento/framework/|[a-z_0-9]+$)"
+)
+"""What does the work for somebody else."""
+_PASSING = re.compile(r"\\Interceptor::|/Interception/Interceptor\.php")
+"""Magento's plugin machinery: half the depth of a stack, and hardly any time."""
+
+Stacks = Mapping[str, int]
+
+
+def _frames(stack: str) -> list[str]:
+    *outer, last = stack.split(";")
+    return [*(name for name in outer if not _PASSING.search(name)), last][-DEEPEST:]
+
+
+def hot_spots(stacks: Stacks) -> list[dict[str, Any]]:
+    """Where the most time was spent: the ``function``, the shop's own that it worked ``for``, and its share."""
+    spent: Counter[tuple[str, str]] = Counter()
+    for stack, milliseconds in stacks.items():
+        *outer, last = _frames(stack)
+        callers = (name for name in reversed(outer) if not (LIBRARY.match(name) or name == last))
+        spent[last, next(callers, "")] += milliseconds
+    total = sum(spent.values())
+    return [
+        {"function": name, "for": caller, "milliseconds": part, "share": round(part / total, 4)}
+        for (name, caller), part in spent.most_common(HOT_SPOTS)
+        if part
+    ]
+
+
+@dataclass
+class _Call:
+    milliseconds: int = 0
+    inner: dict[str, _Call] = field(default_factory=dict)
+
+
+def flame_graph(stacks: Stacks, width: int = 1100) -> str:
+    """An SVG without script or style sheet. Each function stands below its caller, as wide as its share of the time."""
+    root = _Call(sum(stacks.values()))
+    for stack, milliseconds in stacks.items():
+        call = root
+        for name in _frames(stack):
+            call = call.inner.setdefault(name, _Call())
+            call.milliseconds += milliseconds
+    scale = width / max(1, root.milliseconds)
+    placed = list(_placed(root, 0.0, 0, scale))
+    height = ROW * (1 + max((depth for *_, depth in placed), default=0))
+    boxes = "".join(_box(name, spent * scale, spent / root.milliseconds, x, depth) for name, spent, x, depth in placed)
+    return (
+        f'<svg xmlns="http://www.w3.org/2000/svg" class="flame" viewBox="0 0 {width} {height}" role="img"'
+        f' aria-label="Flame graph" font-family="monospace" font-size="11">{boxes}</svg>'
+    )
+
+
+def _placed(call: _Call, x: float, depth: int, scale: float) -> Iterator[tuple[str, int, float, int]]:
+    for name, inner in sorted(call.inner.items(), key=lambda item: (-item[1].milliseconds, item[0])):
+        if inner.milliseconds * scale < NARROWEST:
+            return
+        yield name, inner.milliseconds, x, depth
+        yield from _placed(inner, x, depth + 1, scale)
+        x += inner.milliseconds * scale
+
+
+def _box(name: str, width: float, share: float, x: float, depth: int) -> str:
+    shade = zlib.crc32(name.encode(errors="replace")) % 14
+    colour = f"hsl({205 + shade},45%,80%)" if LIBRARY.match(name) else f"hsl({24 + shade},90%,72%)"
+    name, room = visible(name), int((width - 6) / LETTER)
+    short = name if len(name) <= room else f"…{name[1 - room :]}"
+    label = f'<text x="{x + 3:.1f}" y="{depth * ROW + 12}" fill="#18212f">{escape(short)}</text>' if room > 4 else ""
+    return (
+        f"<g><title>{escape(name)}: {share:.1%}</title>"
+        f'<rect x="{x:.1f}" y="{depth * ROW}" width="{width - 0.5:.1f}" height="{ROW - 1}" rx="2" fill="{colour}"/>'
+        f"{label}</g>"
+    )

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When figures are worth an alert. Pure. The healer tells of what fires; backups and certificates have their own."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+
+from trivet.node.services.metrics.charts import WORKERS_USED, quantile
+
+CALM_SECONDS = 120
+"""A rule goes on firing for so long after its last match, so that a figure at its limit is one incident."""
+CHANGING = "max(max_over_time(trivet_change[2m])) > 0"
+"""While a change holds the lease and just after it, no rule begins or ends."""
+
+
+@dataclass(frozen=True)
+class AlertRule:
+    """One rule.
+
+    Attributes:
+        query: has a series while something is wrong.
+        seconds: for which it has to.
+        reason: with ``{value}`` and the labels of that series.
+        command: what to run, with ``{environment}``.
+    """
+
+    name: str
+    query: str
+    seconds: int
+    reason: str
+    command: str = "trivet metrics {environment}"
+
+
+_FAILED = 'sum(increase(trivet_requests_total{status="5xx"}[2m]))'
+_P95 = quantile(0.95, "5m")
+_USUAL = f"({quantile(0.95, '1h', ' offset 7d')} > 0 or {quantile(0.95, '1h', ' offset 1d')} > 0)"
+ALERT_RULES = (
+    AlertRule(
+        "errors",
+        f"{_FAILED} / sum(increase(trivet_requests_total[2m])) > 0.01 and {_FAILED} >= 3",
+        300,
+        "{value:.1%} of the requests fail",
+        "trivet errors {environment}",
+    ),
+    AlertRule(
+        "slow",
+        f"{_P95} > 1 and {_P95} > 2 * {_USUAL} and sum(increase(trivet_php_seconds_count[5m])) >= 40",
+        300,
+        "one request in twenty takes {value:.1f} s or more, over twice as long as usual at this hour",
+    ),
+    AlertRule(
+        "workers",
+        WORKERS_USED.replace("$window", "30s") + " >= 1",
+        60,
+        "all PHP workers are busy: there are {value:.1f} requests for each",
+    ),
+    AlertRule(
+        "disk",
+        "trivet_disk_free_ratio < 0.4 and predict_linear(trivet_disk_free_bytes[24h], 3 * 86400) < 0"
+        " and count_over_time(trivet_disk_free_bytes[24h]) > 6 * 240",
+        300,
+        "{path} of {instance} has {value:.0%} free, and is full within three days at this rate",
+    ),
+)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Match:
+    """A rule that has matched; moments are epoch seconds."""
+
+    rule: str
+    reason: str
+    since: float
+    last: float
+    fires: bool = False
+
+
+def reason_of(rule: AlertRule, labels: Mapping[str, str], value: float) -> str:
+    """What a series of its query means."""
+    return rule.reason.format_map(defaultdict(str, {**labels, "value": value}))
+
+
+def advanced(before: tuple[Match, ...], reasons: Mapping[str, str] | None, now: float) -> tuple[Match, ...]:
+    """The matches after a look.
+
+    Args:
+        reasons: of the rules that match now, by name; None during a change, and when the store does not say.
+    """
+    if reasons is None:
+        return tuple(replace(item, last=now) for item in before if item.fires)
+    known = {item.rule: item for item in before}
+    found = []
+    for rule in ALERT_RULES:
+        old = known.get(rule.name)
+        if rule.name in reasons:
+            since = old.since if old else now
+            fires = bool(old and old.fires) or now - since >= rule.seconds
+            found.append(Match(rule=rule.name, reason=reasons[rule.name], since=since, last=now, fires=fires))
+        elif old and old.fires and now - old.last < CALM_SECONDS:
+            found.append(old)
+    return tuple(found)

@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The charts, by PromQL that Prometheus takes too. ``$window`` stands for the time between two points."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True)
+class Chart:
+    """One chart.
+
+    Attributes:
+        unit: ``per second``, ``seconds``, ``ratio`` or ``count``.
+        lines: queries by their names. A name with a ``{label}`` gives a line for each value of that label.
+    """
+
+    name: str
+    title: str
+    unit: str
+    lines: Mapping[str, str] = field(default_factory=dict)
+
+
+def quantile(share: float, window: str = "$window", offset: str = "", series: str = "trivet_php_seconds_bucket") -> str:
+    """The seconds within which PHP has answered a share of the requests."""
+    return f"histogram_quantile({share}, sum by (le) (rate({series}[{window}]{offset})))"
+
+
+def times(series: str = "trivet_php_seconds_bucket") -> Chart:
+    """The percentiles of a histogram."""
+    shares = {"median": 0.5, "p95": 0.95, "p99": 0.99}
+    return Chart("time", "Time in PHP", "seconds", {name: quantile(q, series=series) for name, q in shares.items()})
+
+
+WORKERS_USED = "sum(avg_over_time(trivet_requests_in_flight[$window])) / sum(avg_over_time(trivet_workers[$window]))"
+CHARTS = (
+    Chart(
+        "requests",
+        "Requests",
+        "per second",
+        {
+            "all": "sum(rate(trivet_requests_total[$window]))",
+            "in PHP": "sum(rate(trivet_php_seconds_count[$window]))",
+            "failed": 'sum(rate(trivet_requests_total{status="5xx"}[$window]))',
+        },
+    ),
+    times(),
+    Chart("workers", "PHP workers in use", "ratio", {"above 100 % requests wait": WORKERS_USED}),
+    Chart(
+        "cpu",
+        "Processor",
+        "ratio",
+        {
+            "{instance}": 'rate(trivet_cpu_seconds_total{mode="busy"}[$window])'
+            " / on (instance) max_over_time(trivet_cpus[$window])"
+        },
+    ),
+    Chart(
+        "memory",
+        "Memory in use",
+        "ratio",
+        {
+            "{instance}": "1 - min_over_time(trivet_memory_available_bytes[$window])"
+            " / max_over_time(trivet_memory_bytes[$window])"
+        },
+    ),
+    Chart(
+        "disk",
+        "Fullest disk",
+        "ratio",
+        {"{instance}": "1 - min by (instance) (min_over_time(trivet_disk_free_ratio[$window]))"},
+    ),
+    Chart(
+        "database", "SQL statements", "per second", {"{instance}": "rate(trivet_database_statements_total[$window])"}
+    ),
+    Chart(
+        "redis",
+        "Redis memory in use",
+        "ratio",
+        {
+            "{role}": "max by (role) (max_over_time(trivet_redis_memory_bytes[$window])"
+            " / max_over_time(trivet_redis_memory_limit_bytes[$window]))"
+        },
+    ),
+    Chart(
+        "servers",
+        "Web servers in service",
+        "count",
+        {"fewest": 'max(min_over_time(trivet_servers_up{backend="web"}[$window]))'},
+    ),
+)

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Errors of the application with their stacks: PHP's fatal ones, and those in Magento's ``exception.log``. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import islice
+
+LONGEST_MESSAGE = 500
+LONGEST_STACK = 40
+_ENTRY = re.compile(r"^\[\d{4}-\d\d-\d\d[T ][^\]\n]{0,40}\] [\w.-]{1,40}\.(?P<level>[A-Z]{4,9}): ", re.MULTILINE)
+_LEVELS = ("ERROR", "CRITICAL", "ALERT", "EMERGENCY")
+_THROWN = re.compile(
+    r"(?:Uncaught )?(?P<kind>[\w\\]{1,200})(?:: (?P<message>.*?))? in (?P<place>/[^\s:]{1,300}:\d+)\nStack trace:",
+    re.DOTALL,
+)
+_IN_CONTEXT = re.compile(
+    r'"exception":"\[object\] \((?P<kind>[\w\\]{1,400})\(code: [^)]{0,40}\): (?P<message>.{0,4000}?)'
+    r" at (?P<place>/[^\s:]{1,300}:\d+)\)",
+    re.DOTALL,
+)
+_FRAME = re.compile(
+    r"^#\d+ (?P<place>[^\s(]{1,300}\(\d+\)|\[internal function\]): (?P<call>[^(\n]{1,300})", re.MULTILINE
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Error:
+    """One occurrence. Those of one kind and place are a group."""
+
+    kind: str
+    place: str
+    """File and line; without one, the beginning of the message without its numbers."""
+    message: str
+    stack: str
+    """A frame a line, without arguments."""
+
+
+def fatal_error(message: str, place: str) -> Error:
+    """Of what ``error_get_last`` gives."""
+    thrown = _THROWN.match(message)
+    return _error(thrown, message) if thrown else Error("Fatal error", place, message[:LONGEST_MESSAGE], "")
+
+
+def errors_in(log: str) -> Iterator[Error]:
+    """Those in a piece of a log that Monolog writes."""
+    heads = list(_ENTRY.finditer(log))
+    for head, end in zip(heads, [*(item.start() for item in heads[1:]), len(log)], strict=False):
+        entry = log[head.end() : end]
+        if head["level"] not in _LEVELS:
+            continue
+        context = entry.find('"exception":"[object]')
+        if thrown := _THROWN.match(entry) or (_IN_CONTEXT.match(entry, context) if context >= 0 else None):
+            yield _error(thrown, entry)
+        else:
+            message = entry.partition("\n")[0].removesuffix(" [] []")[:LONGEST_MESSAGE]
+            yield Error(head["level"].capitalize(), re.sub(r"\d+", "?", message)[:60], message, _stack(entry))
+
+
+def _error(thrown: re.Match[str], whole: str) -> Error:
+    message = (thrown["message"] or "")[:LONGEST_MESSAGE]
+    return Error(thrown["kind"].replace("\\\\", "\\"), thrown["place"], message, _stack(whole))
+
+
+def _stack(text: str) -> str:
+    frames = islice(_FRAME.finditer(text), LONGEST_STACK)
+    return "\n".join(f"{frame['call']} {frame['place']}".replace("\\\\", "\\") for frame in frames)

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Samples of the machine and of its services. One that does not answer has none."""
+
+from __future__ import annotations
+
+import contextlib
+import csv
+import io
+import json
+import os
+import time
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+
+from trivet.node.contracts import redis
+from trivet.node.health.config import HAPROXY_SOCKET, LEASE_FILE, NodeConfig
+from trivet.node.health.external import Deadline, NoAnswer, unix_dialogue
+from trivet.node.health.facts import LeaseMode
+from trivet.node.services.database.server import ask
+from trivet.node.services.host.collect import disks, memory_mib, vote
+from trivet.node.services.metrics.samples import Sample, labelled
+from trivet.node.services.redis.collect import RedisClient, RedisRefusal
+
+SECONDS = 2.0
+MIB = 1024 * 1024
+FAILURES = (NoAnswer, RedisRefusal, OSError, ValueError, KeyError)
+DATABASE = {
+    "Questions": "database_statements_total",
+    "Slow_queries": "database_slow_statements_total",
+    "Threads_connected": "database_connections",
+    "Threads_running": "database_running_statements",
+    "Innodb_row_lock_waits": "database_lock_waits_total",
+    "Innodb_buffer_pool_reads": "database_disk_reads_total",
+    "wsrep_flow_control_sent": "database_flow_control_sent_total",
+}
+REDIS = {
+    "used_memory": "redis_memory_bytes",
+    "maxmemory": "redis_memory_limit_bytes",
+    "evicted_keys": "redis_evictions_total",
+    "total_commands_processed": "redis_commands_total",
+}
+
+
+def readings(config: NodeConfig) -> list[Sample]:
+    """All that can be read now."""
+    found: list[Sample] = []
+    for read in (_machine, _proxy, *(() if config.web_only else (_change, _database, _redis))):
+        with contextlib.suppress(*FAILURES):
+            found += read(config)
+    return found
+
+
+def in_flight() -> int | None:
+    """Requests that this node's HAProxy has given to web servers or keeps waiting; None when it does not say."""
+    with contextlib.suppress(*FAILURES):
+        for row in _stat("web 2 -1"):
+            return int(row["scur"])
+    return None
+
+
+def _stat(which: str) -> list[dict[str, str]]:
+    answer = unix_dialogue(HAPROXY_SOCKET, f"show stat {which}\n", Deadline(SECONDS))
+    return list(csv.DictReader(io.StringIO(answer.removeprefix("# ").strip())))
+
+
+def _machine(config: NodeConfig) -> Iterator[Sample]:
+    with Path("/proc/stat").open(encoding="ascii") as stream:
+        user, nice, system, _idle, waiting, hard, soft, stolen = map(int, stream.readline().split()[1:9])
+    ticks = os.sysconf("SC_CLK_TCK")
+    for mode, count in (("busy", user + nice + system + hard + soft), ("iowait", waiting), ("steal", stolen)):
+        yield Sample("cpu_seconds_total", count / ticks, labelled(mode=mode))
+    yield Sample("cpus", len(os.sched_getaffinity(0)))
+    yield Sample("web_node", int(config.web_only))
+    memory = memory_mib(Path("/proc/meminfo").read_text(encoding="ascii"))
+    yield Sample("memory_bytes", memory["MemTotal"] * MIB)
+    yield Sample("memory_available_bytes", memory["MemAvailable"] * MIB)
+    for path, disk in disks(config.written_directories).items():
+        yield Sample("disk_free_bytes", disk.free_mib * MIB, labelled(path=path))
+        yield Sample("disk_free_ratio", disk.free_percent / 100, labelled(path=path))
+
+
+def _proxy(_config: NodeConfig) -> Iterator[Sample]:
+    up: Counter[str] = Counter()
+    for row in _stat("-1 5 -1"):
+        if (row["pxname"], row["svname"]) == ("public", "FRONTEND"):
+            for status in ("2xx", "3xx", "4xx", "5xx"):
+                yield Sample("requests_total", int(row[f"hrsp_{status}"]), labelled(status=status))
+        elif row["check_status"]:
+            up[row["pxname"]] += row["status"].startswith("UP") and row["weight"] != "0"
+    yield from (Sample("servers_up", count, labelled(backend=backend)) for backend, count in up.items())
+
+
+def _change(_config: NodeConfig) -> Iterator[Sample]:
+    """Whether somebody holds the lease for a change. Customers do not notice a backup."""
+    content = LEASE_FILE.read_text(encoding="utf-8") if LEASE_FILE.exists() else ""
+    given = vote(json.loads(content), time.time()) if content.strip() else None
+    yield Sample("change", int(given is not None and given.mode == LeaseMode.HANDS_OFF))
+
+
+def _database(_config: NodeConfig) -> Iterator[Sample]:
+    names = ", ".join(f"'{name}'" for name in DATABASE)
+    for line in ask(f"SHOW GLOBAL STATUS WHERE Variable_name IN ({names})", Deadline(SECONDS)).splitlines():
+        name, value = line.split("\t")
+        yield Sample(DATABASE[name], int(value))
+
+
+def _redis(config: NodeConfig) -> Iterator[Sample]:
+    for role, port in redis.INSTANCES.items():
+        with RedisClient("127.0.0.1", config.terms[port], config.redis_password, Deadline(SECONDS)) as client:
+            lines = (client.text("INFO", "memory") + client.text("INFO", "stats")).splitlines()
+        for name, _, value in (line.partition(":") for line in lines):
+            if name in REDIS:
+                yield Sample(REDIS[name], int(value), labelled(role=role))

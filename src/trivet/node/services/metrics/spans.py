@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The requests that a machine keeps, as spans for a collector of OpenTelemetry: OTLP over HTTP, in JSON."""
+
+from __future__ import annotations
+
+import os
+import queue
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import Any, NoReturn
+
+from trivet.node.common.post import post_json
+from trivet.node.services.metrics.transactions import FAILED, Transaction
+
+WAITING_BATCHES = 20
+SERVER, ERROR = 2, 2
+"""A kind of span and a code of status."""
+
+Ended = Sequence[tuple[Transaction, float]]
+"""Each with the moment of its end, in epoch seconds."""
+
+
+def spans_of(ended: Ended, environment: str, node: str) -> dict[str, Any]:
+    """An ``ExportTraceServiceRequest``. The id of a request is that of its trace."""
+    resource = {"service.name": environment, "deployment.environment.name": environment, "host.name": node}
+    spans = [_span(item, moment) for item, moment in ended]
+    scope = {"scope": {"name": "trivet"}, "spans": spans}
+    return {"resourceSpans": [{"resource": {"attributes": _attributes(resource)}, "scopeSpans": [scope]}]}
+
+
+def _span(item: Transaction, ended: float) -> dict[str, Any]:
+    attributes = {
+        "http.route": item.route,
+        "url.path": item.path,
+        "http.response.status_code": item.status,
+        "php.cpu_milliseconds": round(item.cpu_seconds * 1000),
+        "php.memory_bytes": item.memory_bytes,
+    }
+    return {
+        "traceId": item.id.replace("-", "").ljust(32, "0")[:32],
+        "spanId": os.urandom(8).hex(),
+        "name": item.route,
+        "kind": SERVER,
+        "startTimeUnixNano": str(max(0, round((ended - item.seconds) * 1e9))),
+        "endTimeUnixNano": str(round(ended * 1e9)),
+        "attributes": _attributes(attributes),
+        "status": {"code": ERROR} if item.status >= FAILED else {},
+    }
+
+
+def _attributes(values: Mapping[str, object]) -> list[dict[str, Any]]:
+    return [
+        {"key": key, "value": {"intValue" if isinstance(value, int) else "stringValue": str(value)}}
+        for key, value in values.items()
+    ]
+
+
+class Exporter:
+    """Sends in a thread of its own. Spans that the collector does not take, or not in time, are dropped."""
+
+    def __init__(self, url: str, headers: Mapping[str, str], environment: str, node: str) -> None:
+        self._url, self._headers, self._origin = url, headers, (environment, node)
+        self._waiting: queue.Queue[Ended] = queue.Queue(WAITING_BATCHES)
+        self.error: str | None = None
+
+    def offer(self, ended: Ended) -> None:
+        """Have some sent. It never waits."""
+        with suppress(queue.Full):
+            self._waiting.put_nowait(ended)
+
+    def serve(self) -> NoReturn:
+        """Send for ever."""
+        while True:
+            try:
+                post_json(self._url, spans_of(self._waiting.get(), *self._origin), self._headers)
+                self.error = None
+            except (OSError, ValueError) as problem:
+                self.error = f"spans are dropped, since metrics_otlp_url does not take them: {problem}"

@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What PHP says of each request, counted by route. Pure. ``roles/php_fpm/templates/measure.php.j2`` is the sender."""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+from bisect import bisect_left
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from itertools import accumulate
+
+from trivet.node.services.metrics.samples import Sample, labelled
+
+BUCKETS = (0.01, 0.025, 0.05, 0.1, 0.2, 0.35, 0.5, 0.75, 1.0, 1.5, 2.5, 5.0, 10.0, 30.0, math.inf)
+"""Upper bounds in seconds."""
+MOST_ROUTES = 200
+OTHER = "other"
+ROUTE = re.compile(r"[A-Za-z0-9_/.*][A-Za-z0-9_/.*:-]{0,99}")
+REQUEST_ID = re.compile(r"[0-9a-f][0-9a-f-]{7,63}")
+FAILED = 500
+
+
+@dataclass(frozen=True, slots=True)
+class Transaction:
+    """One request that PHP has answered."""
+
+    id: str
+    route: str
+    path: str
+    """Without the query."""
+    mark: str
+    """Name of the file by which the next request for this path is profiled."""
+    status: int
+    seconds: float
+    cpu_seconds: float
+    memory_bytes: int
+    fatal: str = ""
+    """The error that ended it."""
+    fatal_place: str = ""
+    period_seconds: float = 0.0
+    """Between two stacks of its profile."""
+    stacks: bytes = b""
+    """Its profile: collapsed stacks, deflated."""
+
+
+def transaction_of(datagram: bytes) -> Transaction | None:
+    """Read a line of JSON, and the profile after it; None for anything else. Any code of the shop can send one."""
+    head, _, stacks = datagram.partition(b"\n")
+    try:
+        said = json.loads(head)
+        seconds, cpu, memory, period = (float(said[key]) for key in ("seconds", "cpu", "memory", "period"))
+        status, route, request, mark = int(said["status"]), str(said["route"]), str(said["id"]), str(said["mark"])
+        path, fatal, place = (_text(said[key]) for key in ("path", "fatal", "place"))
+    except (ValueError, KeyError, TypeError, OverflowError, RecursionError):
+        return None
+    sane = all(0 <= number < 2**40 for number in (seconds, cpu, memory, period, status))
+    if not (sane and REQUEST_ID.fullmatch(request) and REQUEST_ID.fullmatch(mark)):
+        return None
+    route = route if ROUTE.fullmatch(route) else OTHER
+    return Transaction(request, route, path, mark, status, seconds, cpu, int(memory), fatal, place, period, stacks)
+
+
+def _text(value: object) -> str:
+    """JSON can name half a character, which cannot be stored."""
+    return str(value)[:8000].encode(errors="replace").decode()
+
+
+@dataclass(slots=True)
+class Totals:
+    """The counters of one route, or of all."""
+
+    buckets: list[int] = field(default_factory=lambda: [0] * len(BUCKETS))
+    seconds: float = 0.0
+    cpu_seconds: float = 0.0
+    memory_bytes: int = 0
+    failed: int = 0
+
+    def add(self, item: Transaction) -> None:
+        """Count a request."""
+        self.buckets[bisect_left(BUCKETS, item.seconds)] += 1
+        self.seconds += item.seconds
+        self.cpu_seconds += item.cpu_seconds
+        self.memory_bytes += item.memory_bytes
+        self.failed += item.status >= FAILED
+
+    def samples(self, name: str, labels: str = "") -> Iterator[Sample]:
+        """A histogram, and the sums beside it."""
+        for bound, count in zip(BUCKETS, accumulate(self.buckets), strict=True):
+            yield Sample(f"{name}_seconds_bucket", count, f'{labels},le="{"+Inf" if math.isinf(bound) else bound}"')
+        yield Sample(f"{name}_seconds_count", sum(self.buckets), labels)
+        yield Sample(f"{name}_seconds_sum", self.seconds, labels)
+        yield Sample(f"{name}_cpu_seconds_total", self.cpu_seconds, labels)
+        yield Sample(f"{name}_memory_bytes_total", self.memory_bytes, labels)
+        yield Sample(f"{name}_failures_total", self.failed, labels)
+
+
+class Routes:
+    """The counters of at most :data:`MOST_ROUTES` routes. Further ones count as :data:`OTHER` until there is room."""
+
+    def __init__(self) -> None:
+        self._all = Totals()
+        self._routes: dict[str, Totals] = {}
+        self._told: set[str] = set()
+        self._at_review: dict[str, float] = {}
+
+    def add(self, item: Transaction) -> None:
+        """Count a request."""
+        route = item.route if item.route in self._routes or len(self._routes) < MOST_ROUTES else OTHER
+        if route not in self._routes:
+            self._routes[route] = Totals()
+        self._routes[route].add(item)
+        self._all.add(item)
+
+    def review(self) -> None:
+        """Forget the routes without a request since the last review; of a full table, the quarter of the least time."""
+        spent = {route: totals.seconds - self._at_review.get(route, 0.0) for route, totals in self._routes.items()}
+        ranked = sorted(spent, key=spent.__getitem__)
+        least = ranked[: MOST_ROUTES // 4] if len(ranked) >= MOST_ROUTES else []
+        for route in {*least, *(route for route in ranked if not spent[route])}:
+            del self._routes[route]
+            self._told.discard(route)
+        self._at_review = {route: totals.seconds for route, totals in self._routes.items()}
+
+    def samples(self) -> tuple[list[Sample], list[Sample]]:
+        """Zeros for the series that begin now, without which their first requests would count for nothing; and all."""
+        series = {"": ("php", "", self._all)}
+        series |= {route: ("route", labelled(route=route), totals) for route, totals in self._routes.items()}
+        new = [series[route] for route in series.keys() - self._told]
+        self._told = set(series)
+        return (
+            [sample for name, labels, _ in new for sample in Totals().samples(name, labels)],
+            [sample for name, labels, totals in series.values() for sample in totals.samples(name, labels)],
+        )

@@ -1,0 +1,241 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Metrics, alerts and autoscaling on three nodes: `bin/test metrics`. The tests follow one another.
+
+The lab is the one that TRIVET_METRICS_LAB names, by default ``measured``. It is made where it is not there, and left
+standing.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import signal
+import statistics
+import subprocess
+import threading
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
+from http.client import HTTPConnection, HTTPException
+from itertools import count
+from pathlib import Path
+
+import pytest
+
+from tests.deploying import edit
+from tests.failures.commands import Run, healthy, incus, on, trivet
+from tests.templates.edge import until
+from trivet.api import converge, load_environment, measured
+from trivet.api.metrics import errors, metrics, query, trace
+from trivet.model import Environment
+
+LAB = os.environ.get("TRIVET_METRICS_LAB", "measured")
+ALERTS = "/var/lib/trivet/alerts.jsonl"
+SETTINGS = f"""\
+metrics_enabled: true
+php_fpm_max_children: 16
+trivet_autoscale: {{max: 1, calm_seconds: 60}}
+agent_heal_look_seconds: 20
+agent_alert_receivers: [{{kind: command, command: [sh, -c, "(cat; echo) >>{ALERTS}"]}}]
+"""
+PAGES = """
+function findOrders(): void
+{
+    $root = dirname(__DIR__);
+    (new Store\\Services($root, Store\\Config::load($root)))->database()->rows('SELECT SLEEP(1.1), ? AS a', ['secret']);
+}
+match (strtok($_SERVER['REQUEST_URI'], '?')) {
+    '/orders' => exit(findOrders()),
+    '/nap' => exit(usleep(1000 * (int) $_GET['ms'])),
+    '/broken' => throw new DomainException('broken'),
+    default => null,
+};
+Store\\Application::run"""
+SIDE_BY_SIDE = """import http.client, statistics, sys, time, uuid
+times = ([], [])
+for number in range(3000):
+    began, asked = time.perf_counter(), http.client.HTTPConnection("127.0.0.1", 8080)
+    asked.request("GET", "/", headers={"Host": "shop.example", "X-Request-Id": str(uuid.uuid4()) * (number % 2)})
+    asked.getresponse().read()
+    times[number % 2].append(time.perf_counter() - began)
+print(*map(statistics.median, times))"""
+UNITS = "/sys/fs/cgroup/system.slice/trivet-metrics.service /sys/fs/cgroup/system.slice/trivet-metrics-store.service"
+
+
+def get(lab: Environment, target: str, number: int = 0) -> tuple[int, float, str]:
+    """Status, seconds and id of a customer's request."""
+    began = time.monotonic()
+    try:
+        with closing(HTTPConnection(lab.gateways[number % 3], timeout=60)) as connection:
+            connection.request("GET", target, headers={"Host": lab.domain})
+            answer = connection.getresponse()
+            answer.read()
+    except (OSError, HTTPException):
+        return 0, time.monotonic() - began, ""
+    return answer.status, time.monotonic() - began, answer.headers["X-Request-Id"]
+
+
+@contextmanager
+def customers(lab: Environment, target: str, rate: float, at_once: int = 400) -> Iterator[list[tuple[int, float, str]]]:
+    """They come at a rate, whether or not earlier ones were answered; for half an hour at most."""
+    answers, over, began = [], threading.Event(), time.monotonic()
+
+    def come() -> None:
+        with ThreadPoolExecutor(at_once) as pool:
+            for number in count():
+                if number > rate * 1800 or over.wait(began + number / rate - time.monotonic()):
+                    break
+                pool.submit(lambda number=number: answers.append(get(lab, target, number)))
+            pool.shutdown(cancel_futures=True)
+
+    (thread := threading.Thread(target=come)).start()
+    try:
+        yield answers
+    finally:
+        over.set()
+        thread.join()
+
+
+def eventually(condition, seconds: float) -> None:
+    """For questions that cost the nodes something."""
+    until(lambda: condition() or time.sleep(8), seconds)
+
+
+def told(lab: Environment) -> list[tuple[str, str]]:
+    lines = "".join(on(node.name, f"cat {ALERTS} 2>/dev/null || true") for node in lab.nodes).splitlines()
+    return sorted((alert["problem"], alert["state"]) for alert in map(json.loads, lines))
+
+
+@pytest.fixture(scope="module")
+def lab() -> Environment:
+    trivet("lab", "up", LAB, "--like", "production", timeout=1800)
+    (load_environment(LAB).inventory / "group_vars" / "all" / "metrics.yml").write_text(SETTINGS)
+    trivet("converge", LAB, timeout=1800)
+    eventually(lambda: healthy(LAB), 300)
+    return load_environment(LAB)
+
+
+def test_every_node_reaches_the_receiver(lab: Environment) -> None:
+    trivet("alert", "test", LAB)
+    assert told(lab).count(("test", "noticed")) >= 3
+    for node in lab.nodes:
+        on(node.name, f"rm {ALERTS}")
+    assert converge(lab).changed == 0
+
+
+def test_a_deploy_and_a_rotation_alert_nobody_and_leave_no_gap(lab: Environment, tmp_path: Path) -> None:
+    shop = shutil.copytree(Path(__file__).parents[2] / "demo" / "store", tmp_path / "store")
+    edit(shop / "pub" / "index.php", "\nStore\\Application::run", PAGES)
+    trivet("deploy", LAB, str(shop), "--yes", "--probe", "10")
+    trivet("restart", LAB, "--node", lab.nodes[0].name, "--yes", "--probe", "10")
+    time.sleep(30)
+    assert told(lab) == []
+    assert {"deploy", "restart"} <= {mark["kind"] for mark in metrics(lab)["marks"]}
+    # Of the store that was away.
+    (rounds,) = query(lab, f'count_over_time(trivet_cpus{{instance="{lab.nodes[1].name}"}}[3m] offset 20s)')
+    assert rounds["value"] == 12
+
+
+def test_a_slow_page_and_a_new_error_are_found(lab: Environment) -> None:
+    ids = [get(lab, "/orders", number)[2] for number in range(8)]
+    assert get(lab, "/broken")[0] == 500
+    eventually(lambda: [row["requests"] for row in metrics(lab, 900, "/orders")["routes"]] == [8], 90)
+    assert max(metrics(lab, 900)["routes"], key=lambda row: row["p95_seconds"])["route"] == "/orders"
+    found = metrics(lab, 900, "/orders")
+    assert "findOrders" in max(found["profile"]["stacks"], key=found["profile"]["stacks"].get)
+    assert found["statements"][0]["text"] == "SELECT SLEEP(?), ? AS a"
+    assert [(item["kind"], item["new"]) for item in errors(lab)["errors"]] == [("DomainException", True)]
+    followed = trace(lab, ids[-1])
+    assert [line["log"] for line in followed["lines"]] == ["haproxy", "nginx"] and followed["statements"]
+    assert "findOrders" in json.dumps(json.loads(trivet("profile", LAB, "/orders", "--json").stdout)["profile"])
+
+
+def test_what_it_costs(lab: Environment) -> None:
+    node = lab.nodes[1].name
+
+    def used() -> list[int]:
+        script = f"for group in /sys/fs/cgroup {UNITS}; do awk '/^usage_usec/ {{print $2}}' $group/cpu.stat; done"
+        return list(map(int, on(node, script).split()))
+
+    before = used()
+    measured(lab, 35, lambda _listener: time.sleep(50))
+    whole, *own = (after - earlier for after, earlier in zip(used(), before, strict=True))
+    memory = [
+        int(size) >> 20
+        for size in on(node, f"for group in {UNITS}; do awk '/^anon / {{print $2}}' $group/memory.stat; done").split()
+    ]
+    plain, recorded = map(float, incus("exec", node, "--", "python3", "-c", SIDE_BY_SIDE).split())
+    print(f"processor {own} of {whole} µs; memory {memory} MiB; median {plain:.5f} s and {recorded:.5f} s")
+    # The goals of 2 % stand in docs/figures.json. These bounds hold on a busy machine too.
+    assert sum(own) < 0.1 * whole and sum(memory) <= 80 and recorded - plain < 0.001
+
+
+def test_each_rule_fires_once_and_is_over_again(lab: Environment) -> None:
+    """Yesterday's quick answers and a disk that fills are given to the stores; the rest happens."""
+    now = int(time.time())
+    disk = '{instance="staged",path="/var"}'
+    lines = [f"trivet_disk_free_ratio{disk} 0.3 {at}000" for at in range(now - 60, now + 480, 15)]
+    lines += [
+        f"trivet_disk_free_bytes{disk} {1e10 + (now - at) * 1e5} {at}000" for at in range(now - 25200, now + 480, 15)
+    ]
+    lines += [
+        f'trivet_php_seconds_bucket{{instance="staged",le="{bound}"}} {at} {at + now - 90000}000'
+        for bound in ("0.1", "+Inf")
+        for at in range(0, 5400, 60)
+    ]
+    password = json.loads(on(lab.nodes[0].name, "cat /etc/trivet/metrics.json"))["password"]
+    for node in lab.nodes:
+        give = f"curl -sSf -u trivet:{password} --data-binary @- http://{node.address}:8428/api/v1/import/prometheus"
+        subprocess.run(["incus", "exec", node.name, "--", *give.split()], input="\n".join(lines), text=True, check=True)
+    rules = ("disk", "errors", "slow", "workers")
+    with customers(lab, "/broken", 1), customers(lab, "/nap?ms=2000", 30, at_once=56):
+        eventually(lambda: told(lab) == [(rule, "noticed") for rule in rules], 720)
+    assert "of the requests fail" in trivet("status", LAB).stdout
+    with customers(lab, "/nap?ms=1", 20):
+        eventually(lambda: told(lab) == [(rule, state) for rule in rules for state in ("noticed", "resolved")], 720)
+
+
+def test_a_web_node_comes_with_the_load_and_goes(lab: Environment) -> None:
+    """48 workers take 240 such requests a second; at 150 they are 62 % full."""
+    page, seen = "/nap?ms=200", []
+    watching = Run("autoscale", LAB, "--watch")
+    try:
+        with customers(lab, page, 10) as answers:
+            assert watching.until("decided")["wanted"] == 0
+            time.sleep(20)
+        seen.append(answers)
+        with customers(lab, page, 160) as answers:
+            until(lambda: watching.until("decided")["web_nodes"] == 1, 900)
+        seen.append(answers)
+        with customers(lab, page, 200) as answers:
+            time.sleep(40)
+            assert query(lab, "count(rate(trivet_php_seconds_count[30s]) > 20)")[0]["value"] == 4
+        seen.append(answers)
+        with customers(lab, page, 10) as answers:
+            until(lambda: watching.until("decided")["web_nodes"] == 0, 900)
+        seen.append(answers)
+    finally:
+        watching.process.send_signal(signal.SIGTERM)
+    assert watching.ended() == 0 and not [event for event in watching.events if event["event"] == "failed"]
+    p95 = [statistics.quantiles([seconds for _, seconds, _ in part], n=20)[-1] for part in seen]
+    print(f"requests {[len(part) for part in seen]}, p95 {p95}")
+    assert {status for part in seen for status, _, _ in part} == {200} and max(p95) < 2 * p95[0]
+
+
+def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab: Environment) -> None:
+    settings, name = lab.inventory / "group_vars" / "all" / "metrics.yml", f"{LAB}-web-1"
+    settings.write_text(SETTINGS.replace("{max", "{min: 1, max"))
+    try:
+        eventually(lambda: json.loads(trivet("autoscale", LAB, "--plan", "--json").stdout)["wanted"] == 1, 180)
+        with customers(lab, "/", 10) as answers:
+            scaling = Run("autoscale", LAB)
+            until(lambda: "RUNNING" in incus("list", name, "--format=csv", "--columns=s"), 300)
+            incus("stop", "--force", name)
+            assert scaling.ended() == 2 and "its machines were removed" in scaling.error + str(scaling.events)
+        assert {status for status, _, _ in answers} == {200}
+        assert incus("list", name, "--format=csv") == "" and healthy(LAB)
+        eventually(lambda: "the next waits" in trivet("autoscale", LAB).stdout, 180)
+    finally:
+        settings.write_text(SETTINGS)

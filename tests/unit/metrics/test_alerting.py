@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When an alert rule fires, and what its receivers get."""
+
+from __future__ import annotations
+
+import email
+import email.policy
+import json
+import threading
+from collections.abc import Iterator
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+
+import pytest
+import yaml
+
+from plugins.filter.receiver_problems import receiver_problems
+from trivet.node.agent import alerts
+from trivet.node.agent.alerts import alert_of, alerts_from
+from trivet.node.agent.repair import News, Notice
+from trivet.node.common.symptom import Remedy, Symptom
+from trivet.node.services.host import mail
+from trivet.node.services.metrics.alert_rules import ALERT_RULES, advanced
+
+ROOT = Path(__file__).resolve().parents[3]
+RUDE = "<!channel> *a* & ü\r\nBcc: eve@example.com\n.\n"
+
+
+def firing(*looks: bool | None) -> str:
+    """A look every 30 s at the rule that needs a minute: it matches, does not, or a change runs."""
+    matches, told = (), ""
+    for number, look in enumerate(looks):
+        matches = advanced(matches, None if look is None else {"workers": "busy"} if look else {}, number * 30)
+        told += "F" if any(item.fires for item in matches) else "."
+    return told
+
+
+def test_a_rule_fires_once_it_has_lasted_and_ends_after_a_calm() -> None:
+    assert firing(True, True, False, True, True, True, False, True, False, False, False, False) == ".....FFFFFF."
+
+
+def test_a_change_neither_begins_nor_ends_an_alert() -> None:
+    assert firing(True, True, None, True, True) == "....."
+    assert firing(True, True, True, *[None] * 6, False, True) == "..FFFFFFFFF"
+
+
+def test_the_role_knows_the_rules_that_can_be_muted() -> None:
+    known = yaml.safe_load((ROOT / "roles/metrics/vars/main.yml").read_text())["__metrics_rules"]
+    assert known == [rule.name for rule in ALERT_RULES]
+
+
+class Hook(BaseHTTPRequestHandler):
+    def do_POST(self) -> None:
+        self.server.got.append((self.path, json.loads(self.rfile.read(int(self.headers["Content-Length"])))))
+        self.send_response_only(self.server.answers.pop(0) if self.server.answers else 200)
+        self.end_headers()
+
+
+@pytest.fixture
+def hook(monkeypatch: pytest.MonkeyPatch) -> Iterator[HTTPServer]:
+    monkeypatch.setattr(alerts, "PAUSES_SECONDS", (0, 0))
+    with HTTPServer(("127.0.0.1", 0), Hook) as server:
+        server.got, server.answers, server.url = [], [], f"http://127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        yield server
+        server.shutdown()
+
+
+def alert(news: News = News.NOTICED, remedy: Remedy | None = None, attempts: int = 0) -> dict[str, object]:
+    symptom = Symptom(service="web", subject="a", problem="b", reason=RUDE, looks=1, remedy=remedy, next_command="go")
+    return alert_of("shop", "n1", Notice(news, symptom, 0, attempts, alert=True))
+
+
+def test_each_kind_gets_the_reason_as_text(hook: HTTPServer, monkeypatch: pytest.MonkeyPatch) -> None:
+    mails = []
+    monkeypatch.setattr(mail, "hand_over", lambda _to, message: mails.append(message))
+    receivers = [{"kind": kind, "url": f"{hook.url}/{kind}"} for kind in ("slack", "teams", "webhook")]
+    assert alerts_from({"alert_receivers": [*receivers, {"kind": "mail", "to": "a@example.com"}]}).send(alert()) == []
+    got = dict(hook.got)
+    assert got["/webhook"] == alert()
+    assert "needs a human: &lt;!channel&gt; *a* &amp; ü" in got["/slack"]["text"] and not got["/slack"]["mrkdwn"]
+    runs = [block["inlines"][0]["text"] for block in got["/teams"]["attachments"][0]["content"]["body"]]
+    assert runs[0].endswith(RUDE) and runs[-1] == "Next: go"
+    message = email.message_from_string(mails[0], policy=email.policy.default)
+    assert message["Bcc"] is None and "& ü Bcc: eve" in message["Subject"] and "Next: go" in message.get_content()
+
+
+def test_a_receiver_is_tried_three_times_and_its_secret_is_not_told(hook: HTTPServer) -> None:
+    sender = alerts_from({"alert_receivers": [{"kind": "slack", "url": f"{hook.url}/secret"}]})
+    hook.answers += [503, 429]
+    assert (sender.send(alert()), len(hook.got)) == ([], 3)
+    hook.answers += [500] * 4
+    assert (sender.send(alert()), len(hook.got)) == (["127.0.0.1 answered 500"], 6)
+
+
+def test_who_is_woken_only_for_a_human_also_hears_of_the_end(hook: HTTPServer) -> None:
+    sender = alerts_from({"alert_receivers": [{"kind": "webhook", "url": hook.url, "escalated_only": True}]})
+    start = Remedy("start")
+    for one in (alert(News.NOTICED, start), alert(News.RESOLVED, start, 1)):
+        sender.send(one)
+    assert hook.got == []
+    for one in (alert(News.GAVE_UP, start, 5), alert(News.RESOLVED, start, 5), alert(), alert(News.RESOLVED)):
+        sender.send(one)
+    assert [body["state"] for _, body in hook.got] == ["gave up", "resolved", "noticed", "resolved"]
+
+
+@pytest.mark.parametrize(
+    ("receivers", "problem"),
+    [
+        ({"kind": "slack"}, "it takes a list"),
+        (["https://secret.example"], "it takes a list"),
+        ([{"kind": "sms"}], "needs a kind"),
+        ([{"kind": "slack", "url": "hooks.slack.com/secret"}], "needs as its url"),
+        ([{"kind": "teams", "url": "https://a.example/secret\n"}], "needs as its url"),
+        ([{"kind": "webhook", "url": "https://me:secret@a.example/"}], "needs as its url"),
+        ([{"kind": "mail", "to": "a@example.com, b@example.com"}], "one e-mail address"),
+        ([{"kind": "mail", "to": "a@example.com"}], "base_mail_relay_host is not set"),
+        ([{"kind": "command", "command": "page secret"}], "a list of a program"),
+        ([{"kind": "command", "command": ["page"], "only": "x"}], "has the key only"),
+        ([{"kind": "command", "command": ["page"], "escalated_only": "no"}], "true or false"),
+    ],
+)
+def test_a_wrong_receiver_is_named_without_its_address(receivers: object, problem: str) -> None:
+    said = "; ".join(receiver_problems(receivers, ""))
+    assert problem in said and "secret" not in said
+
+
+def test_right_receivers_have_no_problem() -> None:
+    receivers = [{"kind": "mail", "to": "o'n+c@a.example"}, {"kind": "teams", "url": "https://a.example:443/b?c=%2F&d"}]
+    assert receiver_problems(receivers, "relay") == []

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a machine records: routes, statements, errors, logs and its file of details."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+import zlib
+from pathlib import Path
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from trivet.node.common.errors import AgentError
+from trivet.node.services.metrics import details
+from trivet.node.services.metrics.errors import Error, errors_in
+from trivet.node.services.metrics.statements import statements_in
+from trivet.node.services.metrics.tail import LARGEST_PIECE, Tail
+from trivet.node.services.metrics.transactions import MOST_ROUTES, Routes, Transaction, transaction_of
+
+SAID = {"id": "a" * 32, "mark": "b" * 32, "route": "/", "path": "/", "status": 200, "fatal": "", "place": ""}
+SAID |= {"seconds": 0.1, "cpu": 0.1, "memory": 1, "period": 0}
+
+
+def request(stacks: bytes = b"", **said: object) -> Transaction | None:
+    return transaction_of(json.dumps({**SAID, **said}).encode() + b"\n" + stacks)
+
+
+@pytest.mark.parametrize(
+    "wrong",
+    [{"seconds": -1}, {"seconds": float("nan")}, {"memory": 1e400}, {"status": None}, {"mark": "../../x"}, {"id": []}],
+)
+def test_a_datagram_with_a_wrong_value_is_dropped(wrong: dict[str, object]) -> None:
+    assert request() and request(**wrong) is None
+
+
+def test_a_route_that_is_no_name_is_other_and_half_a_character_is_replaced() -> None:
+    item = request(route='x"} 1\nup{a="', path="/\ud800")
+    assert (item.route, item.path) == ("other", "/?")
+
+
+def counts(routes: Routes) -> dict[str, float]:
+    return {item.labels: item.value for item in routes.samples()[1] if item.name.endswith("_seconds_count")}
+
+
+def test_a_crawler_does_not_keep_a_heavy_route_out() -> None:
+    routes = Routes()
+    for number in range(1000):
+        routes.add(request(route=f"/post-{number}"))
+    found = counts(routes)
+    assert (len(found), found[""], found[',route="other"']) == (MOST_ROUTES + 2, 1000, 1000 - MOST_ROUTES)
+    routes.review()
+    routes.add(request(route="heavy"))
+    zeros, _ = routes.samples()
+    assert {item.labels.partition(",le")[0] for item in zeros} == {',route="heavy"'} and routes.samples()[0] == []
+    routes.review()
+    assert counts(routes) == {"": 1001, ',route="heavy"': 1}
+
+
+def entry(statement: str, user: str = "shop") -> str:
+    return (
+        f"# Time: 261225 22:00:00\n# User@Host: {user}[{user}] @  [10.0.0.1]\n# Thread_id: 9  Schema: shop\n"
+        "# Query_time: 1.500000  Lock_time: 0.000100  Rows_sent: 1  Rows_examined: 70\n# Rows_affected: 0\n"
+        f"# Full_scan: Yes  Full_join: No\nuse `shop`;\nSET last_insert_id=4,timestamp=1798000000;\n{statement};\n"
+    )
+
+
+@pytest.mark.parametrize(
+    ("statement", "text"),
+    [
+        (
+            "SELECT `e`.* FROM `t2` AS e\n  WHERE id IN (1, 2,3) LIMIT 20",
+            "SELECT `e`.* FROM `t2` AS e WHERE id IN (?) LIMIT ?",
+        ),
+        ("INSERT INTO t1 VALUES (1,'a',NULL),(2,'b',NULL)", "INSERT INTO t1 VALUES (?,NULL)"),
+        ("SELECT 'it''s', \"a\\\"b\", 0xFF, x'ab', _utf8mb4'é', 1.5e3, .5", "SELECT ?"),
+        ("SELECT /* ann's */ 1 -- bob's\n FROM t # eve's", "SELECT ? FROM t"),
+    ],
+)
+def test_a_statement_loses_its_values_and_comments(statement: str, text: str) -> None:
+    first, second = statements_in(entry(statement) + entry("SELECT 1", "root") + entry("COMMIT"))
+    assert (first.text, first.seconds, first.rows_examined, first.full_scan) == (text, 1.5, 70, True)
+    assert second.text == "COMMIT"
+
+
+@settings(max_examples=150, derandomize=True, deadline=None)
+@given(
+    st.lists(st.sampled_from(["'", "\\", '"', "`", ";\n", "/*", "#", "secret", entry("secret")])), st.integers(0, 30)
+)
+def test_no_value_shows_whatever_it_holds_and_wherever_the_log_ends(parts: list[str], cut: int) -> None:
+    value = "".join(parts).replace("\\", "\\\\").replace("'", "\\'")
+    log = entry(f"UPDATE t SET a = '{value}secret' WHERE b = 'secret'")
+    assert all("secret" not in item.text for item in statements_in(log[: len(log) - cut]))
+
+
+@pytest.mark.parametrize("unit", ["'", "/*", "(", "1,", "(1),", "# User@Host: a[a]\n#\n", "#\n", "`"])
+def test_a_slow_log_is_read_in_linear_time(unit: str) -> None:
+    began = time.process_time()
+    list(statements_in(entry(unit * (200_000 // len(unit))) + unit * (200_000 // len(unit))))
+    assert time.process_time() - began < 5
+
+
+MAGENTO = r"""[2026-12-25T10:00:00.1+00:00] main.CRITICAL: Magento\Framework\Exception\LocalizedException: No stock
+for 7 in /app/app/code/Acme/Stock.php:42
+Stack trace:
+#0 /app/app/code/Acme/Cart.php(9): Acme\Stock->take('ann@example.com', 7)
+#1 [internal function]: Acme\Cart->add()
+#2 {main} {"report_id":"1"} []
+[2026-12-25T10:00:01.1+00:00] main.INFO: nothing [] []
+[2026-12-25T10:00:02+00:00] main.CRITICAL: Gone {"exception":"[object] (Acme\\Gone(code: 0): Gone at /app/a.php:3)"} []
+[2026-12-25T10:00:03.1+00:00] report.ERROR: Order 1234 was not sent [] []
+"""
+
+
+def test_magentos_exceptions_are_read_in_each_of_their_forms() -> None:
+    assert list(errors_in(MAGENTO)) == [
+        Error(
+            r"Magento\Framework\Exception\LocalizedException",
+            "/app/app/code/Acme/Stock.php:42",
+            "No stock\nfor 7",
+            "Acme\\Stock->take /app/app/code/Acme/Cart.php(9)\nAcme\\Cart->add [internal function]",
+        ),
+        Error(r"Acme\Gone", "/app/a.php:3", "Gone", ""),
+        Error("Error", "Order ? was not sent", "Order 1234 was not sent", ""),
+    ]
+
+
+def test_a_log_is_followed_through_its_rotation_and_past_a_flood(tmp_path: Path) -> None:
+    log, tail = tmp_path / "exception.log", Tail()
+
+    def added(text: str) -> str:
+        with log.open("a") as stream:
+            stream.write(text)
+        return tail.read(log)
+
+    assert (added("old"), added("a"), added("")) == ("", "a", "")
+    log.rename(tmp_path / "exception.log.1")
+    assert (tail.read(log), added("b")) == ("", "b")
+    assert (len(added("x" * 2 * LARGEST_PIECE)), added("c")) == (LARGEST_PIECE, "c")
+    log.write_text("d")
+    assert tail.read(log) == "d"
+
+
+def test_the_slow_log_is_emptied_and_a_link_or_a_pipe_is_not_read(tmp_path: Path) -> None:
+    log, tail = tmp_path / "slow.log", Tail(emptied_at=4)
+    tail.read(log)
+    log.write_text("12345")
+    assert (tail.read(log), log.read_text()) == ("12345", "")
+    os.mkfifo(tmp_path / "pipe")
+    assert Tail().read(tmp_path / "pipe") == ""
+    (tmp_path / "link").symlink_to(log)
+    with pytest.raises(OSError, match="symbolic"):
+        Tail().read(tmp_path / "link")
+
+
+def test_samples_do_not_push_out_slow_requests_and_old_things_go(tmp_path: Path) -> None:
+    stacks = zlib.compress(b";main;slow 3\nmain 1\nbroken\n", wbits=-15)
+    with details.opened(tmp_path / "file") as kept:
+        kept.add_request(request(b"not deflated", seconds=5), 100, notable=True)
+        for _ in range(100):
+            kept.add_request(request(stacks, period=0.01), 200, notable=False)
+        assert [item["seconds"] for item in kept.requests("/", 0)] == [5]
+        assert kept.profile("route", "/", 0) == {"requests": 41, "stacks": {"main;slow": 1200, "main": 400}}
+        kept.prune(150 + details.KEPT_SECONDS)
+        assert kept.requests("/", 0) == []
+
+
+def test_a_damaged_file_of_details_begins_anew(tmp_path: Path) -> None:
+    (path := tmp_path / "file").write_bytes(b"half a file" * 500)
+    with pytest.raises(AgentError), details.opened(path):
+        pass
+    with details.opened(path) as kept:
+        assert kept.errors(0) == []
