@@ -19,6 +19,7 @@ def measured(environment: str, rude: str, question: str, *arguments: Any) -> dic
     line = [None if 40 < number < 45 else 0.5 + math.sin(number / 9) / 3 for number in range(121)]
     figures = {"requests": 40, "failures": 1, "seconds": 50, "median_seconds": 1.2, "cpu_seconds": 2}
     times = {"seconds": 2.5, "longest_seconds": 1.4, "cpu_seconds": 0.1, "at": now, "first": now, "last": now}
+    times |= {"route": "kept", "request": REQUEST}
     return {
         "environment": environment,
         "problems": [rude],

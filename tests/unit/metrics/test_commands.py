@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The commands in a terminal, and what ``autoscale`` does when a change is in its way or fails."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from typer.testing import CliRunner
+
+from tests.console.measured import REQUEST, measured
+from tests.unit.deploy.test_compose import environment
+from trivet.api import autoscale
+from trivet.api import metrics as api
+from trivet.changes.scaling.record import Progress, Record, WebHost
+from trivet.cli import metrics as commands
+from trivet.cli.main import app
+from trivet.errors import InputError
+from trivet.metrics.read import Reader
+from trivet.model import Node
+from trivet.node.contracts.registry import terms_of
+
+RUDE = "[red]\x1b]0;title\x07:smile:"
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["metrics x", "metrics x --route kept --flame {}", "errors x", f"trace x {REQUEST}", "profile x / --flame {}"],
+)
+def test_a_text_of_the_shop_does_nothing_to_a_terminal(
+    line: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(commands, "load_environment", lambda _name: environment())
+    for name in ("metrics", "errors", "trace", "profile_page"):
+        monkeypatch.setattr(api, name, lambda *_: measured("x", RUDE, "route", "kept"))
+    done = CliRunner().invoke(app, line.format(tmp_path / "a.svg").split())
+    assert done.exit_code == 0 and "[red]\\x1b]0;title\\x07:smile:" in done.output and "\x1b" not in done.output
+    assert "--flame" not in line or (tmp_path / "a.svg").read_text().startswith("<svg")
+
+
+def test_without_metrics_the_switch_is_named() -> None:
+    with pytest.raises(InputError) as refused:
+        Reader(SimpleNamespace(environment=environment()))
+    assert "metrics_enabled: true" in refused.value.next_command
+
+
+@pytest.fixture
+def planned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., tuple[int, str]]:
+    def plan(load: float, *hosts: WebHost, holder: str | None = None, runs: tuple[object, ...] = ()) -> tuple[int, str]:
+        shop = replace(
+            environment(),
+            inventory=tmp_path,
+            variables={"trivet_autoscale": {"max": 4}},
+            terms=terms_of({"metrics_enabled": True}),
+            web_nodes=tuple(Node(host.name, host.node_id, host.address) for host in hosts),
+        )
+        Record(shop).add(hosts)
+        monkeypatch.setattr(Reader, "values", lambda *_: {"now": [{"value": load * len(shop.nodes)}], "peak": []})
+        monkeypatch.setattr(autoscale, "provider_for", lambda _: None)
+        monkeypatch.setattr(autoscale, "lease_holder", lambda _: holder)
+        monkeypatch.setattr(autoscale, "list_runs", lambda *_: runs)
+        decision = autoscale.plan_autoscale(shop)
+        return decision.wanted - decision.web_nodes, decision.reason
+
+    return plan
+
+
+def web(progress: Progress = Progress.SERVING, given: bool = False) -> WebHost:
+    return WebHost("web-1", "192.0.2.31", 11, progress, given)
+
+
+def failed(seconds_ago: int) -> tuple[object, ...]:
+    return (SimpleNamespace(kind="scale-out", state="halted", began=time.time() - seconds_ago, seconds=10),)
+
+
+@pytest.mark.parametrize(
+    ("load", "hosts", "others", "step", "words"),
+    [
+        (9, (), {"holder": "anna, for a deploy"}, 0, "the lease is held: anna"),
+        (9, (), {"runs": failed(60)}, 0, "did not end well"),
+        (9, (), {"runs": failed(6000)}, 4, "max is 4"),
+        (0, (web(),), {}, -1, "at most 0.0"),
+        (0, (web(given=True),), {}, 0, "a machine of your own"),
+        (9, (web(Progress.JOINING),), {}, -1, "left web-1 unfinished"),
+        (9, (web(Progress.JOINING),), {"holder": "anna"}, 0, "the lease is held"),
+        (9, (web(Progress.JOINING, given=True),), {}, 0, "a machine of your own"),
+    ],
+)
+def test_what_is_in_the_way_is_told(planned, load, hosts, others, step, words) -> None:
+    change, reason = planned(load, *hosts, **others)
+    assert change == step and words in reason

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the verdict and the healer make of metrics."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from tests.unit.agent_views import healthy, leased, unit, view
+from trivet.node.agent.repair import Policy, decide
+from trivet.node.common.symptom import Remedy, View
+from trivet.node.contracts.metrics import RECORDER_UNIT, STORE_UNIT
+from trivet.node.contracts.registry import terms_of
+from trivet.node.health.cluster import Cluster
+from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.facts import NodeFacts, by_name
+from trivet.node.health.findings import State
+from trivet.node.services.metrics.alert_rules import Match
+from trivet.node.services.metrics.facts import MetricsFacts
+from trivet.node.services.metrics.repair import symptoms
+from trivet.node.services.metrics.rules import findings
+
+FIRES = Match(rule="errors", reason="5% fail", since=0, last=0, fires=True)
+WAITS = replace(FIRES, rule="slow", fires=False)
+
+
+def seen(name: str, *, lease: bool = False, **said: MetricsFacts) -> View:
+    cluster = {node: facts.having(said.get(node, MetricsFacts())) for node, facts in healthy().items()}
+    cluster = unit(unit(cluster, name, RECORDER_UNIT, "active"), name, STORE_UNIT, "active")
+    found = view(leased(cluster, "n3") if lease else cluster, name)
+    return replace(found, config=replace(found.config, terms=terms_of({"metrics_enabled": True})))
+
+
+@pytest.mark.parametrize(
+    "facts",
+    [
+        MetricsFacts(error="no round"),
+        MetricsFacts(store_error="read only"),
+        MetricsFacts(export_error="dropped"),
+        MetricsFacts(matches=(FIRES, WAITS, replace(FIRES, rule="of a later Trivet"))),
+    ],
+)
+def test_nothing_of_metrics_keeps_a_change_from_being_made(facts: MetricsFacts) -> None:
+    expected = Expectation("test", (NodeExpectation("n1", "192.0.2.1"),))
+    (found,) = findings(Cluster(expected, {"n1": NodeFacts(node="n1", services=by_name(facts))}))
+    assert found.state is State.HEALTHY and found.is_note
+
+
+def test_one_node_tells_of_a_rule_though_only_another_store_knows_and_none_during_a_change() -> None:
+    def alerts(name: str, lease: bool = False) -> list[str]:
+        looked = seen(name, lease=lease, n2=MetricsFacts(matches=(FIRES, WAITS)))
+        return [item.symptom.next_command for item in decide(looked, {}, 0, Policy()).notices if item.alert]
+
+    assert [alerts(name) for name in ("n1", "n2", "n3")] == [["trivet errors test"], [], []]
+    assert alerts("n1", lease=True) == []
+
+
+@pytest.mark.parametrize(
+    ("facts", "remedy"),
+    [
+        (
+            MetricsFacts(error="the recorder gave no answer in 120 s", matches=(FIRES,)),
+            Remedy("kill", (RECORDER_UNIT,)),
+        ),
+        (MetricsFacts(store_error="the store at a: timed out"), Remedy("kill", (STORE_UNIT,))),
+        (MetricsFacts(store_error="the store at a answers 503: read-only mode"), None),
+    ],
+)
+def test_what_hangs_is_restarted_and_a_full_disk_needs_a_human(facts: MetricsFacts, remedy: Remedy | None) -> None:
+    assert [item.remedy for item in symptoms(seen("n1", n1=facts))] == [remedy]
