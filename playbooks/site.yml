@@ -30,7 +30,7 @@
         loop_var: site_role
       when: site_role != 'gateway' or lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp'
       vars:
-        trivet_service_roles: [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, gateway, acme, backup]
+        trivet_service_roles: [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, dns, gateway, acme, backup]
 
     - name: Check the input of the application's role
       ansible.builtin.include_role:
@@ -56,6 +56,7 @@
           + ((mesh_enabled | bool) | ternary(mesh_packages, []))
           + ((rabbitmq_enabled | bool) | ternary(rabbitmq_packages, []))
           + ((cache_enabled | bool) | ternary(cache_packages, []))
+          + ((dns_enabled | bool) | ternary(dns_packages, []))
           + ((acme_enabled | bool) | ternary(acme_packages, []))
           + ((backup_enabled | bool) | ternary(backup_packages, []))) | unique | sort }}
     base_package_files_of_roles: "{{ search_package_files }}"
@@ -147,6 +148,12 @@
         name: trivet.commerce.database
         rolespec_validate: false
       tags: database
+
+    - name: Bring the names to what the inventory says
+      ansible.builtin.import_role:
+        name: trivet.commerce.dns
+        rolespec_validate: false
+      tags: dns
 
     - name: Bring the gateway addresses to what the inventory says
       ansible.builtin.import_role:

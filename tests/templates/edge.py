@@ -36,7 +36,10 @@ from trivet.node.contracts.debian import RELEASES
 from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.services.proxy.haproxy import Runtime, parse_stat, stat_command
 
-PACKAGES = ("haproxy", "openssl", "varnish", "varnish-modules", "lego", "pebble", "python3", "iproute2")
+PACKAGES = (
+    *("haproxy", "openssl", "varnish", "varnish-modules", "lego", "pebble", "python3", "iproute2"),
+    *("gdnsd", "bind9", "bind9-dnsutils"),
+)
 RELEASE = RELEASES[os.environ.get("TRIVET_EDGE_RELEASE", "trixie")]
 CLIENT, OTHER_CLIENT, DOMAIN = "192.0.2.1", "192.0.2.2", "shop.example"
 NEW_NETWORK = 0x40000000

@@ -33,14 +33,19 @@ if sys.argv[1] == "present":
 def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
     with edge(tmp_path_factory.mktemp("acme"), Shop(), ["agent"], haproxy_redirect_to_https=True, **ON) as found:
         first = found[0]
-        made = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /ca.key -out /ca.pem"
-        first.run(*made.split(), "-subj", "/CN=pebble", "-addext", f"subjectAltName=IP:{AUTHORITY}").check_returncode()
-        first.write("/pebble.json", json.dumps({"pebble": PEBBLE}))
         first.start("dns", f"pebble-challtestsrv -dns01 :53 -defaultIPv4 {ASKED} -defaultIPv6 '' -https01 ''")
-        strict = "PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0"
-        first.start("pebble", f"env {strict} pebble -config /pebble.json -dnsserver 127.0.0.1:53")
-        until(lambda: first.run("bash", "-c", ": </dev/tcp/127.0.0.1/14000 </dev/tcp/127.0.0.1/8055").returncode == 0)
+        start_authority(first, "127.0.0.1:53")
+        until(lambda: first.run("bash", "-c", ": </dev/tcp/127.0.0.1/8055").returncode == 0)
         yield found
+
+
+def start_authority(node: Node, name_server: str) -> None:
+    made = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /ca.key -out /ca.pem"
+    node.run(*made.split(), "-subj", "/CN=pebble", "-addext", f"subjectAltName=IP:{AUTHORITY}").check_returncode()
+    node.write("/pebble.json", json.dumps({"pebble": PEBBLE}))
+    strict = "PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0"
+    node.start("pebble", f"env {strict} pebble -config /pebble.json -dnsserver {name_server}")
+    until(lambda: node.run("bash", "-c", ": </dev/tcp/127.0.0.1/14000").returncode == 0)
 
 
 def want(nodes: list[Node], **variables: Any) -> None:

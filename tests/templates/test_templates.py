@@ -925,6 +925,8 @@ MOVED: dict[str, Any] = {
     "mesh_enabled": True,
     "acme_enabled": True,
     "cache_enabled": True,
+    "dns_enabled": True,
+    "dns_publisher": "command",
 }
 # 9200 and 5672 are also where the local HAProxy has search and RabbitMQ, which is fixed.
 GONE = (

@@ -33,7 +33,7 @@ argument_specs:
         type: str
         default: ""
       acme_dns_provider:
-        description: A provider of C(lego dnshelp), to prove the names by DNS. Empty means by HTTP on port 80.
+        description: A provider of C(lego dnshelp), to prove the names by DNS; or V(gdnsd), the nodes' own. Empty means by HTTP on port 80.
         type: str
         default: ""
       acme_dns_environment:

@@ -2,14 +2,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 __acme_settings_file: "{{ lookup('trivet.commerce.contract', 'acme_settings_file') }}"
 __acme_domains: "{{ acme_domains | trivet.commerce.host_names | unique }}"
+__acme_by_gdnsd:
+  EXEC_PATH: "{{ lookup('trivet.commerce.contract', 'dns_challenge_program') }}"
+  EXEC_POLLING_INTERVAL: 1
+  EXEC_SEQUENCE_INTERVAL: 1
 __acme_settings:
   # A lab has the inventory of a real shop, and must not use up that one's orders.
   directory: "{{ '' if trivet_lab | default('') and not acme_ca_certificate else acme_directory }}"
   email: "{{ acme_email }}"
   domains: "{{ __acme_domains }}"
   ca_certificate: "{{ acme_ca_certificate }}"
-  dns_provider: "{{ acme_dns_provider }}"
-  dns_environment: "{{ acme_dns_environment }}"
+  dns_provider: "{{ 'exec' if acme_dns_provider == 'gdnsd' else acme_dns_provider }}"
+  dns_environment: "{{ __acme_by_gdnsd | combine(acme_dns_environment) if acme_dns_provider == 'gdnsd' else acme_dns_environment }}"
   dns_resolvers: "{{ acme_dns_resolvers }}"
   dns_wait: "{{ acme_dns_wait | bool }}"
   account_key: "{{ (trivet_secrets.acme_secret | trivet.commerce.acme_account).key }}"
@@ -26,6 +30,8 @@ __acme_checks:
     message: acme_domains takes a list of 1 to 100 host names
   - passes: "{{ acme_dns_provider != '' or '*' not in __acme_domains | join }}"
     message: a wildcard needs acme_dns_provider; or list the names in acme_domains
+  - passes: "{{ acme_dns_provider != 'gdnsd' or query('trivet.commerce.contract', 'dns_enabled', 'dns_publisher') == [true, 'gdnsd'] }}"
+    message: acme_dns_provider gdnsd needs dns_enabled, with dns_publisher gdnsd
   - passes: "{{ acme_directory is match(__acme_patterns.directory) }}"
     message: acme_directory takes an address with https://
   - passes: "{{ acme_ca_certificate == '' or '-----BEGIN CERTIFICATE-----' in acme_ca_certificate }}"

@@ -347,6 +347,9 @@ trivet_size: {size}
 # A certificate from Let's Encrypt, once the domains lead here: docs/how-to/certificates.md.
 # acme_enabled: true
 # acme_email: you@example.com
+# Name servers on the nodes that leave dead addresses out: docs/how-to/dns.md.
+# dns_enabled: true
+# dns_zone: edge.shop.example
 {further}
 """
 README = """\

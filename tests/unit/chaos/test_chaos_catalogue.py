@@ -26,6 +26,8 @@ SERVICES = [
     "purge-relay",
     "haproxy",
     "keepalived",
+    "gdnsd",
+    "dns-watcher",
     "mariadb-reader",
     "mariadb-writer",
     "redis-cache",

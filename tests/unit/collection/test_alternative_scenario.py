@@ -10,7 +10,7 @@ from trivet.node.contracts.registry import settings_of, terms_of
 from trivet.paths import collection_root
 
 OF_A_SECOND_MACHINE = {"backup_enabled"}
-OF_THE_EDGE = {"acme_enabled", "cache_enabled", "trivet_gateway_mode"}
+OF_THE_EDGE = {"acme_enabled", "cache_enabled", "dns_enabled", "dns_publisher", "trivet_gateway_mode"}
 """Tried by tests/templates, tests/edge and tests/balancer."""
 
 

@@ -32,6 +32,7 @@ MODULES = {
     "repair": "agent.act",
     "proxy": "services.proxy.command",
     "gateway": "services.gateway.command",
+    "dns": "services.dns.command",
     "acme": "services.acme.command",
     "database": "services.database.command",
     "redis": "services.redis.command",

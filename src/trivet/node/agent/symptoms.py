@@ -12,7 +12,7 @@ from trivet.node.contracts.registry import service_of_unit
 from trivet.node.health.flaps import flapping, journal_of
 from trivet.node.services.parts import parts
 
-ORDER = ("gateway", "database", "redis", "search", "rabbitmq", "files", "web", "cache", "backup", "acme")
+ORDER = ("gateway", "database", "redis", "search", "rabbitmq", "files", "web", "cache", "backup", "dns", "acme")
 """The order of a repair, after the machine's own: what others rest on comes first."""
 OVERLOADED = 3
 """From so many services on that do not answer at once, it is the node that is slow, and a restart makes it slower."""

@@ -12,6 +12,7 @@ from trivet.node.contracts import (
     backup,
     cache,
     database,
+    dns,
     files,
     gateway,
     host,
@@ -25,6 +26,7 @@ from trivet.node.contracts.contract import FIRST_OUTGOING_PORT, Backend, Contrac
 
 CONTRACTS: tuple[Contract, ...] = (
     gateway.CONTRACT,
+    dns.CONTRACT,
     acme.CONTRACT,
     cache.CONTRACT,
     web.CONTRACT,

@@ -1,0 +1,33 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Check the settings of the names
+  ansible.builtin.import_tasks: validate.yml
+  when: not (trivet_input_checked | default(false))
+
+- name: Install what publishes the names
+  ansible.builtin.import_tasks: install.yml
+
+- name: Configure the names
+  ansible.builtin.import_tasks: configure.yml
+
+- name: Start to publish the names
+  ansible.builtin.import_tasks: start.yml
+
+# A gdnsd that this role has not set up is somebody else's. Records at a provider stay as they are.
+- name: End what the environment has no more
+  trivet.commerce.command:
+    script: |
+      set -e
+      end() {
+        test -e "$2" || return 0
+        systemctl disable --quiet --now "$1"
+        rm -f "/etc/trivet/pending-reload/$1" "$3" "$2"
+        systemctl daemon-reload
+        echo changed
+      }
+      end gdnsd {{ __dns_drop_in }} {{ __dns_addresses_file }}
+      {{ dns_enabled | bool | ternary('exit 0', '') }}
+      end trivet-dns {{ __dns_watcher_unit }} {{ __dns_settings_file }}
+  register: __dns_ended
+  changed_when: "'changed' in __dns_ended.stdout | default('')"
+  when: not __dns_serves

@@ -1,0 +1,19 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Write the settings and the unit of the watcher
+  trivet.commerce.files:
+    files:
+      - {content: "{{ __dns_settings | to_nice_json }}\n", dest: "{{ __dns_settings_file }}", mode: "0600"}
+      - {src: trivet-dns.service.j2, dest: "{{ __dns_watcher_unit }}"}
+    pending:
+      - {reload: trivet-dns-unit, path: ^/etc/systemd/}
+      - {reload: trivet-dns}
+  no_log: true
+
+- name: Have the watcher take the changes that wait
+  trivet.commerce.reload:
+    services:
+      - {name: trivet-dns-unit, script: systemctl daemon-reload}
+      - name: trivet-dns
+        verb: restart
+        files: "{{ query('trivet.commerce.contract', 'agent_archive', 'node_file') }}"

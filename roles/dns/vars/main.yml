@@ -1,0 +1,87 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+__dns_settings_file: "{{ lookup('trivet.commerce.contract', 'dns_settings_file') }}"
+__dns_watcher_unit: /etc/systemd/system/trivet-dns.service
+__dns_drop_in: /etc/systemd/system/gdnsd.service.d/trivet.conf
+__dns_zones: /etc/gdnsd/zones
+__dns_addresses_file: "{{ lookup('trivet.commerce.contract', 'dns_addresses_file') }}"
+__dns_all_addresses: /etc/gdnsd/trivet-addresses
+__dns_serves: "{{ dns_enabled | bool and dns_publisher == 'gdnsd' }}"
+__dns_units: "{{ ['trivet-dns.service'] + (['gdnsd.service'] if dns_publisher == 'gdnsd' else []) }}"
+__dns_balanced: "{{ lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'balancer' }}"
+
+__dns_zone: "{{ [dns_zone] | trivet.commerce.host_names | first }}"
+__dns_given_names: "{{ dns_names | trivet.commerce.host_names }}"
+__dns_names: "{{ (([__dns_zone] if dns_publisher == 'gdnsd' else []) + __dns_given_names) | unique }}"
+__dns_moving: "{{ [] if __dns_balanced else trivet_gateway_addresses | default([]) }}"
+# Machines that serve the shop beside the nodes are added here.
+__dns_fixed: "{{ (trivet_balancer_addresses | default([]) if __dns_balanced else []) + dns_further_addresses | list }}"
+__dns_servers: "{{ range(1, __dns_moving | length + 1) | map('regex_replace', '^', 'ns') | product([__dns_zone]) | map('join', '.') | list }}"
+
+__dns_settings:
+  # A lab has the inventory of a real shop, and must not lead that one's names to itself.
+  publisher: "{{ '' if trivet_lab | default('') and dns_publisher != 'gdnsd' and not dns_write_from_lab | bool else dns_publisher }}"
+  zone: "{{ __dns_zone }}"
+  names: "{{ __dns_names }}"
+  ttl_seconds: "{{ dns_ttl_seconds | int }}"
+  moving: "{{ __dns_moving }}"
+  fixed: "{{ __dns_fixed }}"
+  secret: "{{ trivet_secrets.dns_secret }}"
+  server: "{{ dns_update_server }}"
+  server_port: "{{ dns_update_port | int }}"
+  key_name: "{{ dns_key_name }}"
+  key_algorithm: "{{ dns_key_algorithm }}"
+  key_secret: "{{ dns_key_secret }}"
+  command: "{{ dns_command }}"
+  command_environment: "{{ dns_command_environment }}"
+
+# gdnsd checks a whole folder only. What the zone includes may not be there yet, so one address stands in.
+__dns_check: >-
+  sh -ec 'folder=$(mktemp -d); trap "rm -r $folder" EXIT; mkdir $folder/zones;
+  echo "@ A 127.0.0.1" > $folder/one; sed "s|{{ __dns_addresses_file }}|$folder/one|" "$0" > "$folder/$1";
+  ! command -v gdnsd || gdnsd -c $folder checkconf' %s
+
+__dns_patterns:
+  zone: '(?=.{1,237}\Z)((?!-)[a-z0-9-]{1,63}(?<!-)(\.|\Z)){2,}(?<![.0-9])\Z'
+  name: '(?=.{1,253}\Z)(\*\.)?((?!-)[a-z0-9-]{1,63}(?<!-)(\.|\Z))+(?<!\.)\Z'
+  in_zone: '(.+\.)?{{ __dns_zone | regex_escape }}\Z'
+  address: '(?!0\.|127\.)((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])(\.|\Z)){4}(?<!\.)\Z'
+  server: '[A-Za-z0-9:][A-Za-z0-9.:-]*\Z'
+  key_name: '[A-Za-z0-9_][A-Za-z0-9_.-]*\Z'
+  base64: '(?=.)([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?\Z'
+  variable: '[A-Za-z_][A-Za-z0-9_]*\Z'
+__dns_has_zone: "{{ __dns_zone is match(__dns_patterns.zone) }}"
+__dns_checks:
+  - passes: "{{ __dns_has_zone }}"
+    message: set dns_zone to the name of a zone, such as edge.shop.example
+  - passes: >-
+      {{ dns_names is sequence and dns_names is not string and dns_names | length <= 50
+         and __dns_given_names | reject('match', __dns_patterns.name) | list == []
+         and (not __dns_has_zone or __dns_given_names | reject('match', __dns_patterns.in_zone) | list == []) }}
+    message: dns_names takes a list of at most 50 whole host names that lie in the zone
+  - passes: "{{ dns_publisher == 'gdnsd' or dns_names | default([], true) | length > 0 }}"
+    message: list in dns_names the names whose A records the nodes may replace
+  - passes: "{{ dns_publisher != 'gdnsd' or dns_names is not sequence or __dns_given_names | intersect(__dns_servers) == [] }}"
+    message: remove the names of the name servers (ns1, ns2 …) from dns_names
+  - passes: "{{ dns_publisher != 'gdnsd' or not __dns_balanced }}"
+    message: behind a balancer the nodes have no gateway addresses for name servers, so set dns_publisher to rfc2136 or command
+  - passes: "{{ dns_ttl_seconds | string is match('[0-9]+$') and 5 <= dns_ttl_seconds | int <= 3600 }}"
+    message: dns_ttl_seconds takes a number from 5 to 3600
+  - passes: >-
+      {{ dns_further_addresses is sequence and dns_further_addresses is not string and dns_further_addresses | length <= 16
+         and dns_further_addresses | map('string') | reject('match', __dns_patterns.address) | list == []
+         and (__dns_moving + __dns_fixed) | unique | length == (__dns_moving + __dns_fixed) | length }}
+    message: dns_further_addresses takes a list of at most 16 IPv4 addresses, each once, and none of a gateway or the balancer
+  - passes: "{{ dns_publisher != 'rfc2136' or (dns_update_server | string is match(__dns_patterns.server) and 0 < dns_update_port | int < 65536) }}"
+    message: set dns_update_server to the name or address of the zone's primary server, and dns_update_port to its port
+  - passes: "{{ dns_publisher != 'rfc2136' or dns_key_name | default('', true) | string is match(__dns_patterns.key_name) }}"
+    message: set dns_key_name to the name of the TSIG key
+  - passes: "{{ dns_publisher != 'rfc2136' or (dns_key_secret is string and dns_key_secret is match(__dns_patterns.base64)) }}"
+    message: set dns_key_secret to the secret of the TSIG key, in base64
+  - passes: "{{ dns_publisher != 'command' or (dns_command is string and dns_command | trim != '') }}"
+    message: set dns_command to a shell script, as one text
+  - passes: "{{ dns_command_environment is mapping and dns_command_environment | map('string') | reject('match', __dns_patterns.variable) | list == [] }}"
+    message: dns_command_environment takes variables by their names
+  - passes: "{{ trivet_secrets.dns_secret | default('') | length >= 16 }}"
+    message: trivet_secrets.dns_secret needs 16 characters or more; trivet converge generates it
+__dns_complaints: "{{ __dns_checks | rejectattr('passes') | map(attribute='message') | list }}"

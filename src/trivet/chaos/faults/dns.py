@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How what publishes the names is broken."""
+
+from __future__ import annotations
+
+from trivet.chaos.faults.kinds import NO_FAILURE, Daemon, Faults
+from trivet.node.contracts.dns import SERVER_UNIT, WATCHER_UNIT
+
+FAULTS = Faults(
+    daemons=(
+        Daemon("gdnsd", "gdnsd", f"{SERVER_UNIT}.service", goal=NO_FAILURE, optional=True),
+        Daemon("dns-watcher", "watcher of the names", f"{WATCHER_UNIT}.service", goal=NO_FAILURE, optional=True),
+    )
+)

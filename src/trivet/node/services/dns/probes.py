@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Whether an address answers. None of this starts a program, or reaches the application."""
+
+from __future__ import annotations
+
+import socket
+import ssl
+import struct
+
+from trivet.node.contracts.gateway import HAPROXY_SOCKET, HTTP_PORT, HTTPS_PORT
+from trivet.node.health.external import Deadline, NoAnswer, tcp_connection, unix_dialogue
+
+_MESSAGE = struct.Struct("=IHHII")
+"""``struct nlmsghdr``: length, type, flags, sequence, port."""
+_ADDRESS = struct.Struct("=BBBBI")
+"""``struct ifaddrmsg``: family, prefix, flags, scope, interface."""
+_ATTRIBUTE = struct.Struct("=HH")
+_RTM_NEWADDR, _RTM_GETADDR, _REQUEST_DUMP, _IFA_LOCAL = 20, 22, 0x301, 2
+
+_UNVERIFIED = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+_UNVERIFIED.check_hostname = False
+_UNVERIFIED.verify_mode = ssl.CERT_NONE
+
+
+def on_interface(interface: str) -> set[str]:
+    """The IPv4 addresses of an interface, by rtnetlink(7).
+
+    Raises:
+        OSError: there is no such interface.
+    """
+    index, found = socket.if_nametoindex(interface), set[str]()
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as kernel:
+        kernel.settimeout(1.0)
+        head = _MESSAGE.pack(_MESSAGE.size + _ADDRESS.size, _RTM_GETADDR, _REQUEST_DUMP, 1, 0)
+        kernel.send(head + _ADDRESS.pack(socket.AF_INET, 0, 0, 0, 0))
+        while True:
+            data = kernel.recv(65536)
+            while data:
+                length, kind, *_ = _MESSAGE.unpack_from(data)
+                if kind != _RTM_NEWADDR:
+                    return found
+                if _ADDRESS.unpack_from(data, _MESSAGE.size)[-1] == index:
+                    found |= _local(data[_MESSAGE.size + _ADDRESS.size : length])
+                data = data[(length + 3) & ~3 :]
+
+
+def _local(attributes: bytes) -> set[str]:
+    while attributes:
+        length, kind = _ATTRIBUTE.unpack_from(attributes)
+        if kind == _IFA_LOCAL:
+            return {socket.inet_ntoa(attributes[_ATTRIBUTE.size : length])}
+        attributes = attributes[(length + 3) & ~3 :]
+    return set()
+
+
+def listens(address: str, deadline: Deadline) -> bool:
+    """Whether the shop's port takes a connection. The kernel does that for a frozen HAProxy, too."""
+    try:
+        tcp_connection(address, HTTP_PORT.default, deadline).close()
+    except NoAnswer:
+        return False
+    return True
+
+
+def proxy_serves(deadline: Deadline) -> bool:
+    """Whether this node's HAProxy listens and runs."""
+    try:
+        return listens("127.0.0.1", deadline) and bool(
+            unix_dialogue(HAPROXY_SOCKET.default, "show version\n", deadline)
+        )
+    except NoAnswer:
+        return False
+
+
+def shakes_hands(address: str, name: str, deadline: Deadline) -> bool:
+    """Whether another machine completes a handshake of TLS, with whatever certificate."""
+    try:
+        with tcp_connection(address, HTTPS_PORT.default, deadline) as connection:
+            _UNVERIFIED.wrap_socket(connection, server_hostname=name).close()
+    except (NoAnswer, OSError):
+        return False
+    return True

@@ -1,0 +1,280 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which addresses the watchers answer, who writes them and how, and what verdict and healer make of it."""
+
+from __future__ import annotations
+
+import json
+import socket
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from tests.unit.agent_views import healthy, view
+from trivet.node.common.errors import AgentError
+from trivet.node.common.symptom import Remedy, View
+from trivet.node.contracts.registry import terms_of
+from trivet.node.health.cluster import Cluster
+from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.health.facts import ServiceFacts
+from trivet.node.health.findings import State
+from trivet.node.services.dns import publish, wire
+from trivet.node.services.dns.challenges import name_of
+from trivet.node.services.dns.facts import DnsFacts
+from trivet.node.services.dns.judge import DEAD_SECONDS, Judge
+from trivet.node.services.dns.probes import on_interface
+from trivet.node.services.dns.repair import symptoms
+from trivet.node.services.dns.rules import findings
+from trivet.node.services.dns.settings import Settings
+
+NODES, GATEWAYS = ("n1", "n2", "n3"), ("g1", "g2", "g3")
+ALL = (*GATEWAYS, "far")
+STEP = 0.25
+
+
+class World:
+    """Three judges that hear one another, and a clock."""
+
+    def __init__(self) -> None:
+        self.judges = {node: Judge(node, NODES, GATEWAYS, ["far"]) for node in NODES}
+        self.finds = {node: {gateway, "far"} for node, gateway in zip(NODES, GATEWAYS, strict=True)}
+        self.cut: list[set[str]] = []
+        self.now = 1000.0
+        self.said: dict[str, DnsFacts] = {}
+        self.run(5)
+
+    def run(self, seconds: float) -> set[tuple[str, ...]]:
+        """All answers that any node gave meanwhile. Never do two write."""
+        given = set()
+        for _ in range(round(seconds / STEP)):
+            self.now += STEP
+            for node, judge in self.judges.items():
+                for address in self.finds[node]:
+                    judge.saw(address, self.now)
+                for other, report in self.said.items():
+                    if other != node and {node, other} not in self.cut:
+                        judge.heard(other, report, self.now - STEP)
+            self.said = {node: judge.decide(self.now) for node, judge in self.judges.items()}
+            given |= {report.answers for report in self.said.values()}
+            assert len(self.writers) <= 1
+        return given
+
+    @property
+    def writers(self) -> list[str]:
+        return [node for node, report in self.said.items() if report.writes]
+
+
+def test_a_dead_address_leaves_late_enough_and_returns_when_it_lasts() -> None:
+    world = World()
+    world.finds["n2"].remove("g2")
+    assert world.run(DEAD_SECONDS - STEP) == {ALL}
+    assert world.run(20) == {("g1", "g3", "far")}, "news that goes round does not keep it alive"
+    world.judges["n2"].saw("g2", world.now)
+    assert world.run(10) == {("g1", "g3", "far")}
+    world.finds["n2"].add("g2")
+    world.run(3)
+    assert world.run(1) == {ALL}
+
+
+def test_the_address_of_a_dead_node_stays_while_it_moves_and_the_next_node_writes() -> None:
+    world = World()
+    assert world.writers == ["n1"]
+    world.cut = [{"n1", "n2"}, {"n1", "n3"}]
+    assert world.run(2.5) == {ALL}
+    world.finds["n3"].add("g1")
+    assert world.run(10) == {ALL} and world.writers == ["n2"]
+    assert not world.said["n1"].has_majority and world.said["n1"].unheard == ("n2", "n3")
+    world.cut = []
+    assert world.run(10) == {ALL} and world.writers == ["n1"]
+
+
+@pytest.mark.parametrize(
+    ("cut", "writers"),
+    [
+        ([{"n1", "n2"}], ["n1"]),
+        ([{"n1", "n3"}], ["n1"]),
+        ([{"n1", "n2"}, {"n1", "n3"}, {"n2", "n3"}], []),
+    ],
+)
+def test_broken_links_between_nodes_take_no_address_out(cut: list[set[str]], writers: list[str]) -> None:
+    world = World()
+    world.cut = cut
+    assert world.run(20) == {ALL} and world.writers == writers
+
+
+def test_one_node_that_reaches_an_address_is_enough_and_none_at_all_empties_nothing() -> None:
+    world = World()
+    world.finds = {"n1": set(), "n2": set(), "n3": {"far"}}
+    assert world.run(10) == {ALL, ("far",)}
+    world.finds["n3"] = set()
+    world.run(5)
+    assert {(report.answers, report.dead) for report in world.said.values()} == {(ALL, ALL)}
+
+
+def test_a_watcher_that_begins_or_stood_still_judges_nothing_at_once() -> None:
+    assert Judge("n1", ["n1"], GATEWAYS, []).decide(0.0) == DnsFacts(follows="n1")
+    world = World()
+    woken = world.judges["n1"].decide(world.now + 60)
+    assert woken.answers == ALL and not woken.writes
+
+
+def test_doubt_brings_no_dead_address_back() -> None:
+    world = World()
+    world.finds["n2"].remove("g2")
+    world.run(5)
+    world.cut = [{"n1", "n2"}, {"n1", "n3"}]
+    world.run(10)
+    assert world.said["n1"].answers == ("g1", "g3", "far")
+
+
+def test_what_a_node_believed_alone_is_not_written() -> None:
+    world = World()
+    world.cut, world.finds["n1"] = [{"n1", "n2"}, {"n1", "n3"}], {"g1"}
+    world.run(10)
+    assert world.said["n1"].dead == ("far",)
+    world.cut = []
+    while world.writers != ["n1"]:
+        world.run(STEP)
+    assert world.said["n1"].answers == ALL
+
+
+def test_a_provider_is_asked_ever_less_often_and_at_once_for_news() -> None:
+    pace = publish.Pace()
+
+    def attempts(failure: str, seconds: range) -> list[int]:
+        made = []
+        for now in seconds:
+            if pace.is_due(("a",), now):
+                pace.note(("a",), failure, now)
+                made.append(now)
+        return made
+
+    assert attempts("no", range(200)) == [0, 2, 6, 14, 30, 62, 122, 182]
+    assert pace.is_due(("b",), 200) and not pace.is_due((), 1000)
+    assert attempts("", range(200, 1500)) == [242, 277, 877, 1477] and not pace.failure
+
+
+def by_command(script: str) -> None:
+    given = Settings(
+        publisher="command", zone="z.example", names=["z.example"], ttl_seconds=30, moving=["a"], fixed=["b"], secret=""
+    )
+    publish.publish(replace(given, command=script, command_environment={"TOKEN": "very secret"}), ["b"])
+
+
+def test_a_command_reads_what_is_wanted(tmp_path: Path) -> None:
+    by_command(f"cat > {tmp_path}/wanted")
+    wanted = {"zone": "z.example", "names": ["z.example"], "ttl_seconds": 30, "addresses": ["b"], "left_out": ["a"]}
+    assert json.loads((tmp_path / "wanted").read_text()) == wanted
+
+
+@pytest.mark.parametrize(
+    ("script", "told"),
+    [
+        ('echo first; echo "no $TOKEN here" >&2; exit 3', "dns_command: no … here$"),
+        ("false\ntrue", "gave no reason"),
+        (r"printf '\377'; exit 1", "\ufffd"),
+        ("head -c 1000000 /dev/zero | tr '\\0' x; exit 1", ": x{300}$"),
+    ],
+)
+def test_a_command_that_fails_is_told_of_without_its_secret(script: str, told: str) -> None:
+    with pytest.raises(AgentError, match=told):
+        by_command(script)
+
+
+def test_a_command_that_hangs_writes_nothing_later(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(publish, "COMMAND_SECONDS", 0.1)
+    with pytest.raises(AgentError, match="did not end within"):
+        by_command(f"(until test -e {tmp_path}/go; do sleep 0.02; done; touch {tmp_path}/late) & wait")
+    (tmp_path / "go").touch()
+    time.sleep(0.2)
+    assert not (tmp_path / "late").exists()
+
+
+REPORT = DnsFacts(answers=("a",), seen={"a": 0.5}, challenges={"proof": "name"})
+
+
+def asked(answer: Callable[[bytes], bytes]) -> DnsFacts:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+
+        def serve() -> None:
+            with listener.accept()[0] as connection:
+                connection.sendall(answer(connection.recv(wire.QUESTION_BYTES)))
+
+        threading.Thread(target=serve, daemon=True).start()
+        return wire.ask_watcher("127.0.0.1", "ours", Deadline(10), listener.getsockname()[1])
+
+
+def test_only_a_fresh_report_of_this_environment_is_believed() -> None:
+    assert asked(lambda question: wire.signed(REPORT, question, "ours")) == REPORT
+    wrong: list[Callable[[bytes], bytes]] = [
+        lambda question: wire.signed(REPORT, question, "theirs"),
+        lambda question: wire.signed(REPORT, question, "ours")[:-1],
+        lambda _question: wire.signed(REPORT, b"an earlier one", "ours"),
+        lambda _question: b"",
+    ]
+    for answer in wrong:
+        with pytest.raises(NoAnswer, match="does not sign"):
+            asked(answer)
+
+
+def test_the_kernel_says_what_an_interface_has() -> None:
+    assert "127.0.0.1" in on_interface("lo")
+
+
+def test_a_challenge_lies_in_the_zone() -> None:
+    assert name_of("_acme-challenge.WWW.z.example.", "-" * 43, "z.example") == "www.z.example"
+    for record in (
+        "_acme-challenge.xz.example.",
+        "z.example.",
+        "_acme-challenge.z-example",
+        "_acme-challenge.-o.z.example",
+    ):
+        with pytest.raises(AgentError, match="CNAME"):
+            name_of(record, "a" * 43, "z.example")
+    with pytest.raises(AgentError, match="no proof"):
+        name_of("_acme-challenge.z.example", "../" + "a" * 40, "z.example")
+
+
+@pytest.mark.parametrize(
+    ("facts", "state", "words", "count"),
+    [
+        (DnsFacts(error="refuses", down=True), State.BROKEN, "trivet-dns does not run", 3),
+        (DnsFacts(server=ServiceFacts(error="refuses", down=True)), State.BROKEN, "gdnsd does not run", 3),
+        (DnsFacts(failure="REFUSED"), State.HEALTHY, "REFUSED", 3),
+        (DnsFacts(has_majority=False, unheard=("n4",), dead=("a",)), State.HEALTHY, "no watcher of n4", 3),
+        (DnsFacts(answers=("b",), dead=("a",)), State.HEALTHY, "nothing answers there: a", 1),
+        (DnsFacts(answers=("a",), dead=("a",)), State.HEALTHY, "no address answers", 1),
+        (DnsFacts(answers=("a",)), State.HEALTHY, "", 0),
+    ],
+)
+def test_the_verdict_halts_a_change_for_a_dead_daemon_alone(
+    facts: DnsFacts, state: State, words: str, count: int
+) -> None:
+    nodes = {name: node.having(facts) for name, node in healthy().items()}
+    expected = Expectation("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
+    found = list(findings(Cluster(expected, nodes)))
+    assert len(found) == count
+    assert all(item.state is state and words in item.reason and item.next_command for item in found)
+
+
+def seen(facts: DnsFacts, units: dict[str, str], **settings: object) -> View:
+    look = view(healthy(), "n1")
+    own = replace(look.own, host=replace(look.own.host, units=units)).having(facts)
+    return replace(look, own=own, config=replace(look.config, terms=terms_of(settings)))
+
+
+def test_the_healer_mends_only_what_the_environment_has() -> None:
+    facts, units = DnsFacts(error="timed out"), {"trivet-dns": "active", "gdnsd": "failed"}
+    kill, start = Remedy("kill", ("trivet-dns",)), Remedy("start", ("gdnsd",))
+    assert list(symptoms(seen(facts, units))) == []
+    assert [item.remedy for item in symptoms(seen(facts, units, dns_enabled=True))] == [start, kill]
+    assert [item.remedy for item in symptoms(seen(facts, units, dns_enabled=True, dns_publisher="command"))] == [kill]
+
+
+def test_a_provider_that_refuses_and_a_dead_address_alert() -> None:
+    found = symptoms(seen(DnsFacts(failure="REFUSED", answers=("b",), dead=("a",)), {}, dns_enabled=True))
+    assert [(item.remedy, item.cluster_wide) for item in found] == [(None, False), (None, True)]
