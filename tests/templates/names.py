@@ -116,6 +116,10 @@ def rewatch(nodes: Sequence[Node], **variables: Any) -> None:
 def watched(folder: Path, **variables: Any) -> Iterator[list[Node]]:
     """Three nodes, each with its own gateway address, whose watcher and gdnsd run."""
     with edge(folder, Shop(), ["agent", "dns"], **{**ON, **variables}) as nodes:
+        for node in nodes:
+            start_server(node)
+        # As in a first converge, gdnsd runs before its node has the gateway addresses.
+        seconds_until(at(nodes), ALL)
         for node, gateway in zip(nodes, GATEWAYS, strict=True):
             with network(node.process):
                 Path("/proc/sys/net/ipv4/conf/all/arp_ignore").write_text("1")
@@ -125,9 +129,7 @@ def watched(folder: Path, **variables: Any) -> Iterator[list[Node]]:
         address(nodes[1], "add", FURTHER)
         for node in nodes:
             node.start(WATCHER_UNIT)
-            start_server(node)
         until(lambda: all(set(node.agent("dns", "status").get("answers", ())) == ALL for node in nodes), 90)
-        seconds_until(at(nodes), ALL)
         yield nodes
 
 

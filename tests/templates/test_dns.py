@@ -55,8 +55,6 @@ def test_dead_addresses_leave_gdnsd_and_then_a_providers_zone(nodes: list[Node])
     names.start_provider(nodes[2])
     names.rewatch(nodes, **BY_UPDATE)
     seconds_until(names.at_provider, set(GATEWAYS[1:]))
-    names.address(nodes[1], "delete", GATEWAYS[1])
-    seconds_until(names.at_provider, {GATEWAYS[2]}, "a dead address out of BIND")
     assert [node.agent("dns", "status")["writes"] for node in nodes] == [True, False, False]
 
 

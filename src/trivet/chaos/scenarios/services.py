@@ -18,7 +18,7 @@ GROUP = SERVICES
 KINDS = ("kill", "freeze", "stop", "disable")
 
 
-ORDER = ("web", "cache", "proxy", "gateway", "database", "redis", "search", "rabbitmq", "files", "host")
+ORDER = ("web", "cache", "proxy", "gateway", "dns", "database", "redis", "search", "rabbitmq", "files", "host")
 
 
 def scenarios() -> Iterator[Scenario]:
