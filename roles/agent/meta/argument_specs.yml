@@ -76,7 +76,8 @@ argument_specs:
         default: "{{ trivet_secrets.agent_channel_secret }}"
       agent_alert_receivers:
         description:
-          - Who gets alerts. Each has a C(kind) and its address; C(mail) takes C(to), C(slack), C(teams) and C(webhook) take C(url), C(command) takes the list C(command).
+          - Who gets alerts. Each has a C(kind) and its address.
+          - C(mail) takes C(to). C(slack), C(teams) and C(webhook) take C(url). C(command) takes the list C(command).
           - With C(escalated_only) a receiver hears only of what needs a human.
         type: list
         elements: dict

@@ -18,7 +18,7 @@ NARROWEST = 2.0
 DEEPEST = 260
 HOT_SPOTS = 10
 LIBRARY = re.compile(
-    r"(\{closure:)?(Magento\\Framework\\|Zend|Laminas\\|Composer\\|Symfony\\|Guzzle|Monolog\\|Credis|Cm[_\\]|PDO"
+    r"(\{closure:)?(Magento\\Framework\\|Zend|Laminas\\|Composer\\|Symfony\\|Guzzle|Monolog\\|Credis_|Cm[_\\]|PDO"
     r"|Redis::|/app/vendor/magento/framework/|[a-z_0-9]+$)"
 )
 """What does the work for somebody else."""
