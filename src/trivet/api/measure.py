@@ -55,9 +55,8 @@ def measured(
         TrivetError: when the work fails, there is no shop to probe, or a node's web server is not reached by SSH.
     """
     tunnels = WebTunnels(environment)
-    with tunnels:
-        # They are wanted at the end: nobody is to learn after a change that there are none.
-        pass
+    # They are wanted at the end: nobody is to learn after a change that there are none.
+    tunnels.check()
     settings = ProbeSettings(
         urls=entrances(environment.public_addresses, environment.domain),
         rate=rate,

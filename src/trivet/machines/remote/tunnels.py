@@ -20,8 +20,7 @@ OPEN_SECONDS = 15
 class WebTunnels:
     """Local ports that lead to each node's web server. They are chosen at once, the tunnels opened by the context.
 
-    A node's tunnel would die with its reboot, so that the context is entered only when the answers are wanted; and
-    once before, to know that they will come.
+    A node's tunnel would die with its reboot, so that the context is entered only when the answers are wanted.
 
     Raises (by entering the context):
         RemoteError: a web server is not reached so.
@@ -37,7 +36,20 @@ class WebTunnels:
         """Base URL of every node's own web server, by way of the tunnels."""
         return tuple(f"http://127.0.0.1:{port}" for port in self._ports.values())
 
+    def check(self) -> None:
+        """Know that the answers will come. One node of three may be away now: a change may be about to bring it back.
+
+        Raises:
+            RemoteError: more are not reached.
+        """
+        self._open(missing=len(self._ports) // 2)
+        self.close()
+
     def __enter__(self) -> WebTunnels:
+        self._open(missing=0)
+        return self
+
+    def _open(self, missing: int) -> None:
         port = self._environment.terms[NGINX_PORT]
         for node in self._environment.nodes:
             forward = f"127.0.0.1:{self._ports[node.name]}:127.0.0.1:{port}"
@@ -57,11 +69,14 @@ class WebTunnels:
             )
         try:
             for name, port in self._ports.items():
-                _wait_open(name, port)
+                try:
+                    _wait_open(name, port)
+                except RemoteError:
+                    if (missing := missing - 1) < 0:
+                        raise
         except BaseException:
             self.close()
             raise
-        return self
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
