@@ -86,6 +86,9 @@ class FakeTunnels:
     def __init__(self, _environment: Environment) -> None:
         return None
 
+    def check(self) -> None:
+        self.__enter__()
+
     def __enter__(self) -> FakeTunnels:
         return self
 

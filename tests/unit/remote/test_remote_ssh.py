@@ -412,6 +412,24 @@ def test_a_tunnel_is_open_when_the_web_server_answers(
     assert "AllowTcpForwarding" in (raised.value.next_command or "")
 
 
+def test_a_probe_may_begin_while_one_node_is_away_and_not_two(
+    ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    def wait_open(name: str, _port: int) -> None:
+        if name in away:
+            raise RemoteError(name)
+
+    monkeypatch.setattr(tunnels, "_wait_open", wait_open)
+    ssh("exit 255")
+    away = {"node-1"}
+    tunnels.WebTunnels(ENVIRONMENT).check()
+    with pytest.raises(RemoteError, match="node-1"), tunnels.WebTunnels(ENVIRONMENT):
+        pass
+    away.add("node-3")
+    with pytest.raises(RemoteError, match="node-3"):
+        tunnels.WebTunnels(ENVIRONMENT).check()
+
+
 @pytest.mark.parametrize(
     ("code", "told"),
     [(255, "not reached: the connection was lost"), (137, "memory runs out"), (143, "SIGTERM"), (3, "gave no reason")],
