@@ -24,6 +24,8 @@ from trivet.desk.door import Door
 from trivet.desk.sight import status_of
 from trivet.desk.site import Site
 from trivet.node.common.atomic import replace_file
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.registry import SERVICES, present
 from trivet.node.health.findings import Finding, State
 from trivet.node.verdict.assess import Verdict
 from trivet.push import settings
@@ -90,11 +92,14 @@ class StagedCluster:
             "keep": "",
             "proof": {"good": True, "seconds": 41},
         }
+        services = SERVICES if self.name == "staging" else present(Terms())
         about = {"size": "6", "nodes": NODES, "host": "shop.example", "provider": "incus", "backed_up": True}
         return {
             "about": {**about, "measured": self.name == "staging"},
             "metrics": self.measured("overview", 3600) if self.name == "staging" else None,
-            "status": status_of(Verdict(self.name, NODES, (), (broken, NOTE) if self.name == "staging" else ())),
+            "status": status_of(
+                Verdict(self.name, NODES, (), (broken, NOTE) if self.name == "staging" else (), services)
+            ),
             "runs": [*self.running(), RUN],
             "releases": {"current": "shop-9f6214cfa7e1-02", "kept": ["shop-51c0be77d2a4-01"]},
             "backups": {"backups": [{**backup, "database_bytes": 2**31, "files_bytes": 2**33}], "told": []},

@@ -16,7 +16,6 @@ from cryptography import x509
 from tests.templates.conftest import Environment
 from tests.templates.edge import DOMAIN, Node, Shop, edge, load, until
 
-pytestmark = pytest.mark.xdist_group("acme")
 ON = {"acme_enabled": True, "acme_email": "you@shop.example"}
 AUTHORITY, ASKED = "192.0.2.11", "192.0.2.12"
 RECORD = "srv/shared/.trivet/acme.json"

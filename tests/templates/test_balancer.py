@@ -20,7 +20,6 @@ from trivet.changes.rotation.balancer import knock
 from trivet.machines.lab import balancer_configuration
 from trivet.model import Checks
 
-pytestmark = pytest.mark.xdist_group("balancer")
 SETTINGS: dict[str, Any] = {
     "trivet_gateway_mode": "balancer",
     "trivet_gateway_addresses": [],

@@ -19,7 +19,6 @@ from trivet.node.contracts.cache import PORT, RELAY_PORT
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.cache.keys import of_path
 
-pytestmark = pytest.mark.xdist_group("cache")
 shop = Shop()
 
 

@@ -13,7 +13,6 @@ from tests.templates.edge import CLIENT as CDN
 from tests.templates.edge import OTHER_CLIENT as MONITOR
 from tests.templates.edge import Node, Shop, edge, network
 
-pytestmark = pytest.mark.xdist_group("cdn")
 SECRET = "a, 'rude' \"$secret\" #1"
 SETTINGS = {
     "haproxy_cdn_networks": [CDN, "2001:db8::/32"],

@@ -22,15 +22,13 @@ CHECKED = {
     "haproxy": {"/etc/haproxy/haproxy.cfg"},
     "database": {"/etc/mysql/mariadb.conf.d/90-trivet.cnf", "/etc/mysql/mariadb.conf.d/91-trivet-live.cnf"},
     "nginx": {"/etc/nginx/nginx.conf"},
-    "php_fpm": {"/etc/php/8.2/fpm/php-fpm.conf"},
+    "php_fpm": {"/etc/php/8.2/fpm/php-fpm.conf", "/etc/trivet/php-fpm/measure.php"},
 }
 CERTIFICATE = (
     "mkdir -p /etc/haproxy/certs && cd /etc/haproxy/certs && openssl req -x509 -newkey ec -nodes -days 1 "
     "-pkeyopt ec_paramgen_curve:P-256 -subj /CN=shop.example -keyout key.pem -out public.pem 2>/dev/null && "
     "cat key.pem >> public.pem"
 )
-# They would wait for one another in several workers.
-pytestmark = pytest.mark.xdist_group("daemons")
 # What other roles bring to a node before: the pool user, folders that packages or systemd make at run time.
 NODE = (
     "mkdir -p /run/haproxy /run/php /run/mysqld /run/trivet/gateway /srv/store/pub /etc/nftables.d && "

@@ -15,7 +15,6 @@ from tests.templates.conftest import Environment
 from tests.templates.edge import Node
 from tests.templates.names import ALL, BY_UPDATE, FURTHER, GATEWAYS, ON, ZONE, addresses, at, seconds_until
 
-pytestmark = pytest.mark.xdist_group("dns")
 BALANCED = {"trivet_gateway_mode": "balancer", "trivet_balancer_addresses": ["203.0.113.10"]}
 ODD = ["Grün.Edge.Shop.Example.", f"*.branch.{ZONE}", f"{'x' * 63}.{ZONE}", f"0.{ZONE}", f"in.{ZONE}", names.WWW]
 

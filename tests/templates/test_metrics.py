@@ -26,8 +26,6 @@ from trivet.node.services.metrics.alert_rules import ALERT_RULES
 from trivet.node.services.metrics.recorder import matching
 from trivet.node.services.metrics.store import Store
 
-pytestmark = pytest.mark.xdist_group("metrics")
-
 PHP = f"php{RELEASE.php}"
 PACKAGES = (
     *("haproxy", "openssl", "python3", "iproute2", "nginx", "victoria-metrics", "mariadb-server"),

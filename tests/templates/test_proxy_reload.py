@@ -28,7 +28,6 @@ until mariadb --no-defaults --skip-ssl --execute 'DO 0' 2>/dev/null; do kill -0 
 python3 -m trivet.node.agent serve &
 haproxy -W -f {HAPROXY_FILE.default} -p /run/haproxy.pid -S {HAPROXY_MASTER_SOCKET.default} >>log 2>&1 &
 python3 reloading.py || tail -n 30 log >&2"""
-pytestmark = pytest.mark.xdist_group("daemons")
 
 
 @pytest.mark.parametrize("release", ["daemons", "daemons_of_trixie"])

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pika
-import pytest
 
 from tests.templates import daemons
 from tests.templates.conftest import Environment
@@ -25,7 +24,6 @@ chown -R rabbitmq: /var/lib/rabbitmq && chmod 400 /var/lib/rabbitmq/.erlang.cook
 rabbitmq-server >{FOLDER}/log 2>&1 &
 cd {FOLDER}
 python3 {PROGRAM} {{node}} {{address}} || {{{{ tail -n 30 log; exit 1; }}}}"""
-pytestmark = pytest.mark.xdist_group("daemons")
 
 
 def said(root: Daemons, environment: Environment) -> Any:

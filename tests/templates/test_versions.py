@@ -8,8 +8,6 @@ import pytest
 from trivet.containers.shell import run
 from trivet.node.contracts.debian import BOOKWORM, TRIXIE, Release
 
-pytestmark = pytest.mark.xdist_group("daemons")
-
 
 @pytest.mark.parametrize(("root", "release"), [("daemons", BOOKWORM), ("daemons_of_trixie", TRIXIE)])
 def test_the_packages_have_the_listed_versions(root: str, release: Release, request: pytest.FixtureRequest) -> None:
