@@ -113,6 +113,8 @@ def test_a_new_machine_has_both_addresses_of_the_old_one_and_an_empty_volume(ren
     server, volume = api.project.get("servers", "shop-2"), api.project.get("volumes", "shop-2")
     assert not {server["id"], volume["id"]} & set(old) and volume["server"] == server["id"]
     assert (server["public_net"]["ipv4"]["ip"], api.project.names()) == (node.ssh_host, names)
+    assert len(api.project.get("load_balancers", "shop")["targets"]) == 2, "it cannot serve yet"
+    rented.provider().admit(node)
     assert {"id": server["id"]} in [one["server"] for one in api.project.get("load_balancers", "shop")["targets"]]
     assert [address for address, key in rented.known_hosts().items() if keys[address] != key] == [node.ssh_host]
 

@@ -64,6 +64,9 @@ class World:
         self.tell("cloning the image")
         return self.answer
 
+    def admit(self, node: Node) -> None:
+        self.done.append(f"admit {node.name}")
+
     def delete(self, node: Node) -> None:
         self.done.append(f"delete {node.name}")
 
@@ -134,6 +137,7 @@ def test_the_new_machine_is_asked_for_with_the_address_of_the_old_one(set_up: in
         "lower the priority of node-2",
         "wait for node-2",
         "play rotation/replace.yml",
+        "admit node-2",
     ]
 
 
@@ -162,7 +166,12 @@ def test_the_live_cluster_asks_for_the_machine_as_it_is_to_be(world: World, monk
 def test_a_machine_that_an_earlier_attempt_has_made_is_kept(world: World) -> None:
     world.set_up = 1
     replace(world)
-    assert world.done == ["lower the priority of node-2", "wait for node-2", "play rotation/replace.yml"]
+    assert world.done == [
+        "lower the priority of node-2",
+        "wait for node-2",
+        "play rotation/replace.yml",
+        "admit node-2",
+    ]
 
 
 def test_what_the_provider_says_while_it_works_is_told(world: World) -> None:

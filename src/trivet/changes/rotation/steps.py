@@ -265,6 +265,7 @@ class NodeSteps:
         # Its address had another hardware address before: for some seconds neighbours still send to that one.
         wait_for_ssh(self._environment, self._node)
         self._playbook("rotation/replace.yml", rotation_owner=self._owner)
+        self._provider.admit(self._node)
 
     def _is_bare(self) -> bool:
         """Whether the machine answers and was never set up as a node.

@@ -125,6 +125,9 @@ class AwsProvider:
         self._wait(self._environment, new_node(self._environment, name, got))
         return got
 
+    def admit(self, node: Node) -> None:
+        """It has no balancer of its own."""
+
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
         """Refuse an inventory that lacks what a new instance needs, and an address that is asked for.
 

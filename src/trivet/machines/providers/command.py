@@ -91,6 +91,9 @@ class CommandProvider:
         answer = self._call("create", name, address, self.target(size))
         return self._new_address(name, answer.get("address"))
 
+    def admit(self, node: Node) -> None:
+        """It has no balancer of its own."""
+
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
         """Ask the program whether it could make the machine; one that does not know the verb is taken to say no."""
         self._call("check-create", name, address, self.target(size))

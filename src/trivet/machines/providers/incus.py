@@ -69,6 +69,9 @@ class IncusProvider:
         self._state = LabState.load(self._state.name)
         return grid_of(self._state).add_machine(name, self.target(size))
 
+    def admit(self, node: Node) -> None:
+        """It has no balancer of its own."""
+
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
         """Refuse a name that an instance of another lab has, and an Incus that does not answer."""
         present = instances.listed().get(name)

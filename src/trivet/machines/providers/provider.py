@@ -54,6 +54,9 @@ class Provider(Protocol):
             its IPv4 address; the caller sees whether it is the one that was asked for.
         """
 
+    def admit(self, node: Node) -> None:
+        """Put the new machine of a service node, whose HAProxy runs by now, behind the provider's own balancer."""
+
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
         """Raise a TrivetError when :meth:`create` could not make this machine. Touches nothing.
 

@@ -87,7 +87,7 @@ class LoadBalancer:
         return None if _checks_of(present) == self._checks else balancer.update_service(self._service(port))
 
     def add(self, server: BoundServer) -> None:
-        """Have it send customers to a server, once that passes its checks. A server that is removed leaves it."""
+        """Have it send customers to a server. A server that is removed leaves it."""
 
         def add(balancer: BoundLoadBalancer) -> BoundAction | None:
             if any(target.server and target.server.id == server.id for target in balancer.targets or ()):

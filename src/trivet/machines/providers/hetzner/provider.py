@@ -130,7 +130,6 @@ class HetznerProvider:
         self.things.change(f"attaching the server {name}", Kind.SERVER, name, attach)
         if self._is_service_node(name):
             self._give_volume(name, server)
-            self.balancer.add(server)
         self._power_on(name)
 
     def make_ready(self, name: str) -> str:
@@ -141,6 +140,13 @@ class HetznerProvider:
         self._tell(f"waiting for SSH on {name} ({public})")
         make_ready(self._environment, name, public, private, device)
         return private
+
+    def admit(self, node: Node) -> None:
+        """Make the server a target. No sooner: a new target may get customers before its first check.
+
+        Source: hetznercloud/hcloud-cloud-controller-manager, issue 109.
+        """
+        self.balancer.add(self.things.need(Kind.SERVER, node.name))
 
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
         """Refuse what would leave the node without a machine once the old one is removed."""

@@ -59,8 +59,7 @@ class Rental:
         for node in self._environment.nodes:
             if node in new:
                 provider.make_ready(node.name)
-            else:
-                provider.balancer.add(provider.things.need(Kind.SERVER, node.name))
+            provider.admit(node)
 
     def await_customers(self) -> None:
         """Wait until the balancer sends customers to every node."""
