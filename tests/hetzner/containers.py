@@ -167,6 +167,8 @@ class Containers(Ground):
             health_page=check["http"]["path"],
         )
         with self._balancing:
+            # Hetzner routes its networks. On a bridge a new server's address would lead to the old card for 8 s.
+            attempt(["incus", "exec", balancer_of(self.lab).name, "--", "ip", "neighbour", "flush", "dev", INTERFACE])
             ensure_balancer(self.lab, configuration)
 
     def remove_balancer(self, balancer: Data) -> None:
