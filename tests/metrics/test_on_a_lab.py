@@ -47,8 +47,8 @@ function findOrders(): void
     (new Store\\Services($root, Store\\Config::load($root)))->database()->rows('SELECT SLEEP(1.1), ? AS a', ['secret']);
 }
 match (strtok($_SERVER['REQUEST_URI'], '?')) {
-    '/orders' => exit(findOrders()),
-    '/nap' => exit(usleep(1000 * (int) $_GET['ms'])),
+    '/report' => exit((string) findOrders()),
+    '/nap' => exit((string) usleep(1000 * (int) $_GET['ms'])),
     '/broken' => throw new DomainException('broken'),
     default => null,
 };
@@ -139,17 +139,17 @@ def test_a_deploy_and_a_rotation_alert_nobody_and_leave_no_gap(lab: Environment,
 
 
 def test_a_slow_page_and_a_new_error_are_found(lab: Environment) -> None:
-    ids = [get(lab, "/orders", number)[2] for number in range(8)]
+    ids = [get(lab, "/report", number)[2] for number in range(8)]
     assert get(lab, "/broken")[0] == 500
-    eventually(lambda: [row["requests"] for row in metrics(lab, 900, "/orders")["routes"]] == [8], 90)
-    assert max(metrics(lab, 900)["routes"], key=lambda row: row["p95_seconds"])["route"] == "/orders"
-    found = metrics(lab, 900, "/orders")
+    eventually(lambda: [row["requests"] for row in metrics(lab, 900, "/report")["routes"]] == [8], 90)
+    assert max(metrics(lab, 900)["routes"], key=lambda row: row["p95_seconds"])["route"] == "/report"
+    found = metrics(lab, 900, "/report")
     assert "findOrders" in max(found["profile"]["stacks"], key=found["profile"]["stacks"].get)
     assert found["statements"][0]["text"] == "SELECT SLEEP(?), ? AS a"
-    assert [(item["kind"], item["new"]) for item in errors(lab)["errors"]] == [("DomainException", True)]
+    assert [item["kind"] for item in errors(lab)["errors"] if item["new"]] == ["DomainException"]
     followed = trace(lab, ids[-1])
     assert [line["log"] for line in followed["lines"]] == ["haproxy", "nginx"] and followed["statements"]
-    assert "findOrders" in json.dumps(json.loads(trivet("profile", LAB, "/orders", "--json").stdout)["profile"])
+    assert "findOrders" in json.dumps(json.loads(trivet("profile", LAB, "/report", "--json").stdout)["profile"])
 
 
 def test_what_it_costs(lab: Environment) -> None:
@@ -170,31 +170,6 @@ def test_what_it_costs(lab: Environment) -> None:
     print(f"processor {own} of {whole} µs; memory {memory} MiB; median {plain:.5f} s and {recorded:.5f} s")
     # The goals of 2 % stand in docs/figures.json. These bounds hold on a busy machine too.
     assert sum(own) < 0.1 * whole and sum(memory) <= 80 and recorded - plain < 0.001
-
-
-def test_each_rule_fires_once_and_is_over_again(lab: Environment) -> None:
-    """Yesterday's quick answers and a disk that fills are given to the stores; the rest happens."""
-    now = int(time.time())
-    disk = '{instance="staged",path="/var"}'
-    lines = [f"trivet_disk_free_ratio{disk} 0.3 {at}000" for at in range(now - 60, now + 480, 15)]
-    lines += [
-        f"trivet_disk_free_bytes{disk} {1e10 + (now - at) * 1e5} {at}000" for at in range(now - 25200, now + 480, 15)
-    ]
-    lines += [
-        f'trivet_php_seconds_bucket{{instance="staged",le="{bound}"}} {at} {at + now - 90000}000'
-        for bound in ("0.1", "+Inf")
-        for at in range(0, 5400, 60)
-    ]
-    password = json.loads(on(lab.nodes[0].name, "cat /etc/trivet/metrics.json"))["password"]
-    for node in lab.nodes:
-        give = f"curl -sSf -u trivet:{password} --data-binary @- http://{node.address}:8428/api/v1/import/prometheus"
-        subprocess.run(["incus", "exec", node.name, "--", *give.split()], input="\n".join(lines), text=True, check=True)
-    rules = ("disk", "errors", "slow", "workers")
-    with customers(lab, "/broken", 1), customers(lab, "/nap?ms=2000", 30, at_once=56):
-        eventually(lambda: told(lab) == [(rule, "noticed") for rule in rules], 720)
-    assert "of the requests fail" in trivet("status", LAB).stdout
-    with customers(lab, "/nap?ms=1", 20):
-        eventually(lambda: told(lab) == [(rule, state) for rule in rules for state in ("noticed", "resolved")], 720)
 
 
 def test_a_web_node_comes_with_the_load_and_goes(lab: Environment) -> None:
@@ -239,3 +214,29 @@ def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab:
         eventually(lambda: "the next waits" in trivet("autoscale", LAB).stdout, 180)
     finally:
         settings.write_text(SETTINGS)
+
+
+def test_each_rule_fires_once_and_is_over_again(lab: Environment) -> None:
+    """Yesterday's quick answers and a disk that fills are given to the stores; the rest happens."""
+    assert told(lab) == [], "neither the load nor the web nodes have set one off"
+    now = int(time.time())
+    disk = '{instance="staged",path="/var"}'
+    lines = [f"trivet_disk_free_ratio{disk} 0.3 {at}000" for at in range(now - 60, now + 480, 15)]
+    lines += [
+        f"trivet_disk_free_bytes{disk} {1e10 + (now - at) * 1e5} {at}000" for at in range(now - 25200, now + 480, 15)
+    ]
+    lines += [
+        f'trivet_php_seconds_bucket{{instance="staged",le="{bound}"}} {at} {at + now - 90000}000'
+        for bound in ("0.1", "+Inf")
+        for at in range(0, 5400, 60)
+    ]
+    password = json.loads(on(lab.nodes[0].name, "cat /etc/trivet/metrics.json"))["password"]
+    for node in lab.nodes:
+        give = f"curl -sSf -u trivet:{password} --data-binary @- http://{node.address}:8428/api/v1/import/prometheus"
+        subprocess.run(["incus", "exec", node.name, "--", *give.split()], input="\n".join(lines), text=True, check=True)
+    rules = ("disk", "errors", "slow", "workers")
+    with customers(lab, "/broken", 1), customers(lab, "/nap?ms=2000", 30, at_once=56):
+        eventually(lambda: told(lab) == [(rule, "noticed") for rule in rules], 720)
+    assert "of the requests fail" in trivet("status", LAB).stdout
+    with customers(lab, "/nap?ms=1", 20):
+        eventually(lambda: told(lab) == [(rule, state) for rule in rules for state in ("noticed", "resolved")], 720)

@@ -12,7 +12,7 @@ def amount(value: float, unit: str) -> str:
     if unit == "ratio":
         return f"{value * 100:.0f} %"
     if unit == "bytes":
-        return f"{value / 2**20:.0f} MiB"
+        return f"{amount(value / 2**20, 'count')} MiB"
     if unit == "seconds" and value < 0.9995:
         return f"{value * 1000:.0f} ms"
     number = f"{value:,.0f}" if value >= 10 else f"{value:.2g}"

@@ -53,7 +53,7 @@ CHARTS = (
         "ratio",
         {
             "{instance}": 'rate(trivet_cpu_seconds_total{mode="busy"}[$window])'
-            " / on (instance) max_over_time(trivet_cpus[$window])"
+            " / on (instance) sum by (instance) (rate(trivet_cpu_seconds_total[$window]))"
         },
     ),
     Chart(

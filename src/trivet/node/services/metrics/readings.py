@@ -66,9 +66,10 @@ def _stat(which: str) -> list[dict[str, str]]:
 
 def _machine(config: NodeConfig) -> Iterator[Sample]:
     with Path("/proc/stat").open(encoding="ascii") as stream:
-        user, nice, system, _idle, waiting, hard, soft, stolen = map(int, stream.readline().split()[1:9])
+        user, nice, system, idle, waiting, hard, soft, stolen = map(int, stream.readline().split()[1:9])
     ticks = os.sysconf("SC_CLK_TCK")
-    for mode, count in (("busy", user + nice + system + hard + soft), ("iowait", waiting), ("steal", stolen)):
+    modes = {"busy": user + nice + system + hard + soft, "idle": idle, "iowait": waiting, "steal": stolen}
+    for mode, count in modes.items():
         yield Sample("cpu_seconds_total", count / ticks, labelled(mode=mode))
     yield Sample("cpus", len(os.sched_getaffinity(0)))
     yield Sample("web_node", int(config.web_only))
