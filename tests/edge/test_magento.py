@@ -22,7 +22,7 @@ from urllib.parse import urlencode
 
 import pytest
 
-from tests.failures.commands import healthy, on, trivet
+from tests.failures.commands import healthy, incus, on, trivet
 from tests.templates.edge import UNVERIFIED, Answer, load, until
 from trivet.api import load_environment, measured
 from trivet.node.services.cache.relay import REPEAT_SECONDS
@@ -154,6 +154,38 @@ def test_kept_pages_outlast_all_web_servers(shop: Magento) -> None:
             for name in names:
                 on(name, "systemctl start nginx && trivet-agent resume --owner test")
     until(lambda: healthy(LAB))
+
+
+def test_a_lost_node_costs_seconds_and_comes_back_with_no_old_page(shop: Magento) -> None:
+    lost = shop.environment.nodes[2].name
+    shop.keep()
+
+    def answers(gateway: int) -> bool:
+        try:
+            return shop.get(shop.path, gateway).status == 200
+        except OSError:
+            return False
+
+    began = time.monotonic()
+    incus("stop", "--force", lost)
+    try:
+        until(lambda: all(map(answers, range(3))), 60)
+        print(f"every gateway address answers after {time.monotonic() - began:.1f} s")
+        # The node's return hands its address over, under this load.
+        with load(lambda number: shop.get(shop.path, number), customers=1):
+            print("seconds of an old page:", shop.save_and_read())
+            shop.php("save", title := uuid.uuid4().hex)
+            time.sleep(REPEAT_SECONDS[0] + 1)
+            incus("start", lost)
+            end = time.monotonic() + 600
+            while not healthy(LAB):
+                assert all(title in shop.get(shop.path, gateway).text for gateway in range(3))
+                assert time.monotonic() < end
+                time.sleep(5)
+    finally:
+        if "STOPPED" in incus("list", lost, "--format=csv", "--columns=s"):
+            incus("start", lost)
+    shop.save_and_read()
 
 
 @pytest.mark.parametrize("change", ["redeploy", "restart --all"])
