@@ -10,17 +10,23 @@ import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 import yaml
 
 from plugins.filter.receiver_problems import receiver_problems
+from tests.unit.agent_views import config
 from trivet.node.agent import alerts
 from trivet.node.agent.alerts import alert_of, alerts_from
 from trivet.node.agent.repair import News, Notice
+from trivet.node.common.errors import AgentError
 from trivet.node.common.symptom import Remedy, Symptom
 from trivet.node.services.host import mail
+from trivet.node.services.metrics import recorder
 from trivet.node.services.metrics.alert_rules import ALERT_RULES, advanced
+from trivet.node.services.metrics.settings import Settings
+from trivet.node.services.metrics.store import Store
 
 ROOT = Path(__file__).resolve().parents[3]
 RUDE = "<!channel> *a* & ü\r\nBcc: eve@example.com\n.\n"
@@ -128,3 +134,25 @@ def test_a_wrong_receiver_is_named_without_its_address(receivers: object, proble
 def test_right_receivers_have_no_problem() -> None:
     receivers = [{"kind": "mail", "to": "o'n+c@a.example"}, {"kind": "teams", "url": "https://a.example:443/b?c=%2F&d"}]
     assert receiver_problems(receivers, "relay") == []
+
+
+def test_a_store_that_takes_samples_and_answers_no_rule_is_told_of(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    def refuse(*_: object) -> None:
+        raise AgentError("answers 422")
+
+    monkeypatch.setattr(recorder, "Receiver", lambda _: SimpleNamespace(round=lambda review: ([], [])))
+    monkeypatch.setattr(recorder, "readings", lambda _: [])
+    monkeypatch.setattr(recorder, "STATE_FILE", SimpleNamespace(default=tmp_path / "state"))
+    monkeypatch.setattr(Store, "send", lambda *_: None)
+    made = recorder.Recorder(config(1), Settings(password="", workers=1, slow_seconds=1))
+
+    def error(moment: int) -> str | None:
+        made._round(moment, [])
+        return json.loads((tmp_path / "state").read_text())["store_error"]
+
+    monkeypatch.setattr(Store, "values", refuse)
+    assert error(30) == error(45) == "no alert rule is applied: answers 422"
+    monkeypatch.setattr(Store, "values", lambda *_: [])
+    assert error(60) is None

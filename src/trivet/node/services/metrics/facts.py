@@ -19,7 +19,7 @@ class MetricsFacts(ServiceFacts):
     at: float = 0.0
     """Epoch seconds."""
     store_error: str | None = None
-    """Why this node's own store takes no samples; on a web node, why none does."""
+    """Why this node's own store takes no samples or answers no rule; on a web node, why no store takes any."""
     export_error: str | None = None
     matches: tuple[Match, ...] = ()
 

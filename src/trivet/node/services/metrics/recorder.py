@@ -43,13 +43,14 @@ GZIP = 31
 
 
 def matching(store: Store, muted: Collection[str], moment: float) -> dict[str, str] | None:
-    """The reasons of the alert rules that match, by name; None during a change, and when the store does not say."""
-    try:
-        if store.values(CHANGING, moment):
-            return None
-        found = {rule: store.values(rule.query, moment) for rule in ALERT_RULES if rule.name not in muted}
-    except AgentError:
+    """The reasons of the alert rules that match, by name; None during a change.
+
+    Raises:
+        AgentError: the store does not say.
+    """
+    if store.values(CHANGING, moment):
         return None
+    found = {rule: store.values(rule.query, moment) for rule in ALERT_RULES if rule.name not in muted}
     return {rule.name: "; ".join(reason_of(rule, *one) for one in series) for rule, series in found.items() if series}
 
 
@@ -64,6 +65,7 @@ class Recorder:
         self._exporter = Exporter(settings.otlp_url, settings.otlp_headers, config.label, config.name)
         # A restart must not end an incident.
         self._matches = last_round().matches
+        self._rules_error: str | None = None
 
     def run(self) -> NoReturn:
         """Make a round whenever the clock shows a multiple of the interval.
@@ -106,13 +108,19 @@ class Recorder:
         errors = self._send(zlib.compress(text.encode(), 1, GZIP))
         own = self._stores.get(self._config.name)
         if own and moment % RULES_SECONDS == 0:
-            reasons = matching(own, self._settings.muted, moment - VISIBLE_SECONDS)
-            self._matches = advanced(self._matches, reasons, moment)
+            self._apply_rules(own, moment)
         lost = len(errors) == len(self._stores)
-        self._write(errors.get(self._config.name) or ("; ".join(errors.values()) if lost else None))
+        self._write(errors.get(self._config.name) or ("; ".join(errors.values()) if lost else self._rules_error))
         if review:
             with contextlib.suppress(AgentError), opened(DETAILS_FILE.default) as details:
                 details.prune(moment)
+
+    def _apply_rules(self, store: Store, moment: int) -> None:
+        try:
+            reasons, self._rules_error = matching(store, self._settings.muted, moment - VISIBLE_SECONDS), None
+        except AgentError as problem:
+            reasons, self._rules_error = None, f"no alert rule is applied: {problem}"
+        self._matches = advanced(self._matches, reasons, moment)
 
     def _send(self, compressed: bytes) -> dict[str, str]:
         errors = {}

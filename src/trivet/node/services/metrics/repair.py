@@ -26,7 +26,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
         yield Symptom(
             service=SERVICE,
             subject=STORE_UNIT,
-            problem="takes no samples",
+            problem="fails",
             reason=own.store_error,
             looks=2 * DISTURBED_LOOKS,
             next_command=f"ssh {view.config.address} journalctl -u {STORE_UNIT} -n 50 --no-pager",
