@@ -79,6 +79,7 @@ class Reader:
         if not REQUEST_ID.fullmatch(request):
             raise InputError(f"{request[:80]!r} is no id of a request", "take it from the header X-Request-Id")
         said = self._asked(self._environment.proxies, "request", request, f"--logs={LOGS_SECONDS if logs else 0}")
+        self._problems |= {f"{node}: {text}": None for node, answer in said.items() for text in answer["problems"]}
         records, ran = merge.requests(said), {}
         if records:
             span = records[-1]["at"] - merge.CLOCK_SECONDS, max(item["at"] + item["seconds"] for item in records)
@@ -94,7 +95,10 @@ class Reader:
 
     def profiled(self, url: str) -> Data:
         """Have a guest's page made with a profile; that request, with its ``status`` and ``location``."""
-        made = self._first("profile", url, timeout=PAGE_SECONDS)
+        # One node alone is asked: a page that hangs must not be requested again on the next.
+        answering = self._asked(self._environment.nodes, "statements", "0", "0")
+        node = next(node for node in self._environment.nodes if node.name in answering)
+        made = self._asked([node], "profile", url, timeout=PAGE_SECONDS)[node.name]
         return {**self.request(made["id"], logs=False), **made, "url": url}
 
     def values(self, queries: Mapping[str, str]) -> dict[str, list[Data]]:
@@ -125,14 +129,14 @@ class Reader:
             raise RemoteError(problems[0], f"trivet status {self._environment.label}")
         return {name: answer for name, answer in said.items() if not isinstance(answer, str)}
 
-    def _first(self, *words: str, timeout: float = ANSWER_SECONDS) -> Data:
+    def _first(self, *words: str) -> Data:
         """The answer of the first service node that has one."""
         for node in self._environment.nodes[:-1]:
             try:
-                return self._asked([node], *words, timeout=timeout)[node.name]
+                return self._asked([node], *words)[node.name]
             except RemoteError:
                 continue
-        return next(iter(self._asked(self._environment.nodes[-1:], *words, timeout=timeout).values()))
+        return next(iter(self._asked(self._environment.nodes[-1:], *words).values()))
 
     def _told(self, **values: Any) -> Data:
         return {"environment": self._environment.label, "at": time.time(), **values, "problems": list(self._problems)}

@@ -19,10 +19,11 @@ from trivet.api import metrics as api
 from trivet.changes.scaling.record import Progress, Record, WebHost
 from trivet.cli import metrics as commands
 from trivet.cli.main import app
-from trivet.errors import InputError
+from trivet.errors import InputError, RemoteError
 from trivet.metrics.read import Reader
 from trivet.model import Node
 from trivet.node.contracts.registry import terms_of
+from trivet.node.services.metrics import trace
 
 RUDE = "[red]\x1b]0;title\x07:smile:"
 
@@ -46,6 +47,31 @@ def test_without_metrics_the_switch_is_named() -> None:
     with pytest.raises(InputError) as refused:
         Reader(SimpleNamespace(environment=environment()))
     assert "metrics_enabled: true" in refused.value.next_command
+
+
+def test_a_page_that_hangs_is_requested_once() -> None:
+    asked = []
+
+    def agent(node: SimpleNamespace, _metrics: str, word: str, *_: str, timeout: float) -> dict[str, object]:
+        asked.append((node.name, word))
+        if node.name == "dead" or word == "profile":
+            raise RemoteError(f"{node.name} timed out")
+        return {}
+
+    names = [SimpleNamespace(name=name) for name in ("dead", "a", "b")]
+    shop = SimpleNamespace(terms=terms_of({"metrics_enabled": True}), label="shop", nodes=names)
+    reader = Reader(SimpleNamespace(environment=shop, agent=agent, at_once=lambda ask, nodes: list(map(ask, nodes))))
+    with pytest.raises(RemoteError, match="a timed out"):
+        reader.profiled("https://shop.example/")
+    assert [name for name, word in asked if word == "profile"] == ["a"]
+
+
+@pytest.mark.parametrize(("journalctl", "told"), [("exit 1", 0), ("exec sleep 30", 1)])
+def test_a_search_that_is_cut_short_does_not_pass_for_no_match(journalctl, told, monkeypatch, tmp_path) -> None:
+    real, problems = trace.run_command, []
+    monkeypatch.setattr(trace, "run_command", lambda _words, _seconds: real(["sh", "-c", journalctl], 2))
+    monkeypatch.setattr(trace, "FILES", {"access": tmp_path / "none"})
+    assert (list(trace.lines_of(REQUEST, 0, problems)), len(problems)) == ([], told)
 
 
 @pytest.fixture

@@ -127,4 +127,6 @@ def run_request(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
         raise AgentError(f"{args.id[:80]!r} is no id of a request")
     with opened(DETAILS_FILE.default) as details:
         found = {"requests": details.request(args.id), "profile": details.profile("id", args.id, 0)}
-    return {**found, "lines": list(trace.lines_of(args.id, time.time() - args.logs)) if args.logs else []}
+    problems: list[str] = []
+    lines = list(trace.lines_of(args.id, time.time() - args.logs, problems)) if args.logs else []
+    return {**found, "lines": lines, "problems": problems}

@@ -10,7 +10,7 @@ import time
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
-from trivet.node.common.command import run_command
+from trivet.node.common.command import ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.metrics import DETAILS_FILE, WANTED_DIRECTORY
 from trivet.node.contracts.web import NGINX_PORT
@@ -59,13 +59,17 @@ def profiled(config: NodeConfig, url: str) -> dict[str, object]:
     raise AgentError(f"{url} answered {answer.status} without a profile: PHP did not make it, or has no Excimer")
 
 
-def lines_of(request: str, since: float) -> Iterator[dict[str, str]]:
-    """Those of HAProxy and nginx that have the id of a request."""
+def lines_of(request: str, since: float, problems: list[str]) -> Iterator[dict[str, str]]:
+    """Those of HAProxy and nginx that have the id of a request. A search that was cut short joins the problems."""
     journal = ["journalctl", "--quiet", "--output=cat", "--identifier=haproxy", f"--since=@{int(since)}"]
-    # It fails when nothing matches.
-    with contextlib.suppress(AgentError):
+    try:
         found = run_command([*journal, f"--grep=[{{]{request}[}}]"], SEARCH_SECONDS).stdout
-        yield from ({"log": "haproxy", "line": line} for line in found.splitlines()[:MOST_LINES])
+    except ProgramFailed:
+        found = ""  # Nothing matches.
+    except AgentError as problem:
+        problems.append(f"HAProxy's log was not searched to its end: {problem}")
+        found = ""
+    yield from ({"log": "haproxy", "line": line} for line in found.splitlines()[:MOST_LINES])
     with contextlib.suppress(FileNotFoundError), FILES["access"].open("rb") as stream:
         stream.seek(max(0, os.fstat(stream.fileno()).st_size - SEARCHED_BYTES))
         ending = f" {request}\n".encode()
