@@ -98,7 +98,7 @@ def autoscale(
                 listener=listener,
             )
         except ChangeHalted as error:
-            if plan.refusals:
+            if plan.refusals or _is_leased(environment):
                 raise
             reason = error.message.partition(" (the other nodes")[0]
             listener(Noted(f"taking the new machines back: {reason}"))
@@ -107,6 +107,12 @@ def autoscale(
                 f"the scale-out failed, and its machines were removed: {reason}",
                 f"trivet runs {environment.label}",
             ) from error
+
+
+def _is_leased(environment: Environment) -> bool:
+    """Whether another run has the lease by now. It may be making a machine of the same name."""
+    with Nodes(environment) as nodes:
+        return lease_holder(nodes) is not None
 
 
 def _take_back(environment: Environment, names: tuple[str, ...], listener: Listener) -> None:

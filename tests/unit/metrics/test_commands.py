@@ -19,7 +19,7 @@ from trivet.api import metrics as api
 from trivet.changes.scaling.record import Progress, Record, WebHost
 from trivet.cli import metrics as commands
 from trivet.cli.main import app
-from trivet.errors import InputError, RemoteError
+from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.metrics.read import Reader
 from trivet.model import Node
 from trivet.node.contracts.registry import terms_of
@@ -119,3 +119,21 @@ def failed(seconds_ago: int) -> tuple[object, ...]:
 def test_what_is_in_the_way_is_told(planned, load, hosts, others, step, words) -> None:
     change, reason = planned(load, *hosts, **others)
     assert change == step and words in reason
+
+
+@pytest.mark.parametrize(("holder", "removed"), [(None, ["web-1"]), ("anna", [])])
+def test_no_machine_is_removed_while_another_run_has_the_lease(holder, removed, monkeypatch, tmp_path) -> None:
+    def halt(*_: object, **__: object) -> None:
+        raise ChangeHalted("the lease was lost")
+
+    shop, deleted, plan = replace(environment(), inventory=tmp_path), [], SimpleNamespace(names=("web-1",), refusals=())
+    monkeypatch.setattr(autoscale, "ScaleOut", lambda *_: SimpleNamespace(plan=lambda: plan))
+    monkeypatch.setattr(autoscale, "reported", halt)
+    monkeypatch.setattr(autoscale, "load_environment", lambda _: shop)
+    monkeypatch.setattr(autoscale, "lease_holder", lambda _: holder)
+    monkeypatch.setattr(
+        autoscale, "provider_for", lambda _: SimpleNamespace(delete=lambda one: deleted.append(one.name))
+    )
+    with pytest.raises(ChangeHalted, match="the lease was lost"):
+        autoscale.autoscale(shop, SimpleNamespace(wanted=1, web_nodes=0))
+    assert deleted == removed
