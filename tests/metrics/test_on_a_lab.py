@@ -178,7 +178,7 @@ def test_what_it_costs(lab: Environment) -> None:
     plain, recorded = map(float, incus("exec", node, "--", "python3", "-c", SIDE_BY_SIDE).split())
     print(f"processor {own} of {whole} ticks; memory {memory} MiB; median {plain:.5f} s and {recorded:.5f} s")
     # The goals stand in docs/figures.json. These bounds hold on a busy machine too.
-    assert own < 0.1 * whole and memory <= 120 and recorded - plain < 0.001
+    assert own < 0.1 * whole and memory <= 80 and recorded - plain < 0.001
 
 
 def test_a_web_node_comes_with_the_load_and_goes(lab: Environment) -> None:
