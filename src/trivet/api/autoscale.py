@@ -98,7 +98,7 @@ def autoscale(
                 listener=listener,
             )
         except ChangeHalted as error:
-            if plan.refusals or _is_leased(environment):
+            if _is_leased(environment):
                 raise
             reason = error.message.partition(" (the other nodes")[0]
             listener(Noted(f"taking the new machines back: {reason}"))
