@@ -9,6 +9,9 @@
 - name: Check the grid machine before anything is touched
   ansible.builtin.import_playbook: grid/validate.yml
 
+- name: Check every edge before anything is touched
+  ansible.builtin.import_playbook: edge/validate.yml
+
 - name: Check every node before anything is touched
   tags: always
   hosts: trivet_nodes
@@ -208,3 +211,6 @@
 
 - name: Bring the grid machine to what the inventory says
   ansible.builtin.import_playbook: grid/configure.yml
+
+- name: Bring every edge to what the inventory says
+  ansible.builtin.import_playbook: edge/configure.yml

@@ -97,6 +97,11 @@ class InventoryModule(BaseInventoryPlugin):
                 self.inventory.add_host(machine["name"], group="trivet_grid")
                 self._set_variables(machine["name"], {"ansible_host": machine["address"]})
                 self._set_variables(machine["name"], self._shared(state, directory, "trivet_grid"))
+        for edge in state.get("edges", []):
+            self.inventory.add_group("trivet_edge")
+            self.inventory.add_host(edge["name"], group="trivet_edge")
+            self._set_variables(edge["name"], {"ansible_host": edge["address"]})
+            self._set_variables(edge["name"], self._shared(state, directory, "trivet_edge"))
         self._add_secrets(directory)
 
     def _add_web_nodes(self, state: dict[str, Any], directory: str) -> None:
@@ -132,6 +137,7 @@ class InventoryModule(BaseInventoryPlugin):
         known = os.path.join(directory, "ssh", "known_hosts")
         # A lab with a machine beside its nodes has a place for backups.
         copied = {"backup_enabled": bool(state.get("builder")), **state["variables"]}
+        copied |= {"cache_enabled": True, "edge_enabled": True} if state.get("edges") else {}
         # The machine beside the nodes has a Debian of its own. Labs had no other than 12 before they named theirs.
         release = {} if "trivet_grid" in groups else {"base_debian_release": state.get("release", "bookworm")}
         return {

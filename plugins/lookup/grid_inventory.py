@@ -48,7 +48,7 @@ from ansible.errors import AnsibleLookupError
 from ansible.parsing.vault import get_file_vault_secret
 from ansible.plugins.lookup import LookupBase
 
-GROUPS = ("trivet_nodes", "trivet_web")
+GROUPS = ("trivet_nodes", "trivet_web", "trivet_edge")
 CONTROLLERS_OWN = (
     *("ansible_ssh_private_key_file", "ansible_ssh_common_args", "ansible_private_key_file"),
     *("trivet_lab", "trivet_projects"),

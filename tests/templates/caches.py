@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from http.client import HTTPConnection
 from pathlib import Path
+from typing import Any
 
 from tests.templates.edge import CLIENT, Answer, Node, Page, Shop, ask, edge, network, until
 from trivet.node.contracts.cache import PORT, PURGE_PORT, RELAY_UNIT, VARNISH_UNIT
@@ -53,10 +54,26 @@ def settle(nodes: Sequence[Node], shop: Shop) -> None:
 
 
 @contextmanager
-def caches(folder: Path, shop: Shop, count: int = 3) -> Iterator[list[Node]]:
-    with edge(folder, shop, ["agent", "cache"], count, cache_enabled=True) as nodes:
+def caches(folder: Path, shop: Shop, count: int = 3, **variables: Any) -> Iterator[list[Node]]:
+    with edge(folder, shop, ["agent", "cache"], count, cache_enabled=True, **variables) as nodes:
         for node in nodes:
             node.start(VARNISH_UNIT)
             node.start(RELAY_UNIT)
-        settle(nodes, shop)
+        settle(nodes[:count], shop)
         yield nodes
+
+
+EDGES = {f"edge-{number}": {"ansible_host": f"192.0.2.{40 + number}"} for number in (1, 2)}
+WITH_EDGES = {
+    "edges": EDGES,
+    "edge_enabled": True,
+    "edge_origin_addresses": ["192.0.2.11", "192.0.2.12", "192.0.2.13"],
+}
+
+
+def follows(edges: Sequence[Node], shop: Shop) -> None:
+    """Wait until edges keep pages, and use all nodes."""
+    shop.pages["/follows"] = lambda _: tagged("", "follows")
+    for one in edges:
+        until(lambda one=one: (one.uses("cache"), one.uses("nodes")) == (1, 3))
+        until(lambda one=one: one.agent("cache", "status").get("keeps") and one.get("/follows").found == "HIT")

@@ -35,8 +35,8 @@ from ansible_collections.trivet.commerce.plugins.action.files import ActionModul
 
 ROOT = Path(__file__).resolve().parents[2]
 INVENTORIES = ROOT / "inventories"
-# The role of the grid machine is played on no node; tests/push tries it on a machine.
-ROLES = sorted(path.parent.name for path in (ROOT / "roles").glob("*/defaults") if path.parent.name != "grid")
+# Two roles are played on no node: tests/push and tests/edge try them.
+ROLES = sorted({path.parent.name for path in (ROOT / "roles").glob("*/defaults")} - {"grid", "edge"})
 
 # As long as generated ones, and told apart by their names.
 DEMO = yaml.safe_load((ROOT / "demo" / "store" / "application.yml").read_text(encoding="utf-8"))["trivet_application"]
@@ -91,6 +91,7 @@ class Environment:
     folder: Path
     facts: Mapping[str, Any] = field(default_factory=lambda: FACTS)
     web_hosts: tuple[WebHost, ...] = ()
+    edges: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         (self.folder / "group_vars").mkdir(parents=True, exist_ok=True)
@@ -103,11 +104,14 @@ class Environment:
             record = Record(load_environment(str(self.folder)))
             record.add(self.web_hosts)
             sources.append(str(record.path))
+        if self.edges:
+            sources.append(str(self.folder / "edges.yml"))
+            Path(sources[-1]).write_text(yaml.safe_dump({"trivet_edge": {"hosts": self.edges}}))
         inventory = InventoryManager(self.loader, sources=sources)
         self.variables = VariableManager(self.loader, inventory)
         self.variables._extra_vars = {"trivet_secrets": SECRETS, **REGISTERED}
         self.nodes = [host.name for host in inventory.get_hosts("trivet_nodes")]
-        self.hosts = {host.name: host for host in inventory.get_hosts("trivet_nodes:trivet_web")}
+        self.hosts = {host.name: host for host in inventory.get_hosts("all")}
         for name in self.hosts:
             self.variables.set_host_facts(name, dict(self.facts))
         self.host_variables = HostVars(inventory, self.variables, self.loader)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes that have nothing but their edge: HAProxy, Varnish, lego and the agent, with the files of the roles.
+"""Three nodes that have nothing but their front: HAProxy, Varnish, lego and the agent, with the files of the roles.
 
 Each node has a network and a copy of a Debian root of its own. The thread of the tests is on their switch, from which
 no way leads out. A stand-in for the shop answers in the place of each nginx.
@@ -27,6 +27,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from socketserver import TCPServer
 from typing import Any
+
+import yaml
 
 from tests.templates.conftest import FACTS, ROOT, Environment, Written
 from tests.templates.daemons import Daemons
@@ -193,6 +195,9 @@ class Node:
 
     def files(self, role: str, **variables: Any) -> dict[str, Written]:
         given = {"base_debian_release": RELEASE.name, "trivet_domains": [DOMAIN], "haproxy_maxconn": 200, **variables}
+        if self.name in self._environment.edges:
+            # Role edge plays the cache with its own variables.
+            given = {**yaml.safe_load((ROOT / "roles/edge/defaults/main.yml").read_text()), **given}
         return self._environment.written(role, self.name, **given)
 
     def configure(self, role: str, **variables: Any) -> None:
@@ -278,14 +283,20 @@ class Node:
 
 @contextmanager
 def machines(
-    folder: Path, packages: Sequence[str], roles: Sequence[str], count: int, **variables: Any
+    folder: Path,
+    packages: Sequence[str],
+    roles: Sequence[str],
+    count: int,
+    edges: Mapping[str, Mapping[str, Any]] | None = None,
+    **variables: Any,
 ) -> Iterator[list[Node]]:
-    """Nodes with the files of some roles, on which nothing runs."""
+    """Nodes with the files of some roles, and then the edges with theirs. Nothing runs on them."""
     debian = Daemons(RELEASE.name, packages)
     with debian.locked():
         debian.ensure()
     facts = {**FACTS, "distribution_major_version": RELEASE.version}
-    environment = Environment("production" if count > 1 else "integration", folder / "inventory", facts)
+    kind, edges = "production" if count > 1 else "integration", edges or {}
+    environment = Environment(kind, folder / "inventory", facts, edges=edges)
     (folder / "shared").mkdir()
     with network(), ExitStack() as stack:
         ip("link set lo up", "link add switch address 02:00:00:00:00:01 type bridge", "link set switch up")
@@ -293,15 +304,15 @@ def machines(
             *(f"address add {address}/24 dev switch" for address in (CLIENT, OTHER_CLIENT)),
             "route add default dev switch",
         )
-        nodes = [
-            stack.enter_context(closing(Node(environment, name, debian.root, folder))) for name in environment.nodes
-        ]
+        names = [*environment.nodes, *edges]
+        nodes = [stack.enter_context(closing(Node(environment, name, debian.root, folder))) for name in names]
         archive = build(ROOT / "src/trivet")
         for node in nodes:
-            for role in ("haproxy", *roles):
+            for role in ("edge", "cache") if node.name in edges else ("haproxy", *roles):
                 node.configure(role, **variables)
             node.write("/usr/local/lib/trivet/agent.pyz", archive)
-            node.run("sh", "-c", CERTIFICATE).check_returncode()
+            if node.name not in edges:
+                node.run("sh", "-c", CERTIFICATE).check_returncode()
         yield nodes
 
 
@@ -309,12 +320,12 @@ def machines(
 def edge(folder: Path, shop: Shop, roles: Sequence[str], count: int = 3, **variables: Any) -> Iterator[list[Node]]:
     """Nodes with the files of some roles, whose HAProxy runs."""
     with machines(folder, PACKAGES, roles, count, **variables) as nodes, ExitStack() as stack:
-        for node in nodes:
+        for node in nodes[:count]:
             with network(node.process):
                 stack.callback(stack.enter_context(shop.serve(node.address)).shutdown)
         for node in nodes:
             node.start_proxy()
-        until(lambda: all(node.uses("web") == count for node in nodes))
+        until(lambda: all(node.uses("web") == count for node in nodes[:count]))
         yield nodes
 
 

@@ -12,3 +12,10 @@
       such as /blog/ (letters, digits and _ . / % ~ -), and a list of cache_ignored_parameters such as gclid or utm_*
     quiet: true
   when: cache_enabled | bool
+
+- name: Check what the page cache is told of warming and of a CDN
+  ansible.builtin.assert:
+    that: __cache_complaints == []
+    fail_msg: "{{ __cache_complaints | join('; ') }}"
+    quiet: true
+  when: cache_enabled | bool

@@ -18,6 +18,15 @@
       - {reload: trivet-purge, path: /trivet-purge.service$}
   register: __cache_files
 
+- name: Write the settings of the relay
+  trivet.commerce.files:
+    files:
+      - content: "{{ ({} if __cache_on_edge else __cache_relay_settings) | to_nice_json }}\n"
+        dest: "{{ lookup('trivet.commerce.contract', 'cache_settings_file') }}"
+        mode: "0600"
+    pending: [{reload: trivet-purge}]
+  no_log: true
+
 - name: Let systemd read the changed units of the page cache # noqa: no-handler
   trivet.commerce.unit:
     daemon_reload: true

@@ -7,13 +7,9 @@
       - {path: "{{ __dns_zones }}"}
       - {path: "{{ __dns_drop_in | dirname }}"}
       - {path: "{{ __dns_addresses_file | dirname }}"}
-    files:
-      - {src: config.j2, dest: /etc/gdnsd/config, validate: "{{ __dns_check }} config"}
-      - {src: zone.j2, dest: "{{ __dns_zones }}/{{ __dns_zone }}", validate: "{{ __dns_check }} zones/{{ __dns_zone }}"}
-      - {src: addresses.j2, dest: "{{ __dns_all_addresses }}"}
-      - {src: addresses.j2, dest: "{{ __dns_addresses_file }}", force: false}
-      - {src: gdnsd.conf.j2, dest: "{{ __dns_drop_in }}"}
-      - {src: dns-challenge.sh.j2, dest: "{{ lookup('trivet.commerce.contract', 'dns_challenge_program') }}", mode: "0755"}
+    files: >-
+      {{ __dns_run_files | map('community.general.dict_kv', 'dest') | map('combine', {'src': 'addresses.j2', 'force': false}) | list
+         + __dns_server_files }}
     pending:
       - {reload: gdnsd-unit, path: ^/etc/systemd/}
       - {reload: gdnsd, path: ^/etc/gdnsd/}

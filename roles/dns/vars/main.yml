@@ -14,8 +14,10 @@ __dns_zone: "{{ [dns_zone] | trivet.commerce.host_names | first }}"
 __dns_given_names: "{{ dns_names | trivet.commerce.host_names }}"
 __dns_names: "{{ (([__dns_zone] if dns_publisher == 'gdnsd' else []) + __dns_given_names) | unique }}"
 __dns_moving: "{{ [] if __dns_balanced else trivet_gateway_addresses | default([]) }}"
-# Machines that serve the shop beside the nodes are added here.
 __dns_fixed: "{{ (trivet_balancer_addresses | default([]) if __dns_balanced else []) + dns_further_addresses | list }}"
+# The addresses of edges, by the names that lead to them.
+__dns_edges: "{{ groups['trivet_edge'] | default([]) | sort | map('extract', hostvars) | trivet.commerce.edges_by_name }}"
+__dns_run_files: "{{ [__dns_addresses_file] + __dns_edges | map('regex_replace', '^', __dns_addresses_file ~ '.') | list }}"
 __dns_servers: "{{ range(1, __dns_moving | length + 1) | map('regex_replace', '^', 'ns') | product([__dns_zone]) | map('join', '.') | list }}"
 
 __dns_settings:
@@ -26,6 +28,7 @@ __dns_settings:
   ttl_seconds: "{{ dns_ttl_seconds | int }}"
   moving: "{{ __dns_moving }}"
   fixed: "{{ __dns_fixed }}"
+  edges: "{{ __dns_edges }}"
   secret: "{{ trivet_secrets.dns_secret }}"
   server: "{{ dns_update_server }}"
   server_port: "{{ dns_update_port | int }}"
@@ -38,8 +41,15 @@ __dns_settings:
 # gdnsd checks a whole folder only. What the zone includes may not be there yet, so one address stands in.
 __dns_check: >-
   sh -ec 'folder=$(mktemp -d); trap "rm -r $folder" EXIT; mkdir $folder/zones;
-  echo "@ A 127.0.0.1" > $folder/one; sed "s|{{ __dns_addresses_file }}|$folder/one|" "$0" > "$folder/$1";
+  echo "@ A 127.0.0.1" > $folder/one; sed "s|{{ __dns_addresses_file }}[^ ]*|$folder/one|" "$0" > "$folder/$1";
   ! command -v gdnsd || gdnsd -c $folder checkconf' %s
+
+__dns_server_files:
+  - {src: config.j2, dest: /etc/gdnsd/config, validate: "{{ __dns_check }} config"}
+  - {src: zone.j2, dest: "{{ __dns_zones }}/{{ __dns_zone }}", validate: "{{ __dns_check }} zones/{{ __dns_zone }}"}
+  - {src: addresses.j2, dest: "{{ __dns_all_addresses }}"}
+  - {src: gdnsd.conf.j2, dest: "{{ __dns_drop_in }}"}
+  - {src: dns-challenge.sh.j2, dest: "{{ lookup('trivet.commerce.contract', 'dns_challenge_program') }}", mode: "0755"}
 
 __dns_patterns:
   zone: '(?=.{1,237}\Z)((?!-)[a-z0-9-]{1,63}(?<!-)(\.|\Z)){2,}(?<![.0-9])\Z'
@@ -59,10 +69,18 @@ __dns_checks:
          and __dns_given_names | reject('match', __dns_patterns.name) | list == []
          and (not __dns_has_zone or __dns_given_names | reject('match', __dns_patterns.in_zone) | list == []) }}
     message: dns_names takes a list of at most 50 whole host names that lie in the zone
-  - passes: "{{ dns_publisher == 'gdnsd' or dns_names | default([], true) | length > 0 }}"
+  - passes: "{{ dns_publisher == 'gdnsd' or dns_names | default([], true) | length + __dns_edges | length > 0 }}"
     message: list in dns_names the names whose A records the nodes may replace
   - passes: "{{ dns_publisher != 'gdnsd' or dns_names is not sequence or __dns_given_names | intersect(__dns_servers) == [] }}"
     message: remove the names of the name servers (ns1, ns2 …) from dns_names
+  - passes: >-
+      {{ __dns_edges | reject('match', __dns_patterns.zone) | list == [] and __dns_edges | intersect(__dns_names + __dns_servers) == []
+         and (not __dns_has_zone or __dns_edges | reject('match', __dns_patterns.in_zone) | list == []) }}
+    message: edge_names takes a list of host names that lie in dns_zone, and none of dns_names, a name server or the zone itself
+  - passes: >-
+      {{ __dns_edges.values() | flatten | reject('match', __dns_patterns.address) | list == []
+         and __dns_edges.values() | flatten | intersect(__dns_moving + __dns_fixed) == [] }}
+    message: set edge_address of each edge with edge_names to its public IPv4 address, and keep it out of dns_further_addresses
   - passes: "{{ dns_publisher != 'gdnsd' or not __dns_balanced }}"
     message: behind a balancer the nodes have no gateway addresses for name servers, so set dns_publisher to rfc2136 or command
   - passes: "{{ dns_ttl_seconds | string is match('[0-9]+$') and 5 <= dns_ttl_seconds | int <= 3600 }}"

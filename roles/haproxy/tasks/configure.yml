@@ -18,6 +18,12 @@
   changed_when: "'changed' in __haproxy_trusted.stdout"
   when: inventory_hostname in groups['trivet_nodes']
 
+- name: Let the edges in
+  ansible.builtin.import_tasks: edges.yml
+  when:
+    - lookup('trivet.commerce.contract', 'edge_enabled')
+    - inventory_hostname in groups['trivet_nodes']
+
 - name: Write the configuration of HAProxy
   trivet.commerce.files:
     directories:

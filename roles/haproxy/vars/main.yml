@@ -1,6 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 __haproxy_certificate_file: "{{ lookup('trivet.commerce.contract', 'haproxy_certificate_file') }}"
+__haproxy_edge_list: /etc/haproxy/edge.list
 
 # Prints the certificate, with its key, where there is one to go on with. One that somebody has put there is theirs to
 # renew; a self-signed one, whose issuer is itself, is not gone on with when it ends soon.
@@ -31,4 +32,6 @@ __haproxy_checks:
     message: haproxy_cdn_client_header and haproxy_cdn_protocol_header take the name of a header
   - passes: "{{ haproxy_cdn_secrets | reject('match', __haproxy_secret_pattern) | list == [] }}"
     message: haproxy_cdn_secrets takes a list of secrets, each of 16 or more characters of ASCII
+  - passes: "{{ lookup('trivet.commerce.contract', 'cache_enabled') or not lookup('trivet.commerce.contract', 'edge_enabled') }}"
+    message: edge_enabled needs cache_enabled
 __haproxy_complaints: "{{ __haproxy_checks | rejectattr('passes') | map(attribute='message') | list }}"

@@ -90,14 +90,14 @@ class Explanation:
 
 
 def cache_status(environment: Environment) -> tuple[NodeCache, ...]:
-    """The counters of every node.
+    """The counters of every node, and then of every edge.
 
     Raises:
         InputError: the environment has no cache.
     """
     _need_cache(environment)
     with Nodes(environment) as nodes:
-        said = _answers(nodes, environment.nodes, "status")
+        said = _answers(nodes, environment.nodes + environment.edges, "status")
     return tuple(NodeCache(name, **known_keys(NodeCache, answer)) for name, answer in said.items())
 
 

@@ -38,12 +38,13 @@ def converge(
         check: tell what would change; touch nothing.
         diff: have the events tell line by line what changes.
         verbose: print what Ansible itself says, as it comes.
-        limit: names of nodes: the others are left as they are. Only in an environment that is set up.
+        limit: names of nodes or edges: the others are left as they are. Only in an environment that is set up.
 
     Raises:
         TrivetError: when the input is bad, a node is unreachable, another run has the lease, or a task fails.
     """
-    names = tuple(environment.node(name).name for name in limit)
+    edges = {edge.name for edge in environment.edges}
+    names = tuple(name if name in edges else environment.node(name).name for name in limit)
     with Nodes(environment) as nodes:
         _check_reachable(nodes)
         _check_identity(nodes)

@@ -22,7 +22,7 @@ app = typer.Typer(no_args_is_help=True, help="The page cache: its hits, purges, 
 
 @app.command("status")
 def status(env: OnlyEnv, json: Json = False) -> None:
-    """Show the hits and the memory of each node's cache, since it started.
+    """Show the hits and the memory of the cache of each node and edge, since it started.
 
     Passes are requests for what is never kept, such as a cart. Raise cache_memory_mib when much is evicted. Exit code 1
     when a node keeps no pages.

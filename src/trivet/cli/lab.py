@@ -44,6 +44,9 @@ def up(
         bool,
         typer.Option("--balancer", help="Put a load balancer NAME-balancer in front, instead of gateway addresses."),
     ] = False,
+    edges: Annotated[
+        int, typer.Option(metavar="N", help="Make N edges, NAME-edge-1 …: caches in front of the nodes' own.")
+    ] = 0,
     json: Json = False,
 ) -> None:
     """Bring a lab up, or repair a half-made one. Harmless when it is up.
@@ -56,7 +59,9 @@ def up(
     environment = load_environment(like)
     with output.task(f"lab {name}") as progress:
         machines = max(int(grid), grid_machines)
-        Lab(name).up(environment, scale=scale, release=release, grid=machines, balancer=balancer, progress=progress)
+        Lab(name).up(
+            environment, scale=scale, release=release, grid=machines, balancer=balancer, edges=edges, progress=progress
+        )
         ensure_secrets(load_environment(name))
     _show(output, Lab(name).status(), name)
 

@@ -81,7 +81,7 @@ class Grid:
         self._write_known_hosts()
 
     def add_machine(self, name: str, size: Size) -> str:
-        """Make the machine of a node, or of a new web node, and start it; harmless when it is there.
+        """Make the machine of a node, an edge or a new web node, and start it; harmless when it is there.
 
         Returns:
             Its address.
@@ -90,7 +90,8 @@ class Grid:
             GridError: When another grid has an instance of that name.
         """
         check_name(name, "a machine", LONGEST_HOST_NAME)
-        node = next((node for node in self._state.nodes if node.name == name), None) or self._state.web_node(name)
+        known = self._state.nodes + self._state.edges
+        node = next((node for node in known if node.name == name), None) or self._state.web_node(name)
         present = instances.listed().get(name)
         self._refuse_stranger(name, present)
         self._state.save()

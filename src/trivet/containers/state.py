@@ -15,6 +15,7 @@ from trivet.node.health import formats
 from trivet.paths import labs_directory
 
 SUBNET_PREFIX = "10.86"
+FIRST_EDGE_HOST, MOST_EDGES = 6, 4
 FIRST_NODE_HOST = 11
 FIRST_GATEWAY_HOST = 21
 FIRST_WEB_HOST = 31
@@ -51,6 +52,7 @@ class GridState:
         web: Machines made for web nodes. Which of them are in service says ``web-nodes.yml`` of the inventory.
         builder: The machine beside the nodes that keeps Git and builds releases, if there is one.
         members: Further machines beside that one, for branch environments.
+        edges: Machines made for edges.
         release: Name of the Debian release of its nodes and web nodes.
     """
 
@@ -63,6 +65,7 @@ class GridState:
     builder: GridNode | None = None
     release: str = debian.DEFAULT.name
     members: list[GridNode] = field(default_factory=list)
+    edges: list[GridNode] = field(default_factory=list)
 
     @property
     def subnet(self) -> str:
@@ -102,7 +105,7 @@ class GridState:
     @property
     def machines(self) -> list[GridNode]:
         """Every system container."""
-        return self.nodes + self.web + self.grid_machines
+        return self.nodes + self.web + self.grid_machines + self.edges
 
     @property
     def grid_machines(self) -> list[GridNode]:
@@ -145,7 +148,7 @@ class GridState:
         path = labs_directory() / name / FILE
         try:
             raw = formats.known_keys(cls, formats.LAB.checked(json.loads(path.read_text(encoding="utf-8"))))
-            for kind in raw.keys() & {"nodes", "web", "members"}:
+            for kind in raw.keys() & {"nodes", "web", "members", "edges"}:
                 raw[kind] = [_node(node) for node in raw[kind]]
             raw["builder"] = _node(raw["builder"]) if raw.get("builder") else None
             # Labs had no other Debian before they named theirs.

@@ -26,6 +26,7 @@ from trivet.user_input import host, is_host, is_ipv4
 SERVICE_GROUP = "trivet_nodes"
 WEB_GROUP = "trivet_web"
 GRID_GROUP = "trivet_grid"
+EDGE_GROUP = "trivet_edge"
 ALLOWED_NODE_COUNTS = (1, 3)
 FIRST_WEB_NODE_ID = 11
 # A web node of one of these groups is in no HAProxy: it is being made, or being taken away.
@@ -93,6 +94,7 @@ class Environment:
         application: what runs on it; None when the inventory describes none.
         grid: the machine that takes pushes, the first of its group; None when the inventory has none.
         balancer: what customers come through; None where they come to the gateway addresses.
+        edges: caches in other places. They are no nodes: their number is 0.
     """
 
     name: str
@@ -107,6 +109,7 @@ class Environment:
     application: Application | None = None
     grid: Node | None = None
     balancer: Balancer | None = None
+    edges: tuple[Node, ...] = ()
 
     @property
     def public_addresses(self) -> tuple[str, ...]:
@@ -204,6 +207,7 @@ class Environment:
             application=Application.from_variables(variables, where),
             grid=_grid(listing, host_variables),
             balancer=balancer,
+            edges=_edges(listing, host_variables, where),
         )
 
 
@@ -350,6 +354,23 @@ def _grid(listing: Mapping[str, Any], host_variables: Mapping[str, Any]) -> Node
         variables = host_variables.get(name, {})
         return Node(name, 0, str(variables.get("ansible_host", name)), variables)
     return None
+
+
+def _edges(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where: str) -> tuple[Node, ...]:
+    """Each is a machine of its own: its HAProxy would take the place of a node's."""
+
+    def machine(name: str) -> Node:
+        variables = host_variables.get(name, {})
+        return Node(name, 0, str(variables.get("ansible_host", name)), variables)
+
+    others = [machine(name) for group in (SERVICE_GROUP, WEB_GROUP, GRID_GROUP) for name in _hosts_of(listing, group)]
+    edges = tuple(map(machine, sorted(set(_hosts_of(listing, EDGE_GROUP)))))
+    for edge in edges:
+        place = (edge.address, edge.variables.get("ansible_port"))
+        if same := [one.name for one in others if (one.address, one.variables.get("ansible_port")) == place]:
+            raise InputError(f"{where}: {edge.name} of {EDGE_GROUP} is the machine of {same[0]}; it needs its own")
+        others.append(edge)
+    return edges
 
 
 def _check_nodes(nodes: tuple[Node, ...], where: str) -> None:

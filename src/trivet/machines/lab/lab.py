@@ -13,10 +13,12 @@ from trivet.containers import Grid, GridNode, instances, machine
 from trivet.containers.shell import run
 from trivet.containers.state import (
     FILE,
+    FIRST_EDGE_HOST,
     FIRST_GATEWAY_HOST,
     FIRST_MEMBER_HOST,
     FIRST_NODE_HOST,
     GRID_HOST,
+    MOST_EDGES,
     MOST_MEMBERS,
     check_name,
     free_index,
@@ -47,6 +49,7 @@ OWN_VARIABLES = (
     DEBIAN_RELEASE.name,
     MODE.name,
     NETWORKS,
+    "edge_origin_addresses",
     "inventory_dir",
     "inventory_file",
     "trivet_address",
@@ -63,6 +66,7 @@ OWN_VARIABLES = (
 
 GRID_MEMORY_MIB = 4096
 """Of the grid machine of a lab: a build of a small application, and the cache of files that it writes."""
+EDGE_SIZE = Size("edge", 1, 512)
 PROJECT, PUSHER = "shop", "lab"
 """Of a lab with a grid machine: the project whose branch ``production`` goes to the lab, and whose key may push."""
 
@@ -121,6 +125,7 @@ class Lab:
         grid: int = 0,
         integration: bool = False,
         balancer: bool = False,
+        edges: int = 0,
         progress: Progress = lambda text: None,
     ) -> LabState:
         """Have the lab: made when missing, repaired when half-made, untouched when whole.
@@ -133,21 +138,27 @@ class Lab:
             integration: Whether every branch that is pushed to a new grid machine is an environment of its own.
             balancer: Whether a new lab gets a load balancer instead of gateway addresses, as it does where ``like``
                 has one. One that it has it keeps.
+            edges: How many edges it gets, too. Those that it has it keeps.
             progress: Takes a line of progress.
 
         Raises:
             GridError: When the lab exists with another topology or release, or a step fails.
-            InputError: There is no such release, or a lab cannot have so many grid machines.
+            InputError: There is no such release, or a lab cannot have so many grid machines or edges.
         """
         if release is not None and release not in debian.RELEASES:
             raise InputError(f"nodes run Debian {' or '.join(debian.RELEASES)}, not {release!r}")
         if not 0 <= grid <= MOST_MEMBERS:
             raise InputError(f"a lab has up to {MOST_MEMBERS} grid machines, not {grid}")
+        if not 0 <= edges <= MOST_EDGES:
+            raise InputError(f"a lab has up to {MOST_EDGES} edges, not {edges}")
         balancer = balancer or like.balancer is not None
         checks = Checks.from_variables(like.variables, str(like.inventory))
         machine.prepare(progress, LAB_PACKAGES)
         state = self._wanted(like, scale, release, balancer)
         add_grid_machines(state, grid)
+        for number in range(len(state.edges), edges):
+            host = FIRST_EDGE_HOST + number
+            state.edges.append(GridNode(f"{self.name}-edge-{number + 1}", host, state.address(host)))
         state.save()
         for version in _search_versions(state):
             ensure_search_package(progress, version)
@@ -157,6 +168,9 @@ class Lab:
         self._restore_priorities(state)
         containers.ensure_nodes(state.node_size(state.size), progress)
         containers.ensure_grid_machines(Size("grid", os.cpu_count() or 1, GRID_MEMORY_MIB), progress)
+        for edge in state.edges:
+            progress(f"starting {edge.name} at {edge.address}")
+            containers.add_machine(edge.name, EDGE_SIZE)
         if state.balancer:
             ensure_balancer(state, balancer_configuration([node.address for node in state.nodes], checks), progress)
         self._write_inventory(state, integration=integration)

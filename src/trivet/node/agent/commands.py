@@ -41,6 +41,7 @@ MODULES = {
     "files": "services.files.command",
     "web": "services.web.command",
     "cache": "services.cache.command",
+    "edge": "services.edge.command",
     "release": "services.application.command",
     "cron": "services.application.crons",
     "application": "services.application.shell",

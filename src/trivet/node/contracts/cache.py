@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
-from trivet.node.contracts.contract import Backend, Contract, Listen, Name, Peer, Port, Switch, Unit
+from pathlib import Path
+
+from trivet.node.contracts.contract import Backend, Contract, Listen, Name, Peer, Place, Port, Switch, Unit
 
 ENABLED = Switch(
     name="cache_enabled",
@@ -39,6 +41,11 @@ INSTANCE_HEADER = Name(
     default="X-Trivet-Instance",
     what="by which nginx says which instance made a page",
 )
+SETTINGS_FILE = Place(
+    name="cache_settings_file",
+    default=Path("/etc/trivet/cache.json"),
+    what="0600, written by role `cache`: how many pages are warmed, and the token of a CDN",
+)
 HEADER_KIB = 64
 """Of all headers of an answer. ``X-Magento-Tags`` of a large category has half of it."""
 VARNISH_UNIT, RELAY_UNIT = "varnish", "trivet-purge"
@@ -48,6 +55,7 @@ CONTRACT = Contract(
     service="cache",
     units=(Unit(name=VARNISH_UNIT), Unit(name=RELAY_UNIT)),
     ports=(PORT, ADMIN_PORT, ORIGIN_PORT, PURGE_PORT, RELAY_PORT),
+    places=(SETTINGS_FILE,),
     names=(CHECK_PAGE, INSTANCE_HEADER),
     backends=(BACKEND,),
     drainable=True,

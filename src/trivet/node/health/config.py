@@ -74,6 +74,8 @@ class NodeConfig:
     """Whether ``trivet-heal`` should run here; a ``node.json`` of an earlier release does not say, so nobody asks."""
     lab: str = ""
     """The name of the lab that the node is part of; empty elsewhere."""
+    edges: tuple[str, ...] = ()
+    """The names of the environment's edges."""
 
     @property
     def label(self) -> str:
@@ -131,6 +133,7 @@ class NodeConfig:
                 log_directory=Path(application["log_directory"]) if application.get("log_directory") else None,
                 heals=data.get("heals") is True,
                 lab=str(data.get("lab") or ""),
+                edges=tuple(map(str, data.get("edges") or ())),
             )
         except (KeyError, TypeError, ValueError) as problem:
             raise ValueError(f"node configuration does not fit: {problem!r}") from problem

@@ -20,6 +20,7 @@ def collect(config: NodeConfig, deadline: Deadline) -> CacheFacts:
     facts: CacheFacts
     try:
         facts = decode(CacheFacts, json.loads(http_get(config.address, RELAY_PORT.default, "/", deadline).body))
+        facts = replace(facts, edges_away=tuple(name for name in config.edges if name not in facts.edges))
     except NoAnswer as problem:
         facts = CacheFacts(relay=ServiceFacts(error=str(problem), down=isinstance(problem, NotRunning)))
     try:

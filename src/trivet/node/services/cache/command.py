@@ -16,13 +16,14 @@ from urllib.parse import urlsplit, urlunsplit
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.cache import PORT, PURGE_PORT
-from trivet.node.contracts.gateway import HTTP_PORT, HTTPS_PORT
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.health.http import OK, Response, exchange
 from trivet.node.services.cache import keys
 from trivet.node.services.cache.collect import collect
 from trivet.node.services.cache.relay import Relay
+from trivet.node.services.cache.settings import Settings
+from trivet.node.services.cache.warm import Page
 
 PAGE_SECONDS = 60.0
 LOOK_SECONDS = 5.0
@@ -48,7 +49,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 def run_relay(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Serve until systemd says stop."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    asyncio.run(Relay(NodeConfig.from_mapping(config)).serve())
+    asyncio.run(Relay(NodeConfig.from_mapping(config), Settings.load()).serve())
     return {}
 
 
@@ -97,17 +98,9 @@ def run_purge(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str,
 def run_look(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Ask Varnish as another node's would, which has no page made; or as HAProxy would."""
     url = urlsplit(args.url)
-    headers = {
-        "Host": url.netloc,
-        "User-Agent": "trivet-agent",
-        "Accept-Encoding": "gzip",
-        "X-Forwarded-Proto": url.scheme,
-        "X-Forwarded-Port": str((HTTPS_PORT if url.scheme == "https" else HTTP_PORT).default),
-        "X-Trivet-Client": "127.0.0.1",
-        **({} if args.fetch else {"X-Trivet-Peer": "any"}),
-    }
-    target = urlunsplit(("", "", url.path or "/", url.query, ""))
-    said = _ask((NodeConfig.from_mapping(config).address, PORT.default), "GET", target, headers).headers
+    page = Page(url.scheme, url.netloc, urlunsplit(("", "", url.path or "/", url.query, "")))
+    headers = {**page.headers, **({} if args.fetch else {"X-Trivet-Peer": "any"})}
+    said = _ask((NodeConfig.from_mapping(config).address, PORT.default), "GET", page.target, headers).headers
     left = said.get("x-trivet-left")
     return {
         "rule": said.get("x-trivet-rule", ""),

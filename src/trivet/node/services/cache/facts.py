@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from trivet.node.health.facts import ServiceFacts
@@ -23,6 +24,18 @@ class CacheFacts(ServiceFacts):
     """Since the relay began."""
     release_purges: bool = True
     """False for a release that was deployed without the cache: none of its pages is kept."""
+    edges: tuple[str, ...] = ()
+    """Those that follow its purges."""
+    edges_away: tuple[str, ...] = ()
+    """Those of the inventory that do not."""
+    cdn_failure: str = ""
+    """Why the CDN has not taken its last purge."""
+
+
+def edges_away(said: Sequence[CacheFacts]) -> str:
+    """In words, the edges that follow no node; empty without any."""
+    away = {name for one in said for name in one.edges_away} - {name for one in said for name in one.edges}
+    return f"no node hears from the edge {', '.join(sorted(away))}: it is off, or shows old pages" if away else ""
 
 
 FACTS = CacheFacts

@@ -13,6 +13,17 @@ KEY = re.compile(r"[!-+\--~]{1,4096}")
 _ONE_TAG = re.compile(r"\(\(\^\|,\)([^,|()*+?\\^$\[{]*)\(,\|\$\)\)\|?|\(\^\|,\)([\w-]*)\(,\|\$\)\|?")
 
 
+def checked(text: str) -> str:
+    """Keys that Varnish takes: one that it refuses would be owed for ever.
+
+    Raises:
+        ValueError: one is none.
+    """
+    if not all(map(KEY.fullmatch, text.split())):
+        raise ValueError("a key takes up to 4096 visible characters of ASCII, and no comma")
+    return " ".join(text.split())
+
+
 def of_pattern(pattern: str) -> list[str]:
     """The keys of Magento's ``X-Magento-Tags-Pattern``.
 

@@ -12,23 +12,27 @@ import contextlib
 import functools
 import json
 import logging
-import math
 import os
 import time
-from collections.abc import Coroutine, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Coroutine, Mapping
 from typing import Any
 
 from trivet.node.contracts.cache import INSTANCE_HEADER, RELAY_PORT
-from trivet.node.health.config import Member, NodeConfig
+from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
-from trivet.node.services.cache import keys, wire
+from trivet.node.services.cache import edges, keys, wire
+from trivet.node.services.cache.cdn import Cdn
+from trivet.node.services.cache.following import Following, Peer
 from trivet.node.services.cache.log import Log, Purge
+from trivet.node.services.cache.settings import Settings
 from trivet.node.services.cache.varnish import Varnish
+from trivet.node.services.cache.warm import warm
 
 REPEAT_SECONDS = (3.0, 30.0)
 """Magento purges before it commits, and a page that is in the making is stored after the purge. A purge of all pages
 has only the first: Varnish keeps nothing that was begun before one."""
+BEHIND_SECONDS = 1.0
+"""Edges, a CDN and the warming come so long after the nodes: else they would take the old page again."""
 PERMIT_SECONDS = 3.0
 PULL_SECONDS = 1.0
 RENEW_SECONDS = 0.5
@@ -38,66 +42,59 @@ PATIENCE_SECONDS = 1.0
 logger = logging.getLogger(__name__)
 
 
-@dataclass
-class Peer:
-    """How far another relay's log was read.
-
-    Attributes:
-        run: names that relay's process; empty before the first answer.
-        heard: when the last question that it answered was put, by the monotonic clock.
-        cut_off: this node was without a majority since then.
-    """
-
-    member: Member
-    run: str = ""
-    number: int = 0
-    heard: float = -math.inf
-    cut_off: bool = False
-
-    @property
-    def is_there(self) -> bool:
-        """Whether it is worth waiting for."""
-        return time.monotonic() < self.heard + PERMIT_SECONDS
+def repeat(purged: str, again: Callable[[list[str]], object], behind: float = 0.0) -> None:
+    """Have keys purged again when that is due."""
+    for seconds in REPEAT_SECONDS[: 1 if purged == keys.ALL else None]:
+        asyncio.get_running_loop().call_later(seconds + behind, again, purged.split())
 
 
 class Relay:
     """One node's."""
 
-    def __init__(self, config: NodeConfig) -> None:
-        self._config = config
+    def __init__(self, config: NodeConfig, settings: Settings) -> None:
+        self._config, self._settings = config, settings
         self._run = os.urandom(8).hex()
         self._log = Log()
+        self._logged = asyncio.Event()
         self._varnish = Varnish()
-        self._peers = [Peer(member) for member in config.members if member.name != config.name]
+        others = [member for member in config.members if member.name != config.name]
+        self._following = Following(others, PERMIT_SECONDS, is_node=True)
+        self._edges = edges.Edges()
+        self._cdn = Cdn(settings) if settings.cdn else None
+        self._warming: asyncio.Task[None] | None = None
         self._tasks = asyncio.TaskGroup()
 
     async def serve(self) -> None:
         """Run until a part fails; systemd starts the relay again."""
         async with self._tasks, await wire.listen(self._config.address, RELAY_PORT.default, self._reply):
-            for peer in self._peers:
+            for peer in self._following.peers:
                 self._tasks.create_task(self._follow(peer))
+            if self._cdn:
+                self._tasks.create_task(self._cdn.serve())
+            served = None
             while True:
-                serving = [one.name for one in _together(instance.current())]
-                await self._varnish.permit(time.time() + self._permit_seconds(), serving)
+                await self._varnish.permit(time.time() + self._following.permit_seconds(), serving := _serving())
+                if serving != served:
+                    served = serving
+                    self._tell_cdn(keys.ALL)
+                    self._warm_soon()
                 await asyncio.sleep(RENEW_SECONDS)
-
-    def _permit_seconds(self) -> float:
-        """How long this node may still believe that it knows of every purge."""
-        now = time.monotonic()
-        heard = sorted([now, *(peer.heard for peer in self._peers)], reverse=True)
-        return max(0.0, heard[len(heard) // 2] + PERMIT_SECONDS - now)
 
     async def _reply(self, method: str, headers: Mapping[str, str]) -> Mapping[str, Any]:
         if method == "PURGE":
             given = headers.get("keys") or " ".join(keys.of_pattern(headers["x-magento-tags-pattern"]))
             if given == keys.ALL:
                 logger.info("all pages are purged, by %.200r", headers.get("x-magento-tags-pattern", "a command"))
-            return await self._spread(Purge(os.urandom(8).hex(), _checked(given)))
+            return await self._spread(Purge(os.urandom(8).hex(), keys.checked(given)))
         if method == "PUSH":
-            self._take(Purge(headers["name"][:16], _checked(headers["keys"]), 1))
+            self._take(Purge(headers["name"][:16], keys.checked(headers["keys"]), 1))
             return {"done": await self._purge_here()}
         if method == "PULL":
             return self._news(headers["run"], int(headers["number"]))
+        if method == "FOLLOW":
+            return await self._news_for_edge(headers["edge"], headers["run"], int(headers["number"]))
+        if method == "CERTIFICATE":
+            return {"pem": edges.certificate(headers["proof"])}
         if method == "GET":
             return self._state()
         raise ValueError(f"the relay knows no method {method[:20]}")
@@ -105,9 +102,12 @@ class Relay:
     async def _spread(self, purge: Purge) -> dict[str, Any]:
         self._take(purge)
         work: dict[str, Coroutine[Any, Any, bool]] = {self._config.name: self._purge_here()}
-        work |= {peer.member.name: _push(peer, purge) for peer in self._peers if peer.is_there}
+        work |= {
+            peer.member.name: _push(peer, purge) for peer in self._following.peers if self._following.is_there(peer)
+        }
         tasks = {name: self._tasks.create_task(one) for name, one in work.items()}
         await asyncio.wait(tasks.values(), timeout=PATIENCE_SECONDS)
+        self._tell_cdn(purge.keys)
         return {"purged": sorted(name for name, task in tasks.items() if task.done() and task.result())}
 
     async def _purge_here(self) -> bool:
@@ -117,12 +117,32 @@ class Relay:
     def _take(self, purge: Purge) -> None:
         if self._log.take(purge, time.monotonic()):
             self._varnish.owe(purge.keys.split())
-            for seconds in REPEAT_SECONDS[: 1 if purge.keys == keys.ALL else None]:
-                asyncio.get_running_loop().call_later(seconds, self._repeat, purge)
+            repeat(purge.keys, self._purge_again)
+            self._logged.set()
+            self._logged.clear()
+            if purge.keys == keys.ALL:
+                self._warm_soon()
 
-    def _repeat(self, purge: Purge) -> None:
-        self._varnish.owe(purge.keys.split())
+    def _purge_again(self, purged: list[str]) -> None:
+        self._varnish.owe(purged)
         self._tasks.create_task(self._purge_here())
+
+    def _tell_cdn(self, purged: str) -> None:
+        if self._cdn:
+            self._cdn.owe(purged.split())
+            repeat(purged, self._cdn.owe, BEHIND_SECONDS)
+
+    def _warm_soon(self) -> None:
+        """Begin anew once all pages are purged for the last time."""
+
+        async def later() -> None:
+            await asyncio.sleep(REPEAT_SECONDS[0] + BEHIND_SECONDS)
+            await warm(self._config.address, self._settings.warm_pages)
+
+        if self._warming:
+            self._warming.cancel()
+        if self._settings.warm_pages:
+            self._warming = self._tasks.create_task(later())
 
     def _news(self, run: str, number: int) -> dict[str, Any]:
         """A relay that has just begun has purged all its pages. It needs only what is still to be repeated."""
@@ -132,33 +152,40 @@ class Relay:
             purges = self._log.since(time.monotonic() - REPEAT_SECONDS[-1])
         return {"run": self._run, "number": self._log.last, "purges": purges}
 
+    async def _news_for_edge(self, name: str, run: str, number: int) -> dict[str, Any]:
+        """Wait for a purge, and tell of it when this node has done it."""
+        self._edges.hear(name)
+        if (run, number) == (self._run, self._log.last):
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self._logged.wait(), edges.WAIT_SECONDS)
+        news = self._news(run, number)
+        await self._purge_here()
+        return {**news, "instances": _serving()}
+
     async def _follow(self, peer: Peer) -> None:
         while True:
             with contextlib.suppress(*wire.FAILURES):
-                await self._pull(peer)
+                asked = time.monotonic()
+                said = await wire.ask(peer.member.address, RELAY_PORT.default, "PULL", peer.question)
+                purges, lost = self._following.read(peer, json.loads(said), asked)
+                if lost:
+                    self._varnish.owe([keys.ALL])
+                for purge in purges:
+                    self._take(purge)
             await asyncio.sleep(PULL_SECONDS)
-
-    async def _pull(self, peer: Peer) -> None:
-        asked = time.monotonic()
-        headers = {"Run": peer.run, "Number": str(peer.number)}
-        said = json.loads(await wire.ask(peer.member.address, RELAY_PORT.default, "PULL", headers))
-        if not self._permit_seconds() and any(other.run for other in self._peers):
-            for other in self._peers:
-                other.cut_off = True
-        if said["purges"] is None or (peer.cut_off and said["run"] != peer.run):
-            logger.warning("%s no longer knows all that was missed here: all pages are purged", peer.member.name)
-            self._varnish.owe([keys.ALL])
-        for name, text, hops in said["purges"] or ():
-            self._take(Purge(name, _checked(text), hops + 1))
-        peer.run, peer.number, peer.heard, peer.cut_off = said["run"], said["number"], asked, False
 
     def _state(self) -> dict[str, Any]:
         return {
-            "current": self._permit_seconds() > 0,
-            "unheard": [peer.member.name for peer in self._peers if not peer.is_there],
+            **self._following.state(),
             "purges": self._log.last,
             "release_purges": all(INSTANCE_HEADER.default in one.nginx for one in _together(instance.current())),
+            "edges": self._edges.following,
+            "cdn_failure": self._cdn.failure if self._cdn else "",
         }
+
+
+def _serving() -> list[str]:
+    return [one.name for one in _together(instance.current())]
 
 
 @functools.lru_cache(maxsize=1)
@@ -173,10 +200,3 @@ async def _push(peer: Peer, purge: Purge) -> bool:
         return bool(json.loads(said)["done"])
     except wire.FAILURES:
         return False
-
-
-def _checked(text: str) -> str:
-    """Keys that Varnish takes: one that it refuses would be owed for ever."""
-    if not all(map(keys.KEY.fullmatch, text.split())):
-        raise ValueError("a key takes up to 4096 visible characters of ASCII, and no comma")
-    return " ".join(text.split())

@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Varnish or a relay that does not run, or does not answer."""
+"""A Varnish or a relay that does not run, or does not answer. An edge and a CDN need a human."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair, Up
-from trivet.node.common.symptom import Symptom, View, hung, stopped
+from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View, hung, stopped
 from trivet.node.contracts.cache import BACKEND, ENABLED, RELAY_UNIT, VARNISH_UNIT
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.cache.facts import CacheFacts
+from trivet.node.services.cache.facts import CacheFacts, edges_away
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
@@ -21,6 +21,17 @@ def symptoms(view: View) -> Iterator[Symptom]:
     for unit, error in ((VARNISH_UNIT, cache.error), (RELAY_UNIT, cache.relay.error)):
         # Nothing is lost with either: the web servers stand in.
         yield from hung(view, "cache", (unit,), error, lambda _facts: True)
+    for subject, reason, cluster_wide in (("cdn", cache.cdn_failure, False), ("edges", edges_away([cache]), True)):
+        if reason:
+            yield Symptom(
+                service="cache",
+                subject=subject,
+                problem="not purged",
+                reason=reason,
+                looks=DISTURBED_LOOKS,
+                cluster_wide=cluster_wide,
+                next_command=f"trivet status {view.config.label}",
+            )
 
 
 def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:

@@ -30,6 +30,8 @@ def _of_node(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]
     for unit, said in ((VARNISH_UNIT, cache), (RELAY_UNIT, cache.relay)):
         if silent := cluster.silent(SERVICE, node, said, unit, facts.host.units.get(unit, "unknown")):
             yield silent
+    if cache.cdn_failure:
+        yield Finding(SERVICE, node, State.HEALTHY, cache.cdn_failure, cluster.logs(node, RELAY_UNIT))
     if not cache.current:
         reason = f"keeps no page, since it hears no purges from {listed(cache.unheard)}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.logs(node, RELAY_UNIT))

@@ -20,12 +20,14 @@ Replies = Callable[[str, Mapping[str, str]], Awaitable[Mapping[str, Any]]]
 """Takes a method and headers by their names in lower case."""
 
 
-async def ask(address: str, port: int, method: str, headers: Mapping[str, str]) -> bytes:
+async def ask(
+    address: str, port: int, method: str, headers: Mapping[str, str], *, target: str = "/", seconds: float = SECONDS
+) -> bytes:
     """The body of an answer with status 200. Raises one of :data:`FAILURES`."""
-    async with asyncio.timeout(SECONDS):
+    async with asyncio.timeout(seconds):
         reader, writer = await asyncio.open_connection(address, port)
         with contextlib.closing(writer):
-            writer.write(message(method, "/", {"Host": address, **headers}))
+            writer.write(message(method, target, {"Host": address, **headers}))
             received = bytearray()
             while len(received) <= 2 * LARGEST_ANSWER and (chunk := await reader.read(LARGEST_ANSWER)):
                 received += chunk

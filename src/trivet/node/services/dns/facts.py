@@ -40,7 +40,7 @@ class DnsFacts(ServiceFacts):
     @property
     def loss(self) -> str:
         """The dead addresses in words; empty without any."""
-        if self.dead and set(self.dead) == set(self.answers):
+        if set(self.dead) & set(self.answers):
             return "no address answers, so the names have all of them"
         return f"left out of the names, since nothing answers there: {', '.join(self.dead)}" if self.dead else ""
 

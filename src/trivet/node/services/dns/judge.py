@@ -26,12 +26,16 @@ class Judge:
     Args:
         members: the service nodes, in the order in which they are preferred as the writer.
         moving: the gateway addresses.
-        fixed: all others.
+        fixed: those of other machines that stand for the whole shop.
+        edges: those of edges. They are left out even when all of them are dead.
     """
 
-    def __init__(self, name: str, members: Sequence[str], moving: Sequence[str], fixed: Sequence[str]) -> None:
+    def __init__(
+        self, name: str, members: Sequence[str], moving: Sequence[str], fixed: Sequence[str], edges: Sequence[str] = ()
+    ) -> None:
+        self._general, self._edges = (*moving, *fixed), tuple(edges)
         self._name, self._members, self._moving = name, tuple(members), tuple(moving)
-        self._seen = dict.fromkeys((*moving, *fixed), NEVER)
+        self._seen = dict.fromkeys((*moving, *fixed, *edges), NEVER)
         self._heard: dict[str, tuple[float, str]] = {}
         self._dead: set[str] = set()
         self._back_since: dict[str, float] = {}
@@ -96,4 +100,5 @@ class Judge:
                 self._back_since.pop(address, None)
             elif address in self._dead and seen - self._back_since.setdefault(address, seen) >= BACK_SECONDS:
                 self._dead.remove(address)
-        self._answers = tuple(address for address in self._seen if address not in self._dead) or tuple(self._seen)
+        general = tuple(address for address in self._general if address not in self._dead) or self._general
+        self._answers = (*general, *(address for address in self._edges if address not in self._dead))

@@ -7,8 +7,10 @@ import socket
 import ssl
 import struct
 
+from trivet.node.contracts.cache import CHECK_PAGE
 from trivet.node.contracts.gateway import HAPROXY_SOCKET, HTTP_PORT, HTTPS_PORT
 from trivet.node.health.external import Deadline, NoAnswer, tcp_connection, unix_dialogue
+from trivet.node.health.http import OK, exchange
 
 _MESSAGE = struct.Struct("=IHHII")
 """``struct nlmsghdr``: length, type, flags, sequence, port."""
@@ -80,3 +82,15 @@ def shakes_hands(address: str, name: str, deadline: Deadline) -> bool:
     except (NoAnswer, OSError):
         return False
     return True
+
+
+def edge_serves(address: str, name: str, deadline: Deadline) -> bool:
+    """Whether an edge answers, and says that it reaches the nodes."""
+    try:
+        with (
+            tcp_connection(address, HTTPS_PORT.default, deadline) as connection,
+            _UNVERIFIED.wrap_socket(connection, server_hostname=name) as secure,
+        ):
+            return exchange(secure, "GET", f"/{CHECK_PAGE.default}", {"Host": name}).status == OK
+    except (NoAnswer, OSError, ValueError):
+        return False

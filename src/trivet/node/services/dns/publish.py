@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
@@ -70,14 +71,18 @@ def publish(settings: Settings, answers: Sequence[str]) -> None:
     """
     given = {name: str(value) for name, value in settings.command_environment.items()}
     secrets = [settings.key_secret, *given.values()]
+    general, of_edges = settings.divided(answers)
     if settings.publisher == GDNSD:
         # A reload of the zone takes milliseconds and loses no query. gdnsd's plugin extfile takes over two seconds.
-        replace_file(ADDRESSES_FILE.default, "".join(f"@ A {address}\n" for address in answers), 0o644, sync=False)
+        for end, addresses in (("", general), *((f".{name}", found) for name, found in of_edges.items())):
+            records = "".join(f"@ A {address}\n" for address in addresses)
+            replace_file(Path(f"{ADDRESSES_FILE.default}{end}"), records, 0o644, sync=False)
         failure = _run(["gdnsdctl", "-i", "reload-zones"], "", {}, UPDATE_SECONDS, [])
         failure = failure and f"gdnsdctl: {failure}"
     elif settings.publisher == RFC2136:
         # By TCP: a server that is away is noticed at once. The key is in no file and no argument.
-        failure = _run(["nsupdate", "-v"], _update(settings, answers), {}, UPDATE_SECONDS, secrets)
+        update = _update(settings, {**dict.fromkeys(settings.names, general), **of_edges})
+        failure = _run(["nsupdate", "-v"], update, {}, UPDATE_SECONDS, secrets)
         hint = "".join(f"; {words}" for code, words in HINTS.items() if code in failure)
         failure = failure and f"nsupdate to {settings.server}: {failure}{hint}"
     else:
@@ -85,8 +90,9 @@ def publish(settings: Settings, answers: Sequence[str]) -> None:
             "zone": settings.zone,
             "names": settings.names,
             "ttl_seconds": settings.ttl_seconds,
-            "addresses": list(answers),
+            "addresses": general,
             "left_out": [address for address in settings.addresses if address not in answers],
+            **({"edge_names": of_edges} if of_edges else {}),
         }
         failure = _run(["/bin/sh", "-ec", settings.command], f"{json.dumps(wanted)}\n", given, COMMAND_SECONDS, secrets)
         failure = failure and f"dns_command: {failure}"
@@ -94,14 +100,14 @@ def publish(settings: Settings, answers: Sequence[str]) -> None:
         raise AgentError(failure)
 
 
-def _update(settings: Settings, answers: Sequence[str]) -> str:
+def _update(settings: Settings, by_name: Mapping[str, Sequence[str]]) -> str:
     """One message, which a server applies whole or not at all: a name is never without an address."""
     lines = [
         f"server {settings.server} {settings.server_port}",
         f"key {settings.key_algorithm}:{settings.key_name} {settings.key_secret}",
         f"zone {settings.zone}.",
     ]
-    for name in settings.names:
+    for name, answers in by_name.items():
         # Beside a CNAME a server drops the addresses, and calls that a success (RFC 2136, 3.4.2.2).
         lines += [f"prereq nxrrset {name}. CNAME", f"update delete {name}. A"]
         lines += [f"update add {name}. {settings.ttl_seconds} A {address}" for address in answers]

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from trivet.node.common.errors import AgentError
@@ -19,6 +20,7 @@ class Settings:
         publisher: empty in a lab, which must not write to the zone of the shop that it is like.
         moving: gateway addresses. Every node has them on ``lo``, so only the holder can tell whether one answers.
         fixed: addresses of other machines, which every node asks: a balancer's, and any further ones.
+        edges: by a name of their own, the addresses of edges. No other name has them.
         secret: signs the reports of the watchers.
     """
 
@@ -29,6 +31,7 @@ class Settings:
     moving: list[str]
     fixed: list[str]
     secret: str = field(repr=False)
+    edges: dict[str, list[str]] = field(default_factory=dict)
     server: str = ""
     server_port: int = 53
     key_name: str = ""
@@ -47,5 +50,16 @@ class Settings:
 
     @property
     def addresses(self) -> tuple[str, ...]:
-        """All that may be in an answer."""
+        """All that any name may have."""
         return (*self.moving, *self.fixed)
+
+    @property
+    def edge_addresses(self) -> tuple[str, ...]:
+        """Each once."""
+        return tuple(dict.fromkeys(address for addresses in self.edges.values() for address in addresses))
+
+    def divided(self, answers: Sequence[str]) -> tuple[list[str], dict[str, list[str]]]:
+        """The addresses of ``names``, and those of each name of edges. One whose edges are all dead has the former."""
+        general = [address for address in answers if address in self.addresses]
+        living = {name: [one for one in addresses if one in answers] for name, addresses in self.edges.items()}
+        return general, {name: addresses or general for name, addresses in living.items()}

@@ -38,7 +38,7 @@ class Watcher:
     def __init__(self, config: NodeConfig, settings: Settings) -> None:
         self._config, self._settings = config, settings
         members = [member.name for member in sorted(config.members, key=lambda member: member.node_id)]
-        self._judge = Judge(config.name, members, settings.moving, settings.fixed)
+        self._judge = Judge(config.name, members, settings.moving, settings.fixed, settings.edge_addresses)
         self._lock = threading.Lock()
         self._decided = DnsFacts()
         self._pace = publish.Pace()
@@ -72,6 +72,8 @@ class Watcher:
                     _repeat(partial(self._ask, member), LOOK_SECONDS)
             for address in settings.fixed:
                 _repeat(partial(self._look_at, address), HANDSHAKE_SECONDS)
+            for address in settings.edge_addresses:
+                _repeat(partial(self._look_at_edge, address), HANDSHAKE_SECONDS)
             _repeat(self._decide, LOOK_SECONDS)
             if settings.publisher:
                 _repeat(self._write, WRITE_SECONDS)
@@ -100,6 +102,11 @@ class Watcher:
         if len(self._settings.addresses) == 1 or probes.shakes_hands(
             address, self._config.domain.removeprefix("*."), Deadline(2 * PATIENCE_SECONDS)
         ):
+            with self._lock:
+                self._judge.saw(address, time.monotonic())
+
+    def _look_at_edge(self, address: str) -> None:
+        if probes.edge_serves(address, self._config.domain.removeprefix("*."), Deadline(2 * PATIENCE_SECONDS)):
             with self._lock:
                 self._judge.saw(address, time.monotonic())
 

@@ -1,0 +1,48 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Write the agent and the certificate of the link
+  trivet.commerce.files:
+    directories:
+      - {path: /usr/local/lib/trivet}
+      - {path: /etc/trivet}
+      - {path: /etc/systemd/system/haproxy.service.d}
+      - {path: "{{ __edge_contract.haproxy_certificate_file | dirname }}", mode: "0700"}
+    files:
+      - content_base64: "{{ lookup('trivet.commerce.agent_zipapp') }}"
+        dest: "{{ __edge_contract.agent_archive }}"
+        validate: python3 -I -S %s --help
+      - {src: ../../agent/templates/trivet-agent.j2, dest: "{{ __edge_contract.agent_program }}", mode: "0755"}
+      - {src: node.json.j2, dest: "{{ __edge_contract.node_file }}", mode: "0600"}
+      - {content: "{{ __edge_link }}", dest: "{{ __edge_contract.edge_link_file }}", mode: "0600"}
+      # HAProxy needs one to start with. start.yml fetches the shop's.
+      - {content: "{{ __edge_link }}", dest: "{{ __edge_contract.haproxy_certificate_file }}", mode: "0600", force: false}
+    pending:
+      - {reload: trivet-agent-modules, path: '/agent\.pyz$'}
+      - {reload: trivet-purge, path: '/node\.json$'}
+      - {reload: haproxy, path: ^/etc/haproxy/}
+  no_log: true
+
+- name: Write the configuration of HAProxy, and the timer of its certificate
+  trivet.commerce.files:
+    files:
+      - {src: haproxy.cfg.j2, dest: /etc/haproxy/haproxy.cfg, validate: haproxy -c -f %s}
+      - {src: haproxy.conf.j2, dest: /etc/systemd/system/haproxy.service.d/trivet.conf}
+      - {src: trivet-edge-certificate.service.j2, dest: /etc/systemd/system/trivet-edge-certificate.service}
+      - {src: trivet-edge-certificate.timer.j2, dest: /etc/systemd/system/trivet-edge-certificate.timer}
+    pending:
+      - {reload: systemd, path: ^/etc/systemd/}
+      - {reload: haproxy, path: ^/etc/haproxy/}
+
+- name: Make effective what waits
+  trivet.commerce.reload:
+    services:
+      - {name: trivet-agent-modules, script: trivet-agent compile}
+      - {name: systemd, script: systemctl daemon-reload}
+      - {name: haproxy, new_process: true}
+
+- name: Configure its Varnish and its relay
+  ansible.builtin.include_role:
+    name: trivet.commerce.cache
+    tasks_from: configure
+  vars:
+    cache_memory_mib: "{{ edge_memory_mib }}"

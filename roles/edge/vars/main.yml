@@ -1,0 +1,23 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+__edge_contract: "{{ lookup('trivet.commerce.contract') }}"
+__edge_link: "{{ trivet_secrets.edge_secret | trivet.commerce.edge_link }}"
+# What role haproxy says of the nodes, whether the inventory sets it or not.
+__edge_haproxy: "{{ lookup('ansible.builtin.file', role_path ~ '/../haproxy/defaults/main.yml') | from_yaml }}"
+__edge_bypass_paths: "{{ haproxy_cache_bypass_paths | default(__edge_haproxy.haproxy_cache_bypass_paths) | reject('in', edge_file_paths) | list }}"
+__edge_seconds: "{{ haproxy_request_timeout_seconds | default(__edge_haproxy.haproxy_request_timeout_seconds) | int }}"
+__edge_maxconn: "{{ 2000 * ansible_facts['processor_nproc'] }}"
+
+__edge_path_pattern: '/[A-Za-z0-9_./%~-]*\Z'
+__edge_checks:
+  - passes: "{{ lookup('trivet.commerce.contract', 'edge_enabled') and lookup('trivet.commerce.contract', 'cache_enabled') }}"
+    message: set edge_enabled and cache_enabled to true, in group_vars/all/
+  - passes: >-
+      {{ edge_origin_addresses is not string and edge_origin_addresses | length > 0
+         and edge_origin_addresses | trivet.commerce.no_networks == [] and edge_origin_addresses | select('search', '[/:]') | list == [] }}
+    message: edge_origin_addresses takes a list of IPv4 addresses
+  - passes: "{{ edge_file_paths is not string and edge_file_paths | reject('match', __edge_path_pattern) | list == [] and edge_file_seconds | int > 0 }}"
+    message: edge_file_paths takes a list of paths such as /files/, of letters, digits and _ . / % ~ -, and edge_file_seconds a number above 0
+  - passes: "{{ not edge_names or lookup('trivet.commerce.contract', 'dns_enabled') }}"
+    message: edge_names needs dns_enabled (docs/how-to/dns.md)
+__edge_complaints: "{{ __edge_checks | rejectattr('passes') | map(attribute='message') | list }}"

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What role ``cache`` tells the relay."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass, field
+
+from trivet.node.contracts.cache import SETTINGS_FILE
+from trivet.node.health import formats
+
+
+@dataclass(frozen=True, kw_only=True)
+class Settings:
+    """The same on all nodes.
+
+    Attributes:
+        cdn: whose API takes the purges; empty for none.
+    """
+
+    warm_pages: int = 0
+    cdn: str = ""
+    cdn_api: str = ""
+    cdn_id: str = ""
+    cdn_token: str = field(default="", repr=False)
+
+    @classmethod
+    def load(cls) -> Settings:
+        """The defaults where the role has not run since the agent came."""
+        try:
+            data = formats.NODE_SETTINGS.checked(json.loads(SETTINGS_FILE.default.read_text(encoding="utf-8")))
+        except FileNotFoundError:
+            return cls()
+        return cls(**formats.known_keys(cls, data))

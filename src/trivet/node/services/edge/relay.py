@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The relay of an edge: follows the purges of the nodes, by way of its own HAProxy.
+
+Each node tells of a purge when it has done it, and the edge purges each time. So its last purge comes after theirs.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import statistics
+import time
+from collections.abc import Mapping
+from typing import Any
+
+from trivet.node.contracts.cache import ORIGIN_PORT, RELAY_PORT
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.cache import edges, keys, wire
+from trivet.node.services.cache.following import Following, Peer
+from trivet.node.services.cache.relay import BEHIND_SECONDS, PULL_SECONDS, RENEW_SECONDS, repeat
+from trivet.node.services.cache.varnish import Varnish
+
+ANSWER_SECONDS = edges.WAIT_SECONDS + 3.0
+"""A new connection around the world takes a second."""
+
+
+async def ask_node(name: str, method: str, headers: Mapping[str, str]) -> Any:
+    """What a node's relay says. Raises one of ``wire.FAILURES``."""
+    sent = {**headers, "X-Trivet-Relay": name}
+    return json.loads(await wire.ask("127.0.0.1", ORIGIN_PORT.default, method, sent, seconds=ANSWER_SECONDS))
+
+
+class EdgeRelay:
+    """One edge's."""
+
+    def __init__(self, config: NodeConfig) -> None:
+        self._config = config
+        self._varnish = Varnish()
+        self._following = Following(config.members, edges.PERMIT_SECONDS, is_node=False)
+        self._instances: dict[str, tuple[str, ...]] = {}
+        self._purges = 0
+        self._tasks = asyncio.TaskGroup()
+
+    async def serve(self) -> None:
+        """Run until a part fails; systemd starts the relay again."""
+        async with self._tasks, await wire.listen(self._config.address, RELAY_PORT.default, self._reply):
+            for peer in self._following.peers:
+                self._tasks.create_task(self._follow(peer))
+            serving: tuple[str, ...] = ()
+            while True:
+                # What most nodes serve. While none is heard, the pages that it has stay in use.
+                heard = [peer.member.name for peer in self._following.peers if self._following.is_there(peer)]
+                serving = statistics.mode([self._instances[name] for name in heard] or [serving])
+                await self._varnish.permit(time.time() + self._following.permit_seconds(), serving)
+                await asyncio.sleep(RENEW_SECONDS)
+
+    async def _reply(self, _method: str, _headers: Mapping[str, str]) -> Mapping[str, Any]:
+        return {**self._following.state(), "purges": self._purges}
+
+    async def _follow(self, peer: Peer) -> None:
+        while True:
+            with contextlib.suppress(*wire.FAILURES):
+                await self._pull(peer)
+                continue
+            await asyncio.sleep(PULL_SECONDS)
+
+    async def _pull(self, peer: Peer) -> None:
+        asked = time.monotonic()
+        said = await ask_node(peer.member.name, "FOLLOW", {**peer.question, "Edge": self._config.name})
+        self._instances[peer.member.name] = tuple(said["instances"])
+        purges, lost = self._following.read(peer, said, asked)
+        self._purges += sum(purge.hops == 1 for purge in purges)
+        if purged := keys.ALL if lost else " ".join(purge.keys for purge in purges):
+            self._purge(purged.split())
+            repeat(purged, self._purge, BEHIND_SECONDS)
+
+    def _purge(self, purged: list[str]) -> None:
+        self._varnish.owe(purged)
+        if self._varnish.answers:
+            self._tasks.create_task(self._varnish.purge())

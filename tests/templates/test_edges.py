@@ -1,0 +1,240 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What edges and a CDN keep, and for whom; and the warming. tests/edge has their failures."""
+
+from __future__ import annotations
+
+import json
+import socket
+import ssl
+import threading
+from collections.abc import Iterator
+from email.message import Message
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from socketserver import TCPServer
+
+import pytest
+
+from tests.templates.caches import EDGES, PUBLIC, WITH_EDGES, caches, follows, kept, purge, tagged, varnish
+from tests.templates.conftest import Environment
+from tests.templates.edge import CLIENT, DOMAIN, OTHER_CLIENT, UNVERIFIED, Node, Page, Shop, ask, until
+from trivet.node.contracts.cache import RELAY_PORT, RELAY_UNIT
+from trivet.node.contracts.edge import LINK_NAME
+from trivet.node.services.cache.keys import ALL, of_path
+
+shop = Shop()
+TOKEN, API_PORT = "token-0123456789", 8099
+CDN = {
+    "haproxy_cdn_networks": [OTHER_CLIENT],
+    "cache_cdn": "fastly",
+    "cache_cdn_id": "Shop1",
+    "cache_cdn_token": TOKEN,
+    "cache_cdn_api": f"http://{CLIENT}:{API_PORT}",
+}
+
+
+class Api(HTTPServer):
+    """Takes purges as both CDNs document it."""
+
+    server_bind = TCPServer.server_bind
+
+    def __init__(self) -> None:
+        api, self.status = self, 200
+        self.calls: list[tuple[str, str, dict[str, list[str]]]] = []
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                body, status = json.loads(self.rfile.read(int(self.headers["Content-Length"]))), api.status
+                if status == 200:
+                    api.calls.append((self.path, self.headers["Fastly-Key"] or self.headers["Authorization"], body))
+                self.send_response_only(status)
+                self.end_headers()
+                self.wfile.write(f"you sent {TOKEN}".encode())
+
+        super().__init__((CLIENT, API_PORT), Handler)
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    @property
+    def keys(self) -> list[str]:
+        return [key for _, _, body in self.calls for keys in body.values() for key in keys]
+
+
+@pytest.fixture(scope="module")
+def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
+    one = {**WITH_EDGES, "edges": {"edge-1": EDGES["edge-1"]}}
+    with caches(tmp_path_factory.mktemp("edges"), shop, **one, **CDN) as found:
+        follows(found[3:], shop)
+        yield found
+
+
+@pytest.fixture(scope="module")
+def api(machines: list[Node]) -> Iterator[Api]:
+    with Api() as server:
+        until(lambda: server.keys.count(ALL) >= 3 and not any(map(failure, machines[:3])))
+        yield server
+        server.shutdown()
+
+
+@pytest.fixture
+def nodes(machines: list[Node]) -> list[Node]:
+    return machines[:3]
+
+
+@pytest.fixture
+def edge(machines: list[Node]) -> Node:
+    return machines[3]
+
+
+def failure(node: Node) -> str:
+    return str(json.loads(ask(HTTPConnection(node.address, RELAY_PORT.default), "GET", "/", {}).text)["cdn_failure"])
+
+
+def at_edge(edge: Node, target: str, headers: dict[str, str] | None = None) -> None:
+    until(lambda: edge.get(target, headers).found == "HIT")
+
+
+def test_an_edge_keeps_what_the_nodes_keep_and_purges_a_part_alone(nodes: list[Node], edge: Node) -> None:
+    many = ",".join(f"cat_p_{number}" for number in range(5000))
+    shop.pages["/whole"] = lambda _: tagged(f'[<esi:include src="http://{DOMAIN}/menu" />]', many)
+    shop.pages["/menu"] = lambda _: tagged("old", "menu")
+    assert nodes[0].get("/whole").text == "[old]"
+    at_edge(edge, "/whole")
+    answer = edge.get("/whole")
+    assert (answer.text, shop.made("/whole")) == ("[old]", 1) and "no-store" in answer.headers["Cache-Control"]
+    assert [name for name in answer.headers if name.startswith(("x-trivet", "xkey", "x-magento-tags", "set-"))] == []
+    shop.pages["/whole"] = shop.pages["/menu"] = lambda _: tagged("new", "menu")
+    purge(nodes[1], "menu")
+    until(lambda: edge.get("/whole").text == "[new]")
+    purge(nodes[2], "cat_p_4999")
+    until(lambda: edge.get("/whole").text == "new")
+
+
+@pytest.mark.parametrize("method", ["GET", "POST"])
+@pytest.mark.parametrize("tls", [False, True])
+def test_the_application_knows_the_customer_of_an_edge(edge: Node, method: str, tls: bool) -> None:
+    names = ("X-Trivet-For", "X-Trivet-Relay", "X-Trivet-Client", "X-Forwarded-For", "X-Forwarded-Proto")
+    made_up = {**dict.fromkeys(names, "own"), "Connection": "X-Forwarded-Proto, X-Forwarded-For"}
+    seen = json.loads(edge.get("/echo", made_up, method=method, tls=tls).text)
+    assert (seen["x-forwarded-for"], seen["x-forwarded-proto"]) == (CLIENT, "https" if tls else "http")
+    assert "own" not in seen.values()
+
+
+def test_nobody_gets_the_page_of_another_from_an_edge(edge: Node) -> None:
+    def by_session(headers: Message) -> Page:
+        if "session=dealer" in headers.get("Cookie", ""):
+            return tagged("dealer", "a", ("Set-Cookie", "X-Magento-Vary=d1; path=/"))
+        return tagged("guest", "a")
+
+    shop.pages["/prices"] = by_session
+    dealer = {"Cookie": "session=dealer; X-Magento-Vary=d1"}
+    for number, cookie in enumerate(["session=dealer", "session=dealer; X-Magento-Vary=", "X-Magento-Vary=d1"]):
+        target = f"/prices?{number}"
+        assert edge.get(target, {"Cookie": cookie}).found == "UNCACHEABLE"
+        at_edge(edge, target)
+        at_edge(edge, target, dealer)
+        assert (edge.get(target).text, edge.get(target, dealer).text) == ("guest", "dealer")
+    for path in ("/customer/account", "/rest/V1/me", "/silent"):
+        shop.pages[path] = lambda _, path=path: Page("", [] if path == "/silent" else [PUBLIC])
+        assert {edge.get(path).status for _ in range(3)} == {200} and shop.made(path) == 3
+
+
+def test_an_edge_keeps_files_that_are_for_all(nodes: list[Node], edge: Node) -> None:
+    year = ("Cache-Control", "max-age=31536000")
+    shop.pages["/static/a.css"] = lambda _: Page("old", [year])
+    at_edge(edge, "/static/a.css")
+    assert edge.get("/static/a.css").headers["Cache-Control"] == year[1]
+    assert edge.agent("cache", "look", f"http://{DOMAIN}/static/a.css")["left_seconds"] <= 3600
+    shop.pages["/static/a.css"] = lambda _: Page("new", [year])
+    nodes[0].agent("cache", "purge", of_path(DOMAIN, "/static/a.css"))
+    until(lambda: edge.get("/static/a.css").text == "new")
+    refused = ([], [year, ("Set-Cookie", "a=b")], [("Cache-Control", "private, max-age=9")], [year, ("Vary", "Cookie")])
+    for number, headers in enumerate(refused):
+        shop.pages[f"/media/{number}"] = lambda _, headers=headers: Page("", headers)
+        assert {edge.get(f"/media/{number}").found for _ in range(2)} == {"UNCACHEABLE"}
+
+
+def test_an_edge_alone_gets_the_certificate_and_the_tags(nodes: list[Node], edge: Node) -> None:
+    assert edge.agent("edge", "certificate") == {"changed": True}
+    assert ssl.get_server_certificate((edge.address, 443)) in {
+        ssl.get_server_certificate((node.address, 443)) for node in nodes
+    }
+    relay = HTTPConnection(nodes[0].address, RELAY_PORT.default)
+    assert ask(relay, "CERTIFICATE", "/", {"Proof": "é"}).status == 400
+    shop.pages["/tags"] = lambda _: tagged("page", "tag")
+    for machine in (nodes[0], edge):
+        answer = machine.get("/tags", {"X-Trivet-For": "edge", "X-Trivet-Relay": nodes[0].name}, tls=True)
+        assert answer.text == "page" and "xkey" not in answer.headers
+    plain = socket.create_connection((nodes[0].address, 443), timeout=30)
+    with pytest.raises(OSError), UNVERIFIED.wrap_socket(plain, server_hostname=LINK_NAME.default) as without_key:
+        without_key.sendall(b"GET /tags HTTP/1.0\r\n\r\n")
+        without_key.recv(1)
+
+
+def test_a_cdn_is_offered_the_pages_of_guests_alone(nodes: list[Node]) -> None:
+    def offered(target: str, headers: dict[str, str] | None = None, source: str = OTHER_CLIENT) -> Message:
+        kept(nodes, target, headers)
+        return nodes[0].get(target, headers, source=source).headers
+
+    shop.pages["/offer"] = lambda _: tagged("", "one,two")
+    said = offered("/offer")
+    assert said["Surrogate-Key"] == f"{ALL} {of_path(DOMAIN, '/offer')} one two" and "Age" not in said
+    assert (said["Surrogate-Control"], said["Cache-Control"]) == ("max-age=300", "max-age=0, must-revalidate")
+    shop.pages["/many"] = lambda _: tagged("", ",".join(map(str, range(999))))
+    shop.pages["/untagged"] = lambda _: tagged("", "")
+    shop.pages["/dealer"] = lambda _: tagged("", "a", ("Set-Cookie", "X-Magento-Vary=d1"))
+    for said in (
+        offered("/offer", source=CLIENT),
+        offered("/offer", {"Store": "de"}),
+        offered("/dealer", {"Cookie": "X-Magento-Vary=d1"}),
+        offered("/many"),
+        offered("/untagged"),
+    ):
+        assert "Surrogate-Control" not in said and "no-store" in said["Cache-Control"]
+
+
+def test_a_purge_reaches_the_cdn_again_and_after_a_refusal(nodes: list[Node], api: Api) -> None:
+    api.status = 429
+    purge(nodes[0], *(f"t{number}" for number in range(300)))
+    until(lambda: "429" in failure(nodes[0]))
+    assert TOKEN not in failure(nodes[0])
+    api.status = 200
+    until(lambda: api.keys.count("t0") > 1 and not failure(nodes[0]))
+    assert {f"t{number}" for number in range(300)} <= set(api.keys)
+    assert {(path, token) for path, token, _ in api.calls} == {("/service/Shop1/purge", TOKEN)}
+    assert max(len(body["surrogate_keys"]) for _, _, body in api.calls) == 256
+
+
+def test_cloudflare_has_words_of_its_own(nodes: list[Node], api: Api) -> None:
+    node = nodes[1]
+    node.configure("cache", **{**CDN, "cache_cdn": "cloudflare"})
+    node.run("/usr/local/lib/trivet/cache-load-rules").check_returncode()
+    node.kill(RELAY_UNIT)
+    node.start(RELAY_UNIT)
+    until(lambda: ("/zones/Shop1/purge_cache", f"Bearer {TOKEN}", {"tags": [ALL]}) in api.calls)
+    shop.pages["/offer"] = lambda _: tagged("", "one,two")
+    kept([node], "/offer")
+    said = varnish(node, "/offer", {"X-Trivet-For": "cdn"}).headers
+    assert said["Cache-Tag"] == f"{ALL},{of_path(DOMAIN, '/offer')},one,two"
+    assert said["Cloudflare-CDN-Cache-Control"] == "max-age=300"
+
+
+def test_a_lab_purges_no_cdn(production: Environment) -> None:
+    given = {**CDN, "cache_cdn_api": ""}
+    assert production.value("cache", "production-1", "__cache_relay_settings.cdn", **given) == "fastly"
+    assert production.value("cache", "production-1", "__cache_relay_settings.cdn", **given, trivet_lab="lab") == ""
+
+
+def test_what_guests_want_is_made_again_after_a_purge_of_all(nodes: list[Node]) -> None:
+    wanted = '/wanted?q=%22a"&b=\\n'
+    for path in ("/wanted", "/crawled", "/of-dealers"):
+        cookie = [("Set-Cookie", "X-Magento-Vary=d1")] * (path == "/of-dealers")
+        shop.pages[path] = lambda _, cookie=cookie: tagged("", "a", *cookie)
+    for _ in range(3):
+        kept(nodes[:1], wanted)
+        kept(nodes[:1], "/of-dealers", {"Cookie": "X-Magento-Vary=d1"})
+    varnish(nodes[0], "/crawled")
+    before = {path: shop.made(path) for path in (wanted, "/crawled", "/of-dealers")}
+    purge(nodes[2], pattern=".*")
+    until(lambda: shop.made(wanted) > before[wanted], 60)
+    until(lambda: (nodes[0].agent("cache", "look", f"http://{DOMAIN}{wanted}")["left_seconds"] or 0) > 0, 30)
+    assert {path: shop.made(path) for path in before} == {**before, wanted: before[wanted] + 1}
