@@ -6,6 +6,11 @@
   hosts: trivet_edge
   become: true
   gather_facts: false
+  pre_tasks:
+    - name: Look at what the edge has
+      trivet.commerce.node_facts:
+        packages: true
+      tags: edge
   tasks:
     - name: Bring proxy and cache to what the inventory says
       ansible.builtin.import_role:

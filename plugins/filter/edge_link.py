@@ -14,7 +14,8 @@ short_description: The certificate of the link between nodes and edges
 version_added: 0.2.0
 author: Trivet
 description:
-  - Both ends show it, and trust no other. It follows from the secret of the environment, byte for byte, and does not end.
+  - Both ends show it, and trust no other.
+  - It follows from the secret of the environment, byte for byte, and does not end.
 options:
   _input:
     description: C(trivet_secrets.edge_secret).

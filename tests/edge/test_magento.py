@@ -2,7 +2,8 @@
 """A real Magento behind the page cache.
 
 TRIVET_EDGE_LAB names a three-node lab with ``cache_enabled``, whose Magento has Luma and a simple product. The tests
-add customers and change that product. TRIVET_EDGE_SECONDS says how long customers try to see one another's pages.
+add customers and change that product. They ask its edges too.
+TRIVET_EDGE_SECONDS says how long customers try to see one another's pages.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ import re
 import time
 import uuid
 from collections import Counter
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPSConnection
@@ -44,6 +46,8 @@ class Magento:
 
     def __init__(self) -> None:
         self.environment = load_environment(LAB)
+        self.addresses = [*self.environment.gateways, *(edge.address for edge in self.environment.edges)]
+        self.each = range(len(self.addresses))
         wanted = json.dumps({"customers": CUSTOMERS, "prices": PRICES, "password": PASSWORD})
         product = json.loads(self.php("prepare", wanted).splitlines()[-1])
         self.path, self.tag = product["path"], f"cat_p_{product['id']}"
@@ -57,7 +61,7 @@ class Magento:
         cookies = {} if cookies is None else cookies
         headers = {"Host": self.environment.domain, "Cookie": "; ".join(map("=".join, cookies.items()))}
         headers |= {"Content-Type": "application/x-www-form-urlencoded"} if form else {}
-        address = self.environment.gateways[gateway % 3]
+        address = self.addresses[gateway % len(self.addresses)]
         with closing(HTTPSConnection(address, context=UNVERIFIED, timeout=120)) as connection:
             connection.request("POST" if form else "GET", target, form or None, headers)
             answer = connection.getresponse()
@@ -68,14 +72,14 @@ class Magento:
             return Answer(answer.status, answer.headers, answer.read().decode())
 
     def keep(self) -> None:
-        until(lambda: {self.get(self.path, gateway).found for gateway in range(3)} == {"HIT"})
+        until(lambda: {self.get(self.path, gateway).found for gateway in self.each} == {"HIT"})
 
     def save_and_read(self) -> float:
         """Seconds from the end of a save until every gateway address has stopped showing the old page."""
         self.keep()
         self.php("save", title := uuid.uuid4().hex)
         saved, old = time.monotonic(), 0.0
-        while not all(title in self.get(self.path, gateway).text for gateway in range(3)):
+        while not all(title in self.get(self.path, gateway).text for gateway in self.each):
             old = time.monotonic() - saved
             assert old < REPEAT_SECONDS[-1]
             time.sleep(0.1)
@@ -106,7 +110,7 @@ def test_no_customer_sees_the_page_of_another(shop: Magento) -> None:
         end = time.monotonic() + SECONDS
         while time.monotonic() < end:
             # A new address now and then, so that each of them is the first at times.
-            target, gateway = f"{shop.path}?round={time.monotonic() // 10}", random.randrange(3)
+            target, gateway = f"{shop.path}?round={time.monotonic() // 10}", random.choice(shop.each)
             if random.random() < 0.05:
                 shop.get(target, gateway, {key: value for key, value in cookies.items() if key != "X-Magento-Vary"})
             if name in CUSTOMERS and random.random() < 0.01:
@@ -124,6 +128,48 @@ def test_no_customer_sees_the_page_of_another(shop: Magento) -> None:
         seen = list(pool.map(visit, [*CUSTOMERS, "guest"]))
     print(sum(seen, Counter()))
     assert all(found["HIT"] > found["MISS"] for found in seen)
+
+
+def catalogue(shop: Magento) -> list[str]:
+    """The home page, the categories of its menu, and their products."""
+    link = rf'href="https://{re.escape(shop.environment.domain)}(/[\w-]+\.html)"'
+    categories = re.findall(link, shop.get("/").text)
+    return sorted({"/", *categories, *(path for one in categories for path in re.findall(link, shop.get(one).text))})
+
+
+def hit_rate(shop: Magento, pages: list[str], during: Callable[[], object]) -> float:
+    found = Counter[str | None]()
+
+    def visit(number: int) -> Answer:
+        answer = shop.get(random.choice(pages), number)
+        found[answer.found] += 1
+        return answer
+
+    with load(visit, customers=2):
+        during()
+    print(f"{len(pages)} pages: {found}")
+    return found["HIT"] / found.total()
+
+
+def test_most_pages_are_hits_while_orders_and_saves_go_on(shop: Magento) -> None:
+    def saves(_listener: object) -> None:
+        for _ in range(6):
+            shop.php("save", uuid.uuid4().hex)
+            time.sleep(15)
+
+    reports = []
+    rate = hit_rate(shop, catalogue(shop), lambda: reports.append(measured(shop.environment, RATE, saves)[0]))
+    print(f"{reports[0].orders.acknowledged} orders")
+    assert rate >= 0.95 and reports[0].orders.acknowledged > 0
+
+
+def test_wanted_pages_are_warm_after_a_flush(shop: Magento) -> None:
+    pages = catalogue(shop)
+    for page in pages * 3:
+        shop.get(page)
+    trivet("ssh", LAB, "--", "php", "bin/magento", "cache:flush")
+    time.sleep(45)
+    assert {shop.get(page).found for page in pages} == {"HIT"}
 
 
 def test_the_commands_tell_and_purge(shop: Magento) -> None:
@@ -169,7 +215,7 @@ def test_a_lost_node_costs_seconds_and_comes_back_with_no_old_page(shop: Magento
     began = time.monotonic()
     incus("stop", "--force", lost)
     try:
-        until(lambda: all(map(answers, range(3))), 60)
+        until(lambda: all(map(answers, shop.each)), 60)
         print(f"every gateway address answers after {time.monotonic() - began:.1f} s")
         # The node's return hands its address over, under this load.
         with load(lambda number: shop.get(shop.path, number), customers=1):
@@ -179,7 +225,7 @@ def test_a_lost_node_costs_seconds_and_comes_back_with_no_old_page(shop: Magento
             incus("start", lost)
             end = time.monotonic() + 600
             while not healthy(LAB):
-                assert all(title in shop.get(shop.path, gateway).text for gateway in range(3))
+                assert all(title in shop.get(shop.path, gateway).text for gateway in shop.each)
                 assert time.monotonic() < end
                 time.sleep(5)
     finally:

@@ -925,6 +925,7 @@ MOVED: dict[str, Any] = {
     "mesh_enabled": True,
     "acme_enabled": True,
     "cache_enabled": True,
+    "edge_enabled": True,
     "metrics_enabled": True,
     "dns_enabled": True,
     "dns_publisher": "command",

@@ -1,9 +1,5 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look at what the edge has
-  trivet.commerce.node_facts:
-    packages: true
-
 - name: Check the Debian of the edge
   ansible.builtin.assert:
     that: __edge_system == 'Debian ' ~ lookup('trivet.commerce.contract', 'debian_version')

@@ -260,6 +260,7 @@ def _environment(answers: Answers) -> str:
         way=way,
         provider=_lines({"trivet_provider": rented.provider, **rented.settings} if rented else OWN_MACHINES),
         login=_lines({**login, **(rented.login if rented else {})}),
+        cache="" if answers.shop is Shop.MAGENTO and "cache_enabled" not in answers.variables else "# ",
         further=_lines(answers.variables) or "{}",
     ).replace("\n{}\n", "\n")
 
@@ -343,7 +344,7 @@ trivet_size: {size}
 # The shared files want a file system of their own at /srv/glusterfs, unless you allow this:
 # files_brick_on_root_filesystem: true
 # A page cache that Magento purges: docs/how-to/cache.md.
-# cache_enabled: true
+{cache}cache_enabled: true
 # How fast the shop is, and why: docs/how-to/metrics.md.
 # metrics_enabled: true
 # A certificate from Let's Encrypt, once the domains lead here: docs/how-to/certificates.md.

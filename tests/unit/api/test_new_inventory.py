@@ -45,7 +45,7 @@ def test_what_is_written_needs_no_edit_and_no_link(folder: Path) -> None:
     variables = found.nodes[0].variables
     assert (variables["ansible_port"], variables["ansible_ssh_common_args"]) == (2222, "-J bastion.example")
     assert variables["trivet_admin_networks"] == ["0.0.0.0/0", "::/0"]
-    assert found.probe_contract == "magento"
+    assert found.probe_contract == "magento" and variables["cache_enabled"] is True
     assert (found.name, found.branch) == ("shop", "production")
     assert not [path for path in folder.rglob("*") if path.is_symlink()]
 

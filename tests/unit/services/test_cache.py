@@ -14,11 +14,12 @@ from trivet.node.health.cluster import Cluster
 from trivet.node.health.expectation import Expectation, NodeExpectation
 from trivet.node.health.facts import NodeFacts, ServiceFacts, by_name
 from trivet.node.health.findings import State
-from trivet.node.services.cache.facts import CacheFacts
+from trivet.node.services.cache.facts import CacheFacts, edges_away
 from trivet.node.services.cache.keys import ALL, of_pattern
 from trivet.node.services.cache.log import ENTRY_BYTES, Log, Purge
 from trivet.node.services.cache.repair import symptoms
 from trivet.node.services.cache.rules import findings
+from trivet.node.services.cache.warm import Page, most_wanted
 
 
 @pytest.mark.parametrize(
@@ -50,6 +51,7 @@ def test_a_log_says_when_it_has_forgotten() -> None:
         (CacheFacts(relay=ServiceFacts(error="refuses", down=True)), State.BROKEN, "trivet-purge does not run"),
         (CacheFacts(current=False, unheard=("n2", "n3")), State.BROKEN, "from n2, n3"),
         (CacheFacts(release_purges=False), State.HEALTHY, "deployed without the cache"),
+        (CacheFacts(cdn_failure="takes no purge"), State.HEALTHY, "takes no purge"),
     ],
 )
 def test_the_verdict_tells_why_nothing_is_kept(cache: CacheFacts, state: State, words: str) -> None:
@@ -65,3 +67,18 @@ def test_the_healer_mends_only_a_cache_that_the_environment_has() -> None:
     on = replace(off, config=replace(off.config, terms=terms_of({"cache_enabled": True})))
     assert list(symptoms(off)) == []
     assert [item.remedy for item in symptoms(on)] == [Remedy("start", ("varnish",)), Remedy("kill", ("trivet-purge",))]
+
+
+def test_an_edge_is_away_when_no_node_hears_it_and_a_human_is_told() -> None:
+    one, other = CacheFacts(edges_away=("a", "b")), CacheFacts(edges=("a",), edges_away=("b",))
+    assert "the edge b:" in edges_away([one, other, CacheFacts()]) and edges_away([CacheFacts(edges=("a",))]) == ""
+    seen = view(healthy(), "n1")
+    seen = replace(seen, config=replace(seen.config, terms=terms_of({"cache_enabled": True})))
+    seen = replace(seen, own=seen.own.having(replace(other, cdn_failure="refused")))
+    assert [(item.subject, item.remedy) for item in symptoms(seen)][-2:] == [("cdn", None), ("edges", None)]
+
+
+def test_only_whole_addresses_that_were_wanted_twice_are_warmed() -> None:
+    lines = ["https a /once", *["http a /b\\\\x"] * 2, *["https a /first"] * 3, *["https a /" + "x" * 2000, "-"] * 5]
+    assert most_wanted("\n".join(lines), 9) == [Page("https", "a", "/first"), Page("http", "a", "/b\\x")]
+    assert len(most_wanted("\n".join(lines), 1)) == 1
