@@ -6,6 +6,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from contextlib import ExitStack
+from dataclasses import replace
 from typing import TypeVar
 
 from trivet.changes.run.directories import probes_directory
@@ -27,6 +28,19 @@ LEAST_IN_FLIGHT = 500
 LONGEST_ROTATION_SECONDS = 3600
 
 Result = TypeVar("Result")
+
+
+def at_entrances(environment: Environment, rate: float, seconds: float, contract: str | None = None) -> ProbeSettings:
+    """A load where an environment's customers come; by default with the contract that its application names."""
+    return ProbeSettings(
+        urls=entrances(environment.public_addresses, environment.domain),
+        rate=rate,
+        duration=seconds,
+        host=environment.domain,
+        # It measures whether customers are served; many a certificate here is Trivet's own.
+        insecure=True,
+        contract=contract or environment.probe_contract or DEFAULT,
+    )
 
 
 def measured(
@@ -57,17 +71,11 @@ def measured(
     tunnels = WebTunnels(environment)
     # They are wanted at the end: nobody is to learn after a change that there are none.
     tunnels.check()
-    settings = ProbeSettings(
-        urls=entrances(environment.public_addresses, environment.domain),
-        rate=rate,
+    settings = replace(
+        at_entrances(environment, rate, LONGEST_ROTATION_SECONDS, contract),
         timeout=patience,
         max_in_flight=min(MAXIMUM_IN_FLIGHT, max(LEAST_IN_FLIGHT, round(rate * patience))),
-        duration=LONGEST_ROTATION_SECONDS,
-        host=environment.domain,
-        # It measures whether customers are served; many a certificate here is Trivet's own.
-        insecure=True,
         verify_urls=tunnels.urls,
-        contract=contract or environment.probe_contract or DEFAULT,
     )
     probe = BackgroundProbe(settings, probes_directory(environment.label) / f"{time.strftime('%Y%m%d-%H%M%S')}.jsonl")
     listener(ProbeBegan(rate, settings.contract, settings.urls, str(probe.events)))

@@ -15,7 +15,7 @@ from trivet.api import load_environment
 from trivet.api.changes import Change, Rotations, measured
 from trivet.api.deploy import PATIENCE_SECONDS, Deploys, Source, ready
 from trivet.api.labs import CACHE_DIRECTORY, Lab
-from trivet.api.probes import ProbeReport, ResultKind, customers, leave_result
+from trivet.api.probes import ProbeReport, ResultKind, at_entrances, customers, leave_result
 from trivet.api.shop import shop_for
 from trivet.api.verdict import State, looking
 from trivet.cli import demo_integration
@@ -24,7 +24,7 @@ from trivet.cli.converge import converge_environment
 from trivet.cli.deploy import show_times as show_deploy_times
 from trivet.cli.main import report_errors
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import show_figures
+from trivet.cli.probe import run_probe, show_figures
 from trivet.cli.status import shown
 from trivet.cli.tell import tell
 from trivet.errors import ChangeHalted, InputError
@@ -32,6 +32,9 @@ from trivet.model import Environment
 from trivet.paths import inventories_directory
 
 HEALTHY_SECONDS = 300
+TRIALS = (1.0, 1.0, 0.5, 0.25, 0.125)
+"""Shares of the rate that is wanted."""
+TRIAL_SECONDS, TRIAL_P95_MS = 9.0, 500.0
 FAILED = 1
 BEGAN_VARIABLE = "TRIVET_DEMO_BEGAN"
 """When bin/demo began, in epoch seconds: the Python environment is made before this program runs."""
@@ -76,6 +79,8 @@ def demo(
     # With the secrets that the first converge has generated.
     environment = load_environment(name)
     wait_healthy(environment, output)
+    rate = bearable_rate(environment, rate, output)
+    wait_healthy(environment, output, show=False)
     converged = time.time()
     change = Change.resize(environment, size)
     with stoppable(output) as stop:
@@ -128,7 +133,30 @@ def deploy_shop(environment: Environment, project: Path, output: Output, rate: f
     return report
 
 
-def wait_healthy(environment: Environment, output: Output) -> None:
+def bearable_rate(environment: Environment, rate: float, output: Output) -> float:
+    """The rate at which the unchanged shop answers well. A cold one gets a second trial, a busy machine half the rate.
+
+    Raises:
+        ChangeHalted: there is none.
+    """
+    for number, share in enumerate(TRIALS):
+        if share < 1:
+            busy = f"this machine is busy (load {os.getloadavg()[0]:.0f} on {os.cpu_count()} cores)"
+            output.event("waiting", text=f"{busy}: trying {rate * share:.1f} requests/s")
+        report, is_whole = run_probe(at_entrances(environment, rate * share, TRIAL_SECONDS), output)
+        if not is_whole:
+            raise KeyboardInterrupt
+        if report.ok and report.total.latency_ms.p95 <= TRIAL_P95_MS:
+            return rate * share
+        if number == len(TRIALS) - 1:
+            show_figures(output, report)
+    raise ChangeHalted(
+        f"the shop does not answer well even at {rate * TRIALS[-1]:.1f} requests/s; nothing was changed yet",
+        f"end what else runs on this machine, or see trivet status {environment.label}",
+    )
+
+
+def wait_healthy(environment: Environment, output: Output, *, show: bool = True) -> None:
     """Wait until the verdict is healthy, and show it.
 
     Raises:
@@ -143,7 +171,7 @@ def wait_healthy(environment: Environment, output: Output) -> None:
             finding = next(f for f in verdict.findings if f.state != State.HEALTHY)
             output.event("waiting", text=f"waiting: {finding.node or 'cluster'}: {finding.service}: {finding.reason}")
             time.sleep(3)
-    if not output.json:
+    if not output.json and (show or verdict.state != State.HEALTHY):
         output.print(shown(environment, verdict))
     if verdict.state != State.HEALTHY:
         raise ChangeHalted(

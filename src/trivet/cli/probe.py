@@ -18,16 +18,21 @@ from trivet.api.probes import (
     DEFAULT,
     PATIENCE_SECONDS,
     BackgroundProbe,
+    Capacity,
     ProbeReport,
     ProbeSettings,
     ResultKind,
+    Step,
+    climb,
     contract_named,
     customers,
     leave_result,
     measured,
+    mix_of,
     reported,
 )
 from trivet.cli.output import Output, output_for
+from trivet.errors import InputError
 from trivet.model import Environment
 
 FAILED = 1
@@ -91,6 +96,15 @@ def probe(
         str, typer.Option(metavar="NAME", help=f"What is asked: {', '.join(CONTRACTS)}. `pages` only reads.")
     ] = DEFAULT,
     json: Annotated[bool, typer.Option("--json", help="Print the whole report as JSON.")] = False,
+    mix: Annotated[
+        str, typer.Option(help="Weights such as home=10,product=30; or toolkit, for contract magento.")
+    ] = "",
+    capacity: Annotated[
+        bool, typer.Option("--capacity", help="Repeat with a quarter more each time, until p95 is above a second.")
+    ] = False,
+    cores: Annotated[
+        float | None, typer.Option(min=0.1, help="With --capacity: the cores of the shop, for a figure by core.")
+    ] = None,
 ) -> None:
     """Send requests at a constant rate, without retries, and report what failed.
 
@@ -100,6 +114,8 @@ def probe(
     The contract says what is asked. `demo`: the demo shop, with carts, orders and uploads. `magento`: a Magento 2, with
     guest carts and orders by REST. `pages`: any site, by GET alone; safe in production. Where a contract places orders,
     each node must have every acknowledged order exactly once.
+
+    --capacity overloads the shop in its last step. Exit code 1 then means that even the first step was too much.
 
     Example: trivet probe https://shop.example --contract pages --rate 5
     """
@@ -112,7 +128,23 @@ def probe(
         insecure=insecure,
         verify_urls=tuple(url for url in verify.split(",") if url),
         contract=contract,
+        weights=mix_of(mix, contract),
     )
+    if cores and not capacity:
+        raise InputError("--cores is for --capacity", "add --capacity, or leave --cores out")
+    if capacity:
+        raise typer.Exit(0 if _capacity(settings, cores, output).best else FAILED)
+    report, _ = run_probe(settings, output)
+    leave_result(ResultKind.PROBE, customers(report))
+    if json:
+        output.data(report.to_json())
+    else:
+        show_report(output, report)
+    raise typer.Exit(0 if report.ok else FAILED)
+
+
+def run_probe(settings: ProbeSettings, output: Output) -> tuple[ProbeReport, bool]:
+    """One run; and whether it came to its own end, not by Ctrl-C."""
     with tempfile.TemporaryDirectory() as folder:
         running = BackgroundProbe(settings, Path(folder) / "events.jsonl")
         running.start()
@@ -120,13 +152,29 @@ def probe(
             _follow(running, output)
         except KeyboardInterrupt:
             output.event("stopping", text="stopping the load; the report follows")
-        report = running.stop()
-    leave_result(ResultKind.PROBE, customers(report))
-    if json:
-        output.data(report.to_json())
+            return running.stop(), False
+        return running.stop(), True
+
+
+def _capacity(settings: ProbeSettings, cores: float | None, output: Output) -> Capacity:
+    def run(step: ProbeSettings) -> ProbeReport | None:
+        report, is_whole = run_probe(step, output)
+        return report if is_whole else None
+
+    def tell(step: Step) -> None:
+        figures = f"{step.failures} of {step.requests} failed, p95 {step.p95_ms:.0f} ms"
+        output.event("step", text=f"{step.rate:.1f} requests/s {'passed' if step.passed else 'is too much'}: {figures}")
+
+    found = Capacity(climb(settings, run, tell), cores)
+    if output.json:
+        output.data(found.to_json())
+    elif best := found.best:
+        each = f", {found.to_json()['orders_an_hour_and_core']} for each core" if cores else ""
+        orders = f": {best.orders_an_hour} orders an hour{each}" if best.orders_an_hour else ""
+        output.print(f"{'' if found.found_limit else 'at least '}{best.rate:.1f} requests/s at p95 ≤ 1 s{orders}")
     else:
-        show_report(output, report)
-    raise typer.Exit(0 if report.ok else FAILED)
+        output.print("no step passed; next: begin with a lower --rate")
+    return found
 
 
 def beside_probe(

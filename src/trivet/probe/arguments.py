@@ -4,11 +4,12 @@
 from __future__ import annotations
 
 import argparse
+from collections.abc import Mapping
 from dataclasses import fields
 from typing import NoReturn
 
 from trivet.errors import InputError
-from trivet.probe.contracts import CONTRACTS, DEFAULT
+from trivet.probe.contracts import CONTRACTS, DEFAULT, contract_named
 from trivet.probe.settings import ProbeSettings
 
 _NUMBERS = (
@@ -88,6 +89,19 @@ def parse_weights(text: str) -> dict[str, float]:
         except ValueError:
             raise InputError(f"{part!r} is not a weight; it takes NAME=NUMBER") from None
     return weights
+
+
+def mix_of(text: str, contract: str) -> Mapping[str, float]:
+    """The weights of a contract's mix of that name, or weights themselves.
+
+    Raises:
+        InputError: it is neither.
+    """
+    mixes = contract_named(contract).mixes
+    if text and "=" not in text and text not in mixes:
+        takes = " or ".join([*mixes, "weights such as home=10,product=30"])
+        raise InputError(f"contract {contract} has no mix {text!r}; it takes {takes}")
+    return mixes.get(text) or parse_weights(text)
 
 
 def _attribute(name: str) -> str:

@@ -128,12 +128,14 @@ class Contract:
         weights: The default mix: the weight of each operation.
         find: Finds the application. Raises ProbeError when no URL shows it.
         journey: The operations that belong together, if there are any.
+        mixes: Other weights, by the name that `--mix` takes.
     """
 
     described: Described
     weights: Mapping[str, float]
     find: Callable[[Search], Awaitable[Application]]
     journey: Journey | None = None
+    mixes: Mapping[str, Mapping[str, float]] = field(default_factory=dict)
 
     @property
     def name(self) -> str:

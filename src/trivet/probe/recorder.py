@@ -44,7 +44,7 @@ class _Group:
 
     def figures(self) -> Figures:
         p50, p90, p99 = (milliseconds(self.latency.percentile(percent)) for percent in (50, 90, 99))
-        latency = Latency(p50, p90, p99, milliseconds(self.latency.maximum))
+        latency = Latency(p50, p90, p99, milliseconds(self.latency.maximum), milliseconds(self.latency.percentile(95)))
         return Figures(self.requests, self.failures.total(), dict(self.failures), latency)
 
 

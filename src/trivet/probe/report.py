@@ -17,6 +17,7 @@ class Latency:
     p90: float = 0.0
     p99: float = 0.0
     maximum: float = 0.0
+    p95: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)

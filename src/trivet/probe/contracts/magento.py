@@ -469,6 +469,13 @@ async def _get(endpoint: Endpoint, target: str, headers: dict[str, str]) -> Resp
         raise RequestFailed(FailureKind.TIMEOUT, f"no answer in {PAGE_SECONDS:.0f} s") from None
 
 
+TOOLKIT = MappingProxyType(
+    {"home": 100.0, "category": 70.0, "search": 30.0, "product": 300.0, "login": 6.0, "cart": 144.0, "order": 8.0}
+)
+"""The requests of 100 visits, by the shares of Magento's performance toolkit: 30 browse, 30 search, 28 leave a cart,
+8 order, 4 wish or compare; 6 of them log in. Here each sees the home page, a list and three products, and a cart is
+four calls."""
+
 MAGENTO = Contract(
     described=Described(
         name="magento",
@@ -491,4 +498,5 @@ MAGENTO = Contract(
     ),
     find=find,
     journey=Journey(step="cart", goal="order"),
+    mixes=MappingProxyType({"toolkit": TOOLKIT}),
 )

@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The search for the rate that a shop takes, and the mixes."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from tests.unit.probe.shop_server import Fault
+from tests.unit.probe.test_probe_background import shop_in_a_thread
+from trivet.errors import InputError
+from trivet.probe import Probe, ProbeReport, ProbeSettings
+from trivet.probe.arguments import mix_of
+from trivet.probe.capacity import Capacity, climb
+
+
+def test_the_last_quick_step_counts_and_a_slow_one_ends_it() -> None:
+    with shop_in_a_thread() as shop:
+
+        def run(settings: ProbeSettings) -> ProbeReport:
+            shop.fault = lambda _request: Fault(delay=1.1 if settings.rate > 30 else 0.0)
+            return asyncio.run(Probe(settings).run())
+
+        settings = ProbeSettings(urls=(shop.url,), rate=20.0, duration=1.0, clients=2, weights={"cart": 1, "order": 1})
+        found = Capacity(climb(settings, run, lambda _step: None), cores=2)
+    assert [(step.rate, step.passed, step.failures) for step in found.steps] == [
+        (20, True, 0),
+        (25, True, 0),
+        (31.25, False, 0),
+    ]
+    said = found.to_json()
+    assert (said["rate"], said["found_limit"]) == (25, True)
+    assert said["orders_an_hour"] == 2 * said["orders_an_hour_and_core"] >= 3600
+
+
+def test_a_step_that_was_broken_off_is_no_result() -> None:
+    found = Capacity(climb(ProbeSettings(urls=("http://192.0.2.1",)), lambda _settings: None, lambda _step: None))
+    assert (found.to_json()["rate"], found.found_limit) == (None, False)
+
+
+def test_a_mix_is_a_name_of_its_contract_or_weights() -> None:
+    toolkit = ProbeSettings(urls=("http://192.0.2.1",), contract="magento", weights=mix_of("toolkit", "magento"))
+    assert toolkit.mix["order"] / toolkit.mix["home"] == 0.08
+    assert (mix_of("home=1,page=3", "pages"), mix_of("", "pages")) == ({"home": 1, "page": 3}, {})
+    with pytest.raises(InputError, match="contract pages has no mix 'toolkit'"):
+        mix_of("toolkit", "pages")
