@@ -164,12 +164,14 @@ def test_most_pages_are_hits_while_orders_and_saves_go_on(shop: Magento) -> None
 
 
 def test_wanted_pages_are_warm_after_a_flush(shop: Magento) -> None:
+    # Until the last save is indexed, and its purges are repeated.
+    time.sleep(60 + REPEAT_SECONDS[-1])
     pages = catalogue(shop)
     for page in pages * 3:
         shop.get(page)
     trivet("ssh", LAB, "--", "php", "bin/magento", "cache:flush")
     time.sleep(45)
-    assert {shop.get(page).found for page in pages} == {"HIT"}
+    assert [page for page in pages if shop.get(page).found != "HIT"] == []
 
 
 def test_the_commands_tell_and_purge(shop: Magento) -> None:

@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
+import csv
 import json
+import operator
 import socket
 import ssl
 import threading
@@ -11,6 +13,7 @@ from collections.abc import Iterator
 from email.message import Message
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from socketserver import TCPServer
 
 import pytest
@@ -21,6 +24,7 @@ from tests.templates.edge import CLIENT, DOMAIN, OTHER_CLIENT, UNVERIFIED, Node,
 from trivet.node.contracts.cache import RELAY_PORT, RELAY_UNIT
 from trivet.node.contracts.edge import LINK_NAME
 from trivet.node.services.cache.keys import ALL, of_path
+from trivet.node.services.metrics.readings import CUSTOMERS
 
 shop = Shop()
 TOKEN, API_PORT = "token-0123456789", 8099
@@ -170,6 +174,16 @@ def test_an_edge_alone_gets_the_certificate_and_the_tags(nodes: list[Node], edge
         without_key.recv(1)
 
 
+def test_what_an_edge_asks_for_itself_is_counted_apart(nodes: list[Node]) -> None:
+    def answered() -> list[int]:
+        rows = list(csv.DictReader(nodes[0].proxy("show stat -1 3 -1").removeprefix("# ").splitlines()))
+        return [int(row["hrsp_2xx"]) for row in rows if (row["pxname"], row["svname"]) in CUSTOMERS]
+
+    public, own = answered()
+    until(lambda: answered()[1] >= own + 3)
+    assert operator.sub(*answered()) == public - own
+
+
 def test_a_cdn_is_offered_the_pages_of_guests_alone(nodes: list[Node]) -> None:
     def offered(target: str, headers: dict[str, str] | None = None, source: str = OTHER_CLIENT) -> Message:
         kept(nodes, target, headers)
@@ -238,3 +252,43 @@ def test_what_guests_want_is_made_again_after_a_purge_of_all(nodes: list[Node]) 
     until(lambda: shop.made(wanted) > before[wanted], 60)
     until(lambda: (nodes[0].agent("cache", "look", f"http://{DOMAIN}{wanted}")["left_seconds"] or 0) > 0, 30)
     assert {path: shop.made(path) for path in before} == {**before, wanted: before[wanted] + 1}
+
+
+@pytest.mark.parametrize(
+    ("role", "given", "words"),
+    [
+        ("edge", {}, ""),
+        ("edge", {"edge_enabled": False}, "set edge_enabled"),
+        ("edge", {"edge_origin_addresses": "192.0.2.21"}, "edge_origin_addresses"),
+        ("edge", {"edge_origin_addresses": ["192.0.2.0/24"]}, "edge_origin_addresses"),
+        ("edge", {"edge_file_paths": ['/a"b']}, "edge_file_paths"),
+        ("edge", {"edge_names": ["far.shop.example"]}, "needs dns_enabled"),
+        ("haproxy", {"cache_enabled": False}, "edge_enabled needs cache_enabled"),
+        ("cache", CDN, ""),
+        ("cache", {**CDN, "cache_cdn_id": "a/../b"}, "cache_cdn_id"),
+        ("cache", {**CDN, "cache_cdn_token": f"{TOKEN}\n"}, "cache_cdn_token"),
+        ("cache", {**CDN, "haproxy_cdn_networks": []}, "haproxy_cdn_networks"),
+        ("cache", {"cache_warm_pages": -1}, "cache_warm_pages"),
+    ],
+)
+def test_bad_settings_are_named(production: Environment, role: str, given: dict[str, object], words: str) -> None:
+    on = {"edge_enabled": True, "cache_enabled": True, **given}
+    complaints = production.value(role, "production-1", f"__{role}_complaints", **on)
+    assert len(complaints) == bool(words) and words in "".join(complaints)
+
+
+@pytest.mark.parametrize(
+    ("edge", "words"),
+    [
+        ({"edge_names": "Far.edge.shop.example"}, ""),
+        ({"edge_names": ["far.other.example"]}, "edge_names takes"),
+        ({"edge_names": ["../edge.shop.example"]}, "edge_names takes"),
+        ({"edge_names": ["edge.shop.example"]}, "edge_names takes"),
+        ({"edge_names": ["far.edge.shop.example"], "ansible_host": "far.example"}, "set edge_address"),
+    ],
+)
+def test_bad_names_of_an_edge_are_refused(tmp_path: Path, edge: dict[str, object], words: str) -> None:
+    environment = Environment("production", tmp_path, edges={"edge-1": {**EDGES["edge-1"], **edge}})
+    on = {"dns_enabled": True, "dns_zone": "edge.shop.example"}
+    complaints = environment.value("dns", "production-1", "__dns_complaints", **on)
+    assert len(complaints) == bool(words) and words in "".join(complaints)

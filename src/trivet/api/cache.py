@@ -141,9 +141,13 @@ def explain_page(environment: Environment, url: str) -> Explanation:
     url, rule = page_address(environment, url).geturl(), ""
     with Nodes(environment) as nodes:
         fresh = _fresh(nodes, environment, url)
-        if fetched := not fresh:
-            rule = _first(nodes, environment, "look", "--fetch", url)["rule"]
-            fresh = _fresh(nodes, environment, url)
+        fetched = not fresh
+        # A page that was kept and is gone again has met the repetition of a purge.
+        for _ in range(3 * fetched):
+            said = _first(nodes, environment, "look", "--fetch", url)
+            rule, fresh = said["rule"], _fresh(nodes, environment, url)
+            if fresh or not said["made"]:
+                break
     page: dict[str, Any] = next(iter(fresh.values()), {"rule": rule, "tags": ()})
     copies = tuple(Copy(name, said["made"], said["left_seconds"]) for name, said in fresh.items())
     return Explanation(url, bool(fresh), page["rule"], fetched, copies, tuple(page["tags"]))

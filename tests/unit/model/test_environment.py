@@ -225,3 +225,14 @@ def test_the_name_of_a_node_may_be_its_address() -> None:
         environment(data)
     named = {"_meta": {"hostvars": {"192.0.2.11": hosts["node-1"]}}, "trivet_nodes": {"hosts": ["192.0.2.11"]}}
     assert environment(named).nodes[0].address == "192.0.2.11"
+
+
+def test_an_edge_is_a_machine_of_its_own_and_no_node() -> None:
+    data = {**listing(), "trivet_edge": {"hosts": ["far"]}}
+    data["_meta"]["hostvars"]["far"] = {"ansible_host": "far.example"}
+    found = environment(data)
+    assert [edge.login for edge in found.edges] == ["root@far.example"] and len(found.machines) == 3
+    data["_meta"]["hostvars"]["far"] = {"ansible_host": "192.0.2.12"}
+    for name in ("far", "node-2"):
+        with pytest.raises(InputError, match=f"{name} of trivet_edge is the machine of node-2"):
+            environment({**data, "trivet_edge": {"hosts": [name]}})

@@ -34,6 +34,8 @@ DATABASE = {
     "Innodb_buffer_pool_reads": "database_disk_reads_total",
     "wsrep_flow_control_sent": "database_flow_control_sent_total",
 }
+CUSTOMERS = {("public", "FRONTEND"): 1, ("edge_relay", "BACKEND"): -1}
+"""Their requests are all that come in, less what edges ask for themselves."""
 REDIS = {
     "used_memory": "redis_memory_bytes",
     "maxmemory": "redis_memory_limit_bytes",
@@ -83,12 +85,13 @@ def _machine(config: NodeConfig) -> Iterator[Sample]:
 
 def _proxy(_config: NodeConfig) -> Iterator[Sample]:
     up: Counter[str] = Counter()
-    for row in _stat("-1 5 -1"):
-        if (row["pxname"], row["svname"]) == ("public", "FRONTEND"):
-            for status in ("2xx", "3xx", "4xx", "5xx"):
-                yield Sample("requests_total", int(row[f"hrsp_{status}"]), labelled(status=status))
+    answered: Counter[str] = Counter()
+    for row in _stat("-1 7 -1"):
+        if sign := CUSTOMERS.get((row["pxname"], row["svname"])):
+            answered.update({status: sign * int(row[f"hrsp_{status}"]) for status in ("2xx", "3xx", "4xx", "5xx")})
         elif row["check_status"]:
             up[row["pxname"]] += row["status"].startswith("UP") and row["weight"] != "0"
+    yield from (Sample("requests_total", count, labelled(status=status)) for status, count in answered.items())
     yield from (Sample("servers_up", count, labelled(backend=backend)) for backend, count in up.items())
 
 
