@@ -23,7 +23,10 @@ from itertools import count
 from pathlib import Path
 
 import pytest
+from playwright.sync_api import expect
 
+from tests.console.browsing import chromium, visiting
+from tests.console_lab.test_controller import Console
 from tests.deploying import edit
 from tests.failures.commands import Run, healthy, incus, on, trivet
 from tests.templates.edge import until
@@ -165,6 +168,18 @@ def test_a_slow_page_and_a_new_error_are_found(lab: Environment) -> None:
     assert "findOrders" in json.dumps(json.loads(trivet("profile", LAB, "/report", "--json").stdout)["profile"])
 
 
+def test_one_click_from_the_first_page_names_its_function_and_statement(lab: Environment) -> None:
+    console = Console(LAB)
+    link = console.start()
+    try:
+        with chromium() as browser, visiting(browser, link) as visitor:
+            visitor.page.locator(".amounts a", has_text="/report").click()
+            expect(visitor.page.locator("main")).to_contain_text("findOrders", timeout=60_000)
+            assert "SELECT SLEEP(?), ? AS a" in visitor.page.inner_text("main")
+    finally:
+        console.end(signal.SIGINT)
+
+
 def test_what_it_costs(lab: Environment) -> None:
     node = lab.nodes[1].name
 
@@ -249,3 +264,13 @@ def test_each_rule_fires_once_and_is_over_again(lab: Environment) -> None:
     assert "of the requests fail" in trivet("status", LAB).stdout
     with customers(lab, "/nap?ms=1", 20):
         eventually(lambda: told(lab) == [(rule, state) for rule in rules for state in ("noticed", "resolved")], 720)
+
+
+def test_turning_it_off_fails_no_request_and_leaves_nothing_running(lab: Environment) -> None:
+    (lab.inventory / "group_vars" / "all" / "metrics.yml").write_text("php_fpm_max_children: 16\n")
+    with customers(lab, "/", 10) as answers:
+        trivet("converge", LAB, timeout=1800)
+    assert {status for status, _, _ in answers} == {200} and get(lab, "/")[2] is None
+    for node in lab.nodes:
+        assert on(node.name, "systemctl is-active trivet-metrics trivet-metrics-store || :").split() == ["inactive"] * 2
+    eventually(lambda: healthy(LAB), 120)

@@ -173,3 +173,9 @@ def test_a_damaged_file_of_details_begins_anew(tmp_path: Path) -> None:
         pass
     with details.opened(path) as kept:
         assert kept.errors(0) == []
+
+
+def test_a_closure_of_php_8_4_is_a_whole_frame() -> None:
+    stack = "#0 /app/a.php(7): Acme\\Block->{closure:Acme\\Block::load():11}()"
+    (found,) = errors_in(f"[2026-01-01T00:00:00] main.CRITICAL: TypeError: no in /app/b.php:3\nStack trace:\n{stack}")
+    assert found.stack == "Acme\\Block->{closure} /app/a.php(7)"

@@ -24,6 +24,8 @@ _IN_CONTEXT = re.compile(
 _FRAME = re.compile(
     r"^#\d+ (?P<place>[^\s(]{1,300}\(\d+\)|\[internal function\]): (?P<call>[^(\n]{1,300})", re.MULTILINE
 )
+_CLOSURE = re.compile(r"\{closure:.*")
+"""PHP 8.4 names it by its place, with brackets."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,4 +68,6 @@ def _error(thrown: re.Match[str], whole: str) -> Error:
 
 def _stack(text: str) -> str:
     frames = islice(_FRAME.finditer(text), LONGEST_STACK)
-    return "\n".join(f"{frame['call']} {frame['place']}".replace("\\\\", "\\") for frame in frames)
+    return "\n".join(
+        f"{_CLOSURE.sub('{closure}', frame['call'])} {frame['place']}".replace("\\\\", "\\") for frame in frames
+    )
