@@ -109,8 +109,9 @@ class Change:
 
     @property
     def needs_machines(self) -> tuple[str, ...]:
-        """Nodes whose machines must be there for it: one that is replaced may be gone already."""
-        return () if self.kind is Kind.REPLACE else self.nodes
+        """Nodes whose machines the provider must know. One that is replaced may be gone already."""
+        services_only = self.kind is Kind.RESTART and not self.reboot
+        return () if services_only or self.kind is Kind.REPLACE else self.nodes
 
     @property
     def new_machines(self) -> tuple[str, ...]:

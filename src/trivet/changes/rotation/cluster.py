@@ -154,9 +154,8 @@ class LiveCluster:
             TrivetError: naming the secret that is missing, or the first machine that it could not act on.
         """
         check_secrets(self._environment)
-        provider = provider_for(self._environment)
         for name in nodes:
-            provider.check(self._environment.node(name), size)
+            provider_for(self._environment).check(self._environment.node(name), size)
 
     def check_new(self, nodes: tuple[str, ...]) -> None:
         """Have the provider check that it could make these machines anew, at the addresses that they have.

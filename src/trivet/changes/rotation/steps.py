@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
+from functools import cached_property
 from typing import Any
 
 from trivet.changes.rotation.balancer import BalancerTurn
@@ -30,7 +31,7 @@ from trivet.changes.rotation.view import blocking, others_broken, own_blocking, 
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.ansible import PlaybookEvent, run_playbook
 from trivet.machines.doctor import Machine, look_at
-from trivet.machines.providers import provider_for
+from trivet.machines.providers import Provider, provider_for
 from trivet.machines.providers.reachable import wait_for_ssh
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
@@ -112,7 +113,6 @@ class NodeSteps:
         self._environment = environment
         self._nodes = nodes
         self._looks = looks
-        self._provider = provider_for(environment, tell)
         self._priorities = priorities or OwnCores()
         self._node = node
         self._change = change
@@ -123,6 +123,11 @@ class NodeSteps:
         self._turns = {service: turn for service, turn in TURNS.items() if service not in absent}
         balancer = environment.balancer
         self._gateway = BalancerTurn(nodes, balancer, tell) if balancer else GatewayMove(nodes, owner, tell)
+
+    @cached_property
+    def _provider(self) -> Provider:
+        """Only when a step needs it: a restart of the services works without any."""
+        return provider_for(self._environment, self._tell)
 
     def _of(self, services: Sequence[str]) -> list[Turn]:
         """The turns of services, in their order, without those that the environment does not have."""
