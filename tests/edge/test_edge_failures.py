@@ -3,15 +3,17 @@
 
 from __future__ import annotations
 
+import threading
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from tests.edge.test_cache_failures import cut
 from tests.templates import names
 from tests.templates.caches import EDGES, WITH_EDGES, caches, follows, purge, settle, tagged
-from tests.templates.edge import Node, Shop, load, until
+from tests.templates.edge import Node, Page, Shop, load, until
 from trivet.node.contracts.cache import RELAY_UNIT, VARNISH_UNIT
 from trivet.node.contracts.dns import WATCHER_UNIT
 from trivet.node.services.cache import edges as of_edges
@@ -93,6 +95,30 @@ def test_purges_come_while_a_node_is_gone(nodes: list[Node], edges: list[Node]) 
         until(lambda: {one.get("/gone").text for one in edges} == {"new"}, 5)
         nodes[2].start_proxy()
         nodes[2].start(RELAY_UNIT)
+
+
+def test_a_page_that_a_silent_node_was_making_comes_from_another(nodes: list[Node], edges: list[Node]) -> None:
+    edge, begun, silent = edges[0], threading.Event(), threading.Event()
+
+    def slowly(_headers: object) -> Page:
+        begun.set()
+        silent.wait(60)
+        return tagged("made", "silent")
+
+    def weigh(weight: int) -> None:
+        for number in (2, 3):
+            edge.proxy(f"set server nodes/origin.{number} weight {weight}")
+
+    shop.pages["/silent"] = slowly
+    weigh(0)
+    with ThreadPoolExecutor() as pool:
+        asked = pool.submit(edge.get, "/silent")
+        assert begun.wait(30)
+        time.sleep(0.5)
+        with cut(nodes[0], edge):
+            weigh(1)
+            silent.set()
+            assert asked.result(20).text == "made"
 
 
 def test_an_edge_that_is_cut_off_shows_what_it_has_and_catches_up(nodes: list[Node], edges: list[Node]) -> None:

@@ -153,8 +153,8 @@ def test_an_edge_keeps_files_that_are_for_all(nodes: list[Node], edge: Node) -> 
     until(lambda: edge.get("/static/a.css").text == "new")
     refused = ([], [year, ("Set-Cookie", "a=b")], [("Cache-Control", "private, max-age=9")], [year, ("Vary", "Cookie")])
     for number, headers in enumerate(refused):
-        shop.pages[f"/media/{number}"] = lambda _, headers=headers: Page("", headers)
-        assert {edge.get(f"/media/{number}").found for _ in range(2)} == {"UNCACHEABLE"}
+        shop.pages[f"/static/{number}"] = lambda _, headers=headers: Page("", headers)
+        assert {edge.get(f"/static/{number}").found for _ in range(2)} == {"UNCACHEABLE"}
 
 
 def test_an_edge_alone_gets_the_certificate_and_the_tags(nodes: list[Node], edge: Node) -> None:
@@ -204,6 +204,14 @@ def test_a_cdn_is_offered_the_pages_of_guests_alone(nodes: list[Node]) -> None:
         offered("/untagged"),
     ):
         assert "Surrogate-Control" not in said and "no-store" in said["Cache-Control"]
+
+
+def test_no_part_of_a_page_that_a_cdn_keeps_is_made_for_a_session(nodes: list[Node]) -> None:
+    shop.pages["/frame"] = lambda _: tagged('<esi:include src="/greeting" />', "a")
+    shop.pages["/greeting"] = lambda headers: Page(headers.get("Cookie", "guest"))
+    kept(nodes, "/frame")
+    offered, own = (nodes[0].get("/frame", {"Cookie": "session=ann"}, source=one) for one in (OTHER_CLIENT, CLIENT))
+    assert (offered.text, own.text) == ("guest", "session=ann") and offered.headers["Surrogate-Key"]
 
 
 def test_a_purge_reaches_the_cdn_again_and_after_a_refusal(nodes: list[Node], api: Api) -> None:

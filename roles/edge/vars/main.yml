@@ -4,7 +4,9 @@ __edge_contract: "{{ lookup('trivet.commerce.contract') }}"
 __edge_link: "{{ trivet_secrets.edge_secret | trivet.commerce.edge_link }}"
 # What role haproxy says of the nodes, whether the inventory sets it or not.
 __edge_haproxy: "{{ lookup('ansible.builtin.file', role_path ~ '/../haproxy/defaults/main.yml') | from_yaml }}"
-__edge_bypass_paths: "{{ haproxy_cache_bypass_paths | default(__edge_haproxy.haproxy_cache_bypass_paths) | reject('in', edge_file_paths) | list }}"
+# The Varnish of Debian 12 buffers a whole download, and media may be videos.
+__edge_kept_paths: "{{ edge_file_paths | difference([] if __edge_contract.debian_version | int > 12 else ['/media/']) }}"
+__edge_bypass_paths: "{{ haproxy_cache_bypass_paths | default(__edge_haproxy.haproxy_cache_bypass_paths) | reject('in', __edge_kept_paths) | list }}"
 __edge_seconds: "{{ haproxy_request_timeout_seconds | default(__edge_haproxy.haproxy_request_timeout_seconds) | int }}"
 __edge_maxconn: "{{ 2000 * ansible_facts['processor_nproc'] }}"
 

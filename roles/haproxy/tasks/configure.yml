@@ -29,7 +29,12 @@
     directories:
       - {path: /etc/systemd/system/haproxy.service.d, mode: "0755"}
     files:
-      - {src: haproxy.cfg.j2, dest: /etc/haproxy/haproxy.cfg, group: haproxy, mode: "0640", validate: haproxy -c -f %s}
+      - src: haproxy.cfg.j2
+        dest: /etc/haproxy/haproxy.cfg
+        group: haproxy
+        mode: "0640"
+        # In check mode the files of the link may not be there yet.
+        validate: "{{ 'test -s %s' if ansible_check_mode and __haproxy_link.changed | default(false) else 'haproxy -c -f %s' }}"
       - {src: haproxy-override.conf.j2, dest: /etc/systemd/system/haproxy.service.d/trivet.conf}
     pending: [{reload: haproxy}]
   no_log: true

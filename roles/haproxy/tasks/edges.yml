@@ -9,3 +9,4 @@
       - {src: edge.list.j2, dest: "{{ __haproxy_edge_list }}"}
     pending: [{reload: haproxy}]
   no_log: true
+  register: __haproxy_link

@@ -3,8 +3,9 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import cast
 
@@ -182,10 +183,10 @@ def test_what_the_provider_says_while_it_works_is_told(world: World) -> None:
 def test_a_restart_of_the_services_needs_no_provider(monkeypatch: pytest.MonkeyPatch) -> None:
     """`trivet init` names the provider ``command`` without a program, and `status` asks for restarts."""
     monkeypatch.setattr(cluster, "check_secrets", lambda _environment: None)
-    bare = replace(environment(), variables={"trivet_provider": "command"})
+    bare = dataclasses.replace(environment(), variables={"trivet_provider": "command"})
     live, restart = object.__new__(LiveCluster), Change(Kind.RESTART, (bare.nodes[0].name,))
     live._environment = bare
     live.check(restart.needs_machines)
     NodeSteps(bare, cast(Nodes, None), cast(Looks, None), bare.nodes[0], restart, "owner", print)
     with pytest.raises(TrivetError, match="trivet_provider_command"):
-        live.check(replace(restart, reboot=True).needs_machines)
+        live.check(dataclasses.replace(restart, reboot=True).needs_machines)
