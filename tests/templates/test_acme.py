@@ -22,9 +22,9 @@ RECORD = "srv/shared/.trivet/acme.json"
 PEBBLE = {"listenAddress": ":14000", "certificate": "/ca.pem", "privateKey": "/ca.key", "httpPort": 80, "tlsPort": 443}
 PROVIDER = f"""#!/usr/bin/python3
 import json, sys, urllib.request
-if sys.argv[1] == "present":
-    record = json.dumps(dict(host=sys.argv[2], value=sys.argv[3]))
-    urllib.request.urlopen("http://{AUTHORITY}:8055/set-txt", record.encode())
+record = json.dumps(dict(host=sys.argv[2], value=sys.argv[3]))
+verb = "set-txt" if sys.argv[1] == "present" else "clear-txt"
+urllib.request.urlopen("http://{AUTHORITY}:8055/" + verb, record.encode())
 """
 
 

@@ -3,6 +3,6 @@
 - name: Check the settings of ACME
   ansible.builtin.assert:
     that: __acme_complaints == []
-    fail_msg: "With acme_enabled: {{ __acme_complaints | join('; ') }}"
+    fail_msg: "With {{ __acme_switch }}: {{ __acme_complaints | join('; ') }}"
     quiet: true
   when: acme_enabled | bool

@@ -4,6 +4,7 @@ grid_packages: [ca-certificates, git, openssh-server, python3-venv, sudo]
 grid_largest_push_mib: 512
 grid_queue_seconds: 1800
 grid_domain: integration.internal
+grid_acme: false
 grid_idle_minutes: 60
 grid_cron_minutes: 5
 grid_replicate_hours: 4

@@ -26,6 +26,12 @@ argument_specs:
         description: Domain below which the hosts of branch environments are.
         type: str
         default: integration.internal
+      grid_acme:
+        description: >-
+          Whether the machine orders and renews a wildcard certificate for O(grid_domain), with the settings of role C(acme).
+          It needs C(acme_dns_provider). By this you accept the terms of the authority.
+        type: bool
+        default: false
       grid_idle_minutes:
         description: A branch environment that nobody asks for sleeps after so many minutes, and wakes at the next request; 0 for never.
         type: int

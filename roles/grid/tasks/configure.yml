@@ -16,7 +16,7 @@
 
 - name: Have branch environments found by their hosts
   ansible.builtin.include_tasks: router.yml
-  when: __grid_integration or grid_console | bool or __grid_followed | length > 0
+  when: __grid_has_router
 
 - name: Have the repositories
   trivet.commerce.files:

@@ -20,6 +20,16 @@
     - name: Let this machine deploy to the environment
       ansible.builtin.import_tasks: environment.yml
 
+    # After the inventory, whose nodes tell of a failed order.
+    - name: Have the router's certificate by ACME, or no more
+      ansible.builtin.include_role:
+        name: trivet.commerce.acme
+      vars:
+        acme_enabled: "{{ __grid_orders }}"
+        acme_domains: "{{ __grid_certified }}"
+        trivet_input_checked: true
+      when: __grid_orders or 'lego' in ansible_facts['packages'] | default({})
+
     - name: Serve the console
       ansible.builtin.include_tasks: console.yml
       when: grid_console | bool

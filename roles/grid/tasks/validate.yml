@@ -44,3 +44,12 @@
   vars:
     __grid_given: "{{ grid_openid_groups.values() | map('dict2items') | flatten }}"
   when: grid_openid_issuer != ''
+
+- name: Check the settings of the router's certificate
+  ansible.builtin.include_role:
+    name: trivet.commerce.acme
+    tasks_from: validate
+  vars:
+    acme_enabled: true
+    acme_domains: "{{ __grid_certified }}"
+  when: __grid_orders and inventory_hostname == __grid_first

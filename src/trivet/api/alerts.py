@@ -1,16 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether alerts reach their receivers."""
+"""Whether alerts reach their receivers, and those of the grid machine."""
 
 from __future__ import annotations
 
+import json
+from contextlib import suppress
 from dataclasses import asdict, dataclass
 from typing import Any
 
 from trivet.errors import InputError, RemoteError
+from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
+from trivet.node.agent.alerts import alert_of
+from trivet.node.agent.repair import News, Notice
+from trivet.node.common.symptom import Symptom
+from trivet.paths import machine_inventories_directory
 
 ANSWER_SECONDS = 60.0
+REPEATED_SECONDS = 120.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,3 +61,27 @@ def send_test_alert(environment: Environment) -> tuple[SentAlert, ...]:
             f"set agent_alert_receivers (docs/how-to/monitoring.md), and run trivet converge {environment.label}",
         )
     return found
+
+
+def alert_of_grid(symptom: Symptom, *, resolved: bool) -> bool:
+    """Have a node tell of trouble of this grid machine; whether a receiver took it.
+
+    The nodes have the mail relay and the programs of receivers. Of several environments, the first by name tells that
+    reaches anybody.
+    """
+    notice = Notice(News.RESOLVED if resolved else News.NOTICED, symptom, 0.0, 0, alert=True)
+    for folder in sorted(machine_inventories_directory().glob("*")):
+        with suppress(InputError):
+            environment = load_environment(str(folder))
+            if _passed_on(environment, json.dumps(alert_of(environment.name, "grid", notice))):
+                return True
+    return False
+
+
+def _passed_on(environment: Environment, alert: str) -> bool:
+    with Nodes(environment) as nodes:
+        for node in environment.nodes:
+            with suppress(RemoteError):
+                answer = nodes.agent(node, "alert", "send", alert, timeout=REPEATED_SECONDS)
+                return any(not item["error"] for item in answer["sent"])
+    return False

@@ -7,12 +7,15 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import Any
 
+from trivet.api.alerts import alert_of_grid
 from trivet.api.integration import Say, acting, integration_here
+from trivet.branches.certificate import TOLD, Certificate, look_after
 from trivet.branches.evacuation import Evacuation
 from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.errors import ChangeHalted, TrivetError
+from trivet.node.common.symptom import Symptom
 
-__all__ = ["evacuate", "grid_here", "listed", "loses_data", "replicate", "restore"]
+__all__ = ["evacuate", "grid_here", "listed", "loses_data", "renew_certificate", "replicate", "restore"]
 
 
 def grid_here() -> Evacuation:
@@ -67,6 +70,34 @@ def restore(grid: Evacuation, name: str) -> None:
         ChangeHalted: it does not answer.
     """
     grid.readmit(name)
+
+
+def renew_certificate(*, retry: bool = False) -> Certificate:
+    """Order the router's certificate if it is due. People are told once of a failure, and once of its end.
+
+    Args:
+        retry: do not wait for the hour after a failure.
+
+    Raises:
+        InputError: this machine orders none.
+    """
+    found = look_after(retry=retry)
+    if bool(found.failure) == TOLD.exists():
+        return found
+    symptom = Symptom(
+        service="acme",
+        subject="certificate",
+        problem="not renewed",
+        reason=f"the certificate of branch environments: {found.failure or 'it is renewed'}",
+        looks=1,
+        next_command="trivet grid certificate --retry",
+    )
+    if alert_of_grid(symptom, resolved=not found.failure):
+        if found.failure:
+            TOLD.touch()
+        else:
+            TOLD.unlink(missing_ok=True)
+    return found
 
 
 def _each(

@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import sys
+import time
+from dataclasses import asdict
 from typing import Annotated
 
 import typer
@@ -14,6 +16,8 @@ from trivet.cli.arguments import Yes
 from trivet.cli.output import output_for
 from trivet.cli.there import done_there
 from trivet.errors import InputError
+
+FAILED = 1
 
 app = typer.Typer(
     no_args_is_help=True,
@@ -86,3 +90,28 @@ def replicate(env: Through = "", json: Json = False) -> None:
     done_there("", env)
     output = output_for(json)
     api.replicate(api.grid_here(), lambda line: output.event("line", text=line))
+
+
+@app.command("certificate")
+def certificate(
+    env: Through = "",
+    retry: Annotated[bool, typer.Option("--retry", help="Do not wait for the hour after a failed order.")] = False,
+    json: Json = False,
+) -> None:
+    """Show the certificate of branch environments, and order one if it is due. A timer of the grid machine runs this.
+
+    It needs `grid_acme`. Exit code 1 when the order has failed; the former certificate serves meanwhile.
+
+    Example: trivet grid certificate --retry
+    """
+    done_there("", env)
+    output, found = output_for(json), api.renew_certificate(retry=retry)
+    if json:
+        output.data(asdict(found))
+    else:
+        ends = time.strftime("good until %Y-%m-%d %H:%M UTC", time.gmtime(found.ends)) if found.ends else "none yet"
+        output.print(f"{', '.join(found.names)}: {ends}")
+        if found.failure:
+            output.print(f"not renewed: {found.failure}")
+    if found.failure:
+        raise typer.Exit(FAILED)

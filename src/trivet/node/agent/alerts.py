@@ -96,15 +96,28 @@ def alerts_from(settings: Mapping[str, Any]) -> Alerts:
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``alert test`` to the agent's command line."""
+    """Add ``alert …`` to the agent's command line."""
     commands = subparsers.add_parser("alert", help="who is told of incidents").add_subparsers(required=True)
     commands.add_parser("test", help="send every receiver an alert, once").set_defaults(run=run_test)
+    send = commands.add_parser("send", help="pass on an alert of the grid machine, which has no agent")
+    send.add_argument("alert", type=json.loads, metavar="JSON")
+    send.set_defaults(run=run_send)
+
+
+def run_send(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
+    """Send one that needs a human, or its end; what became of it for each receiver."""
+    return _sent(args.alert, PAUSES_SECONDS)
 
 
 def run_test(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Send one that needs nobody; what became of it for each receiver."""
-    alerts = alerts_from(json.loads(HEAL_FILE.default.read_text(encoding="utf-8")))
     reason = "this is a test of the alerts; nothing is wrong"
     symptom = Symptom(service="host", subject="alerts", problem="test", reason=reason, looks=1, waits=True)
     alert = alert_of(config["environment"], config["name"], Notice(News.NOTICED, symptom, 0.0, 0, alert=True))
-    return {"sent": [{"receiver": name, "error": error} for name, error in alerts.sent(alert, alerts.receivers, ())]}
+    return _sent(alert, ())
+
+
+def _sent(alert: Alert, pauses: Sequence[float]) -> dict[str, Any]:
+    alerts = alerts_from(json.loads(HEAL_FILE.default.read_text(encoding="utf-8")))
+    sent = alerts.sent(alert, alerts.receivers, pauses)
+    return {"sent": [{"receiver": name, "error": error} for name, error in sent]}

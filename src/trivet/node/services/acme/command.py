@@ -15,6 +15,7 @@ from trivet.node.contracts.acme import STATE_FILE
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.acme.lego import Order
 from trivet.node.services.acme.renew import renew, show
+from trivet.node.services.application.releases import Store
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -30,7 +31,9 @@ def run_renew(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     order, changed, failure = Order.load(), False, ""
     if order.directory:
         try:
-            record = renew(NodeConfig.from_mapping(config), order, retry=args.retry)
+            store = Store(NodeConfig.from_mapping(config))
+            store.ready()
+            record = renew(store.directory / "acme.json", order, retry=args.retry)
             failure = record.failure
             changed = record.is_good(order.subject, time.time()) and show(record.pem)
         except (AgentError, OSError) as problem:

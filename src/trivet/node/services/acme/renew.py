@@ -16,26 +16,19 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.gateway import CERTIFICATE_FILE, TRUSTED_FILE
-from trivet.node.health.config import NodeConfig
 from trivet.node.health.formats import known_keys
 from trivet.node.services.acme.lego import Order, obtain
 from trivet.node.services.acme.record import Record
-from trivet.node.services.application.releases import Store
 from trivet.node.services.proxy.haproxy import Runtime
 
 
-def renew(config: NodeConfig, order: Order, *, retry: bool) -> Record:
+def renew(path: Path, order: Order, *, retry: bool) -> Record:
     """The record, after an order if one was due. A node that finds another one ordering waits for its result.
 
     Args:
+        path: where the record is kept.
         retry: do not wait for the hour after a failure.
-
-    Raises:
-        AgentError: the shared volume is not there.
     """
-    store = Store(config)
-    store.ready()
-    path = store.directory / "acme.json"
     with path.with_suffix(".lock").open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         record, now = _read(path), time.time()
@@ -70,7 +63,7 @@ def _lifetime(pem: str) -> tuple[float, float]:
     return begins, ends
 
 
-def show(pem: str) -> bool:
+def show(pem: str, path: Path = CERTIFICATE_FILE.default) -> bool:
     """Have HAProxy show a certificate, without a reload; whether anything changed.
 
     The file is for its next start, and is written only when HAProxy has taken what is in it.
@@ -78,7 +71,7 @@ def show(pem: str) -> bool:
     Raises:
         AgentError: HAProxy does not run, or refuses it.
     """
-    path, runtime = CERTIFICATE_FILE.default, Runtime()
+    runtime = Runtime()
     leaf = ssl.PEM_cert_to_DER_cert("".join(pem.partition("-----END CERTIFICATE-----")[:2]))
     is_shown = hashlib.sha1(leaf, usedforsecurity=False).hexdigest().upper() in runtime.ask(f"show ssl cert {path}")
     if is_shown and path.exists() and path.read_text(encoding="utf-8") == pem:
