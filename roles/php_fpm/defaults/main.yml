@@ -22,3 +22,12 @@ php_fpm_opcache_mib: "{{ trivet_sizing.opcache_mib }}"
 php_fpm_opcache_strings_mib: "{{ trivet_sizing.opcache_strings_mib }}"
 php_fpm_opcache_validate_timestamps: false
 php_fpm_ini: {}
+
+php_fpm_newrelic_license: ""
+php_fpm_newrelic_application: "{{ trivet_application.name }}-{{ trivet_lab | default(trivet_environment, true) }}"
+php_fpm_newrelic_repository: http://apt.newrelic.com/debian/
+php_fpm_newrelic_signing_key: ""
+php_fpm_blackfire_server_id: ""
+php_fpm_blackfire_server_token: ""
+php_fpm_blackfire_repository: http://packages.blackfire.io/debian/
+php_fpm_blackfire_signing_key: ""

@@ -87,6 +87,41 @@ argument_specs:
         description: Settings for php.ini; they override the role's own, on the command line too.
         type: dict
         default: {}
+      php_fpm_newrelic_license:
+        description: License key of New Relic, which belongs into a vault file. With it the nodes get that vendor's extension and daemon.
+        type: str
+        no_log: true
+        default: ""
+      php_fpm_newrelic_application:
+        description: Name under which New Relic shows the environment.
+        type: str
+        default: "{{ trivet_application.name }}-{{ trivet_lab | default(trivet_environment, true) }}"
+      php_fpm_newrelic_repository:
+        description: Address of New Relic's apt repository, or of your mirror.
+        type: str
+        default: http://apt.newrelic.com/debian/
+      php_fpm_newrelic_signing_key:
+        description: The public key that signs that repository, as ASCII text.
+        type: str
+        default: ""
+      php_fpm_blackfire_server_id:
+        description: Server id of the environment at Blackfire.
+        type: str
+        no_log: true
+        default: ""
+      php_fpm_blackfire_server_token:
+        description: Its token, which belongs into a vault file. With it the nodes get that vendor's extension and daemon.
+        type: str
+        no_log: true
+        default: ""
+      php_fpm_blackfire_repository:
+        description: Address of Blackfire's apt repository, or of your mirror.
+        type: str
+        default: http://packages.blackfire.io/debian/
+      php_fpm_blackfire_signing_key:
+        description: The public key that signs that repository, as ASCII text.
+        type: str
+        default: ""
   validate:
     short_description: The input of the role, checked before anything is touched
     options: *options

@@ -51,3 +51,50 @@ __php_fpm_links: >-
       {'path': __php_fpm_wanted ~ '/trivet-release.service', 'target': '/etc/systemd/system/trivet-release.service'}]
      + ([{'path': __php_fpm_wanted ~ '/trivet-cron.service', 'target': '/etc/systemd/system/trivet-cron.service'}]
         if inventory_hostname in groups['trivet_nodes'] else []) }}
+
+# By the names of their extensions. `enable` is the vendor's own way to put one into every PHP that is installed.
+__php_fpm_vendors:
+  newrelic:
+    repository: "{{ php_fpm_newrelic_repository }}"
+    suite: newrelic
+    component: non-free
+    signing_key: "{{ php_fpm_newrelic_signing_key }}"
+    packages: [newrelic-php5, newrelic-php5-common, newrelic-daemon]
+    enable: NR_INSTALL_SILENT=1 newrelic-install install
+    unit: newrelic-daemon
+    # In the place of the package's, which runs as root.
+    daemon_file: {src: newrelic-daemon.service.j2, dest: /etc/systemd/system/newrelic-daemon.service}
+  blackfire:
+    repository: "{{ php_fpm_blackfire_repository }}"
+    suite: any
+    component: main
+    signing_key: "{{ php_fpm_blackfire_signing_key }}"
+    packages: [blackfire, blackfire-php]
+    enable: dpkg-reconfigure --frontend=noninteractive blackfire-php
+    unit: blackfire-agent
+    daemon_file: {src: blackfire-agent.j2, dest: /etc/blackfire/agent, group: blackfire, mode: "0640"}
+__php_fpm_vendors_wanted: "{{ (['newrelic'] if php_fpm_newrelic_license else []) + (['blackfire'] if php_fpm_blackfire_server_token else []) }}"
+__php_fpm_vendor: "{{ __php_fpm_vendors[__php_fpm_vendor_name] }}"
+# It also says that the packages are Trivet's to remove.
+__php_fpm_vendor_source: /etc/apt/sources.list.d/trivet-{{ __php_fpm_vendor_name }}.sources
+__php_fpm_newrelic_socket: "@newrelic"
+__php_fpm_blackfire_socket: unix:///var/run/blackfire/agent.sock
+
+__php_fpm_vendor_patterns:
+  license: '([A-Za-z0-9_-]{40})?\Z'
+  application: '\w[\w .;/()-]{0,254}\Z'
+  credentials: '([A-Za-z0-9_-]+ [A-Za-z0-9_-]+| )\Z'
+  repository: '(https?://|file:/)\S+\Z'
+  signing_key: '(?s)\s*-----BEGIN PGP PUBLIC KEY BLOCK-----.+-----END PGP PUBLIC KEY BLOCK-----\s*\Z'
+__php_fpm_vendor_complaints: >-
+  {{ ([] if php_fpm_newrelic_license | string is match(__php_fpm_vendor_patterns.license)
+      else ['php_fpm_newrelic_license takes the license key, of 40 characters'])
+     + ([] if not php_fpm_newrelic_license or php_fpm_newrelic_application is match(__php_fpm_vendor_patterns.application)
+        else ['php_fpm_newrelic_application takes letters, digits, blanks and .;/()-'])
+     + ([] if (php_fpm_blackfire_server_id ~ ' ' ~ php_fpm_blackfire_server_token) is match(__php_fpm_vendor_patterns.credentials)
+        else ['set both php_fpm_blackfire_server_id and php_fpm_blackfire_server_token as Blackfire shows them, or neither'])
+     + __php_fpm_vendors_given | rejectattr('value.repository', 'match', __php_fpm_vendor_patterns.repository)
+       | map(attribute='key') | map('regex_replace', '.+', 'php_fpm_\g<0>_repository takes an address with http://, https:// or file:/') | list
+     + __php_fpm_vendors_given | rejectattr('value.signing_key', 'match', __php_fpm_vendor_patterns.signing_key)
+       | map(attribute='key') | map('regex_replace', '.+', 'php_fpm_\g<0>_signing_key takes the text of the public key of the vendor') | list }}
+__php_fpm_vendors_given: "{{ __php_fpm_vendors | dict2items | selectattr('key', 'in', __php_fpm_vendors_wanted) | list }}"

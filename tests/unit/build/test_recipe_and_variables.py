@@ -11,7 +11,9 @@ from pathlib import Path
 import pytest
 
 from tests.unit.build.applications import application
+from trivet.changes.deploy.vendors import missing_keys
 from trivet.errors import BuildError, InputError
+from trivet.model import Node
 from trivet.release.build import BuildSettings, PackageSource, release_name
 from trivet.release.build.recipe import needs_of, uses_composer
 from trivet.release.build.variables import environment_of, exports, ini_of
@@ -27,12 +29,22 @@ def test_packages_follow_the_application(tmp_path: Path) -> None:
     assert "npm" not in plain.image.packages and plain.warnings == ()
     more = """
         dependencies: {nodejs: {grunt-cli: "*"}}
-        runtime: {extensions: [xsl, sodium, json, imagick, newrelic]}
+        runtime: {extensions: [xsl, sodium, json, imagick, newrelic, blackfire, ioncube]}
     """
     needs = needs_of(application(tmp_path, more), BuildSettings())
     assert {"npm", "php8.2-imagick"} == set(needs.image.packages) - set(plain.image.packages) - {"nodejs"}
-    assert "runtime.extensions: `newrelic` is not to be had here" in needs.warnings[0]
+    (warning,) = needs.warnings
+    assert "runtime.extensions: `ioncube` is not to be had here" in warning
     assert needs.image.alias != plain.image.alias
+
+
+def test_a_deploy_warns_of_a_vendor_whose_key_is_missing(tmp_path: Path) -> None:
+    more = """
+        runtime: {extensions: [xsl, newrelic, Blackfire]}
+    """
+    node = Node("one", 1, "192.0.2.11", {"php_fpm_newrelic_license": "0" * 40, "php_fpm_blackfire_server_token": ""})
+    (warning,) = missing_keys([node], [application(tmp_path, more)])
+    assert "without `Blackfire`" in warning and "php_fpm_blackfire_server_token" in warning
 
 
 @pytest.mark.parametrize(

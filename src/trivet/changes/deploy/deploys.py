@@ -23,6 +23,7 @@ from trivet.changes.deploy.room import no_room
 from trivet.changes.deploy.run import DeployReport, DeployRun, Work
 from trivet.changes.deploy.source import Opened, Source
 from trivet.changes.deploy.steps import DeploySteps
+from trivet.changes.deploy.vendors import missing_keys
 from trivet.changes.rotation.plan import Refusal
 from trivet.changes.rotation.priorities import core_priorities
 from trivet.changes.rotation.rotations import refuse
@@ -160,10 +161,13 @@ class Deploys(OnNodes):
                     *no_room((release, *composed.beside), listed, serving),
                     *(() if leave_data else self._left_behind(nodes, listed, composed)),
                 ),
-                warnings=tuple(
-                    f"{node.name} cannot be reached: it takes the release when it is back"
-                    for node in self._environment.machines
-                    if node.in_service and node.name not in listed
+                warnings=(
+                    *(
+                        f"{node.name} cannot be reached: it takes the release when it is back"
+                        for node in self._environment.machines
+                        if node.in_service and node.name not in listed
+                    ),
+                    *missing_keys(self._environment.nodes, (opened.application, *opened.beside)),
                 ),
             )
 

@@ -46,10 +46,10 @@ PACKAGED = frozenset(
         *("uuid", "xdebug", "xml", "xmlrpc", "yaml", "zip"),
     }
 )
+BY_KEY = {"blackfire": "php_fpm_blackfire_server_token", "newrelic": "php_fpm_newrelic_license"}
+"""Extensions that an environment has when it sets a variable. A build is for any environment, and needs none."""
 UNSERVED = {
-    "blackfire": "a service of its vendor",
     "ioncube": "a closed loader of its vendor",
-    "newrelic": "a service of its vendor",
     "sourceguardian": "a closed loader of its vendor",
 }
 USES_COMPOSER = re.compile(r"^[^#\n]*\bcomposer\b.*\b(install|update|require|create-project)\b", re.MULTILINE)
@@ -158,7 +158,7 @@ def _more_extensions(application: Application, release: debian.Release, warnings
     for name in application.extensions:
         plain = name.lower().replace("-", "_")
         package = IN_PACKAGES.get(plain, plain)
-        if plain in COMPILED_IN or package == "common" or package in MAGENTO_EXTENSIONS:
+        if plain in COMPILED_IN or plain in BY_KEY or package == "common" or package in MAGENTO_EXTENSIONS:
             continue
         if plain in UNSERVED:
             warnings.append(
