@@ -13,22 +13,31 @@ from typing import Any
 import pytest
 
 from tests.failures.commands import trivet
-from trivet.api import converge, load_environment
+from trivet.machines.ansible import load_environment, run_playbook
 from trivet.machines.ansible.secrets import write_vault
 from trivet.paths import labs_directory
 
 LAB = os.environ.get("TRIVET_THIRD_PARTIES_LAB", "third-parties")
 NODE, GRID = f"{LAB}-1", f"{LAB}-grid"
+ALERTS = "/var/lib/trivet/alerts.jsonl"
 
 
-def converged(variables: dict[str, Any], *, check: bool = False) -> int:
-    """With these in a vault file of the inventory; how many tasks changed something."""
-    write_vault(labs_directory() / LAB / "inventory/group_vars/all/third-parties.yml", variables)
-    return converge(load_environment(LAB), check=check).changed
+def settle(variables: dict[str, Any]) -> None:
+    """Have these in a vault file of the inventory."""
+    receivers = [{"kind": "command", "command": ["sh", "-c", f"(cat; echo) >>{ALERTS}"]}]
+    path = labs_directory() / LAB / "inventory/group_vars/all/third-parties.yml"
+    write_vault(path, {"agent_alert_receivers": receivers, **variables})
+
+
+def played(playbook: str, variables: dict[str, Any], *, check: bool = False) -> int:
+    """Run one part of a converge with some settings; how many tasks changed something."""
+    settle(variables)
+    return run_playbook(load_environment(LAB), playbook, check=check).changed
 
 
 @pytest.fixture(scope="session", autouse=True)
 def lab() -> None:
     if not (labs_directory() / LAB).is_dir():
         trivet("lab", "up", LAB, "--like", "integration", "--grid", timeout=1800)
-    converged({})
+    settle({})
+    trivet("converge", LAB, timeout=1800)

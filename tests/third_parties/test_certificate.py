@@ -6,16 +6,18 @@ from __future__ import annotations
 import json
 import shlex
 import subprocess
+from functools import partial
 from typing import Any
 
 import pytest
 
 from tests.failures.commands import on, trivet
 from tests.templates.test_acme import AUTHORITY, PROVIDER
-from tests.third_parties.conftest import GRID, LAB, NODE, converged
+from tests.third_parties.conftest import ALERTS, GRID, LAB, NODE, played
 from trivet.errors import PlaybookError
 
-DOMAIN, ALERTS = "integration.shop.example", "/var/lib/trivet/alerts.jsonl"
+DOMAIN = "integration.shop.example"
+converged = partial(played, "grid/configure.yml")
 PEBBLE = {"listenAddress": "127.0.0.1:14000", "certificate": "/opt/ca.pem", "privateKey": "/opt/ca.key"}
 SET_UP = f"""set -e
 apt-get install --yes --quiet --no-install-recommends pebble
@@ -50,7 +52,6 @@ def settings() -> dict[str, Any]:
         "acme_dns_environment": {"EXEC_PATH": "/opt/provider", "EXEC_POLLING_INTERVAL": 1, "EXEC_SEQUENCE_INTERVAL": 1},
         "acme_dns_resolvers": ["127.0.0.1:8053"],
         "acme_dns_wait": False,
-        "agent_alert_receivers": [{"kind": "command", "command": ["sh", "-c", f"(cat; echo) >>{ALERTS}"]}],
     }
 
 

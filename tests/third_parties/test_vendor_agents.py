@@ -3,17 +3,19 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from tests.failures.commands import healthy, incus, on
 from tests.third_parties import repository
-from tests.third_parties.conftest import LAB, NODE, converged
+from tests.third_parties.conftest import LAB, NODE, played
 from trivet.errors import PlaybookError
 
 LICENSE, TOKEN = "0123456789" * 4, "fedcba98" * 8
 BOTH = {"newrelic", "blackfire"}
+converged = partial(played, str(Path(__file__).with_name("php.yml")))
 
 
 @pytest.fixture(scope="module")
