@@ -41,13 +41,15 @@ AGE = """sed -i -E 's/"(begins|tried)": [0-9.]+/"\\1": -9000000000/g' /etc/trive
 def settings() -> dict[str, Any]:
     on(GRID, SET_UP)
     on(NODE, f": >{ALERTS}")
+    authority = on(GRID, "cat /opt/ca.pem")
+    assert authority, "without it a lab orders nothing"
     return {
         "grid_acme": True,
         "grid_console": True,
         "grid_domain": DOMAIN,
         "acme_email": "you@shop.example",
         "acme_directory": "https://127.0.0.1:14000/dir",
-        "acme_ca_certificate": on(GRID, "cat /opt/ca.pem"),
+        "acme_ca_certificate": authority,
         "acme_dns_provider": "exec",
         "acme_dns_environment": {"EXEC_PATH": "/opt/provider", "EXEC_POLLING_INTERVAL": 1, "EXEC_SEQUENCE_INTERVAL": 1},
         "acme_dns_resolvers": ["127.0.0.1:8053"],
