@@ -63,6 +63,7 @@ def test_the_application_knows_the_customer_and_nothing_that_he_made_up(nodes: l
         ("/broken", Page("", [PUBLIC], 500), {}, "500"),
         ("/customer/account", tagged("", "a"), {}, "cache_uncached_paths"),
         ("/login", tagged("", "a"), {"Authorization": "Bearer a", "X-Magento-Cache-Id": "1"}, "Authorization"),
+        ("/profiled", tagged("", "a"), {"X-Blackfire-Query": "a=1"}, "Blackfire"),
         ("/next", tagged("", "a", ("X-Trivet-Instance", "next")), {}, "another release"),
     ],
 )

@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One node and a grid machine, with what they get from others: `bin/test third-parties`. Tests follow one another.
+
+The lab is the one that TRIVET_THIRD_PARTIES_LAB names, by default ``third-parties``. It is made where it is not there,
+and left standing.
+"""
+
+from __future__ import annotations
+
+import os
+from typing import Any
+
+import pytest
+
+from tests.failures.commands import trivet
+from trivet.machines.ansible import load_environment, run_playbook
+from trivet.machines.ansible.secrets import write_vault
+from trivet.paths import labs_directory
+
+LAB = os.environ.get("TRIVET_THIRD_PARTIES_LAB", "third-parties")
+NODE, GRID = f"{LAB}-1", f"{LAB}-grid"
+ALERTS = "/var/lib/trivet/alerts.jsonl"
+
+
+def settle(variables: dict[str, Any]) -> None:
+    """Have these in a vault file of the inventory."""
+    receivers = [{"kind": "command", "command": ["sh", "-c", f"(cat; echo) >>{ALERTS}"]}]
+    path = labs_directory() / LAB / "inventory/group_vars/all/third-parties.yml"
+    write_vault(path, {"agent_alert_receivers": receivers, **variables})
+
+
+def played(playbook: str, variables: dict[str, Any], *, check: bool = False) -> int:
+    """Run one part of a converge with some settings; how many tasks changed something."""
+    settle(variables)
+    return run_playbook(load_environment(LAB), playbook, check=check).changed
+
+
+@pytest.fixture(scope="session", autouse=True)
+def lab() -> None:
+    if not (labs_directory() / LAB).is_dir():
+        trivet("lab", "up", LAB, "--like", "integration", "--grid", timeout=1800)
+    settle({})
+    trivet("converge", LAB, timeout=1800)
