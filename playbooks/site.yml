@@ -31,7 +31,7 @@
       when: site_role != 'gateway' or lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp'
       vars:
         trivet_service_roles:
-          [base, mesh, agent, files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, dns, gateway, acme, backup, metrics]
+          [base, mesh, agent, files, database, redis, search, solr, rabbitmq, php_fpm, nginx, cache, haproxy, dns, gateway, acme, backup, metrics]
 
     - name: Check the input of the application's role
       ansible.builtin.include_role:
@@ -56,6 +56,7 @@
           + ((lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp') | ternary(gateway_packages, []))
           + ((mesh_enabled | bool) | ternary(mesh_packages, []))
           + ((rabbitmq_enabled | bool) | ternary(rabbitmq_packages, []))
+          + ((solr_enabled | bool) | ternary(solr_packages, []))
           + ((cache_enabled | bool) | ternary(cache_packages, []))
           + ((dns_enabled | bool) | ternary(dns_packages, []))
           + ((acme_enabled | bool) | ternary(acme_packages, []))
@@ -150,6 +151,12 @@
         name: trivet.commerce.database
         rolespec_validate: false
       tags: database
+
+    - name: Bring Solr to what the inventory says
+      ansible.builtin.import_role:
+        name: trivet.commerce.solr
+        rolespec_validate: false
+      tags: solr
 
     - name: Bring the names to what the inventory says
       ansible.builtin.import_role:

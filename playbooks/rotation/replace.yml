@@ -29,7 +29,7 @@
     - name: Set one service after the other up
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
-      loop: [files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, dns, gateway, acme, backup, metrics]
+      loop: [files, database, redis, search, rabbitmq, php_fpm, nginx, cache, haproxy, solr, dns, gateway, acme, backup, metrics]
       loop_control:
         loop_var: rotation_role
       when: rotation_role != 'gateway' or lookup('trivet.commerce.contract', 'trivet_gateway_mode') == 'arp'

@@ -38,7 +38,7 @@
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: configure
-      loop: [rabbitmq, redis, php_fpm, nginx, haproxy, agent, cache, files, dns, gateway, acme, metrics]
+      loop: [rabbitmq, redis, php_fpm, nginx, haproxy, agent, cache, files, solr, dns, gateway, acme, metrics]
       loop_control:
         loop_var: rotation_role
 
@@ -51,7 +51,7 @@
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: start
-      loop: [agent, haproxy, files, redis, php_fpm, nginx, cache, dns, gateway, acme, metrics, rabbitmq, database, search]
+      loop: [agent, haproxy, files, redis, php_fpm, nginx, cache, solr, dns, gateway, acme, metrics, rabbitmq, database, search]
       loop_control:
         loop_var: rotation_role
 

@@ -55,6 +55,6 @@
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: stop
-      loop: [gateway, haproxy, dns, cache, acme, metrics, rabbitmq, database, search, files]
+      loop: [gateway, haproxy, dns, cache, solr, acme, metrics, rabbitmq, database, search, files]
       loop_control:
         loop_var: rotation_role

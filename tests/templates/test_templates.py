@@ -913,6 +913,8 @@ MOVED: dict[str, Any] = {
     "search_transport_port": 9310,
     "search_engine": "elasticsearch",
     "search_version": "8.15.0",
+    "solr_enabled": True,
+    "solr_version": "9.9.0",
     "rabbitmq_enabled": True,
     "rabbitmq_port": 5772,
     "rabbitmq_virtual_host": "orders",

@@ -69,6 +69,15 @@
     - __grid_integration
     - inventory_hostname == __grid_first
 
+- name: Bring the archive of Solr for branch environments
+  ansible.builtin.include_role:
+    name: trivet.commerce.solr
+    tasks_from: archive
+  when:
+    - lookup('trivet.commerce.contract', 'solr_enabled')
+    - __grid_integration
+    - inventory_hostname == __grid_first
+
 - name: Prepare the machine for builds
   trivet.commerce.command:
     argv: [env, HOME=/root, "XDG_CACHE_HOME=/var/cache/trivet/controller", "{{ __grid_program }}/current/bin/trivet", build, --prepare]

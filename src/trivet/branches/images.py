@@ -16,6 +16,7 @@ from dataclasses import dataclass, replace
 from datetime import date
 from pathlib import Path
 
+from trivet.branches import solr
 from trivet.branches.containers import MADE, TEMPLATES, Limits, client, copy_template_to, make_template
 from trivet.containers.image import Recipe, ensure_image, is_old
 from trivet.containers.locks import locked
@@ -135,10 +136,19 @@ exec setpriv --reuid {ENGINE.default} --regid {ENGINE.default} --init-groups \\
     ready=lambda release: ("bash", "-c", f"exec 3<>/dev/tcp/127.0.0.1/{HTTP_PORT.default}"),
     package=ENGINE.default,
 )
+SOLR = ServiceImage(
+    name="solr",
+    port=local_port("solr"),
+    limits=Limits(640),
+    packages=lambda release: (f"openjdk-{release.java}-jre-headless", "curl", "python3"),
+    script=lambda release: solr.SCRIPT,
+    ready=lambda release: ("curl", "--fail", "--silent", "--noproxy", "*", f"{solr.URL}/solr/admin/cores"),
+)
 KINDS = {
     **dict.fromkeys(("mysql", "mariadb"), DATABASE),
     **dict.fromkeys(("redis", "redis-persistent", "valkey", "valkey-persistent"), REDIS),
     **dict.fromkeys(("opensearch", "elasticsearch"), SEARCH),
+    "solr": SOLR,
 }
 
 
@@ -168,8 +178,10 @@ def ensure_service(image: ServiceImage, release: Release, member: str, progress:
 
 
 def _with_package(image: ServiceImage, release: Release, progress: Progress) -> Recipe:
-    """The recipe, with a package of the search engine that no repository of Debian has."""
+    """The recipe, with a search engine or a Solr, which no repository of Debian has."""
     plain = image.recipe(release)
+    if image is SOLR:
+        return replace(plain, commands=(*solr.installation(), *plain.commands))
     if not image.package:
         return plain
     file = _package_file(image.package, release.opensearch, progress)

@@ -12,10 +12,11 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from trivet.branches import solr
 from trivet.branches.agent import update_agent
 from trivet.branches.code import Code
 from trivet.branches.containers import APPLICATION, Containers
-from trivet.branches.images import DATABASE, KINDS, REDIS, USER, image_of
+from trivet.branches.images import DATABASE, KINDS, REDIS, SOLR, USER, image_of
 from trivet.branches.state import APPLICATION_NUMBER, BranchEnvironment
 from trivet.changes.deploy.compose import Composed, compose
 from trivet.changes.deploy.database import accounts_script
@@ -31,6 +32,7 @@ from trivet.node.contracts.debian import release_where
 from trivet.node.contracts.host import DEBIAN_RELEASE
 from trivet.node.contracts.redis import DATA_DIRECTORY as REDIS_DIRECTORY
 from trivet.node.contracts.registry import terms_of
+from trivet.node.contracts.solr import ENABLED as SOLR_ENABLED
 from trivet.node.services.application.instance import Instance
 from trivet.release.build import Release
 from trivet.release.project.application import Application, Relationship
@@ -64,7 +66,7 @@ def as_environment(branch: BranchEnvironment) -> Environment:
         size="6",
         domains=(branch.host,),
         variables={"trivet_secrets": dict(branch.secrets), "trivet_application": {"user": USER}},
-        terms=terms_of({DEBIAN_RELEASE.name: branch.debian}),
+        terms=terms_of({DEBIAN_RELEASE.name: branch.debian, SOLR_ENABLED.name: True}),
     )
 
 
@@ -113,6 +115,8 @@ def check_services(opened: Opened, there: Mapping[str, str]) -> None:
     """
     for service in opened.project.services:
         image = image_of(service)
+        if image is SOLR and service.id not in there:
+            solr.archive()
         if not CONTAINER.fullmatch(service.id) or service.id == APPLICATION:
             raise InputError(
                 f"services.yaml: {service.id} cannot name a container of Integration: use lower-case letters, digits "
@@ -279,6 +283,8 @@ class Live:
         database = next((name for name, kind in self._branch.services.items() if KINDS[kind] is DATABASE), None)
         if made.accounts and database is not None:
             containers.ask(database, ["mariadb", "--batch", "--delimiter=//"], stdin=accounts_script(made.accounts))
+        for name, cores in made.cores.items():
+            solr.configure(containers, name, cores)
         code = self._code.unpacked(release, made.instance, self._branch.member)
         containers.show_folder(APPLICATION, f"{CODE}{release.name}", str(code), str(RELEASES.default / release.name))
         self._asked("mounts", stdin=described)

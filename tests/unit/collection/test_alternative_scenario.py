@@ -10,6 +10,8 @@ from trivet.node.contracts.registry import settings_of, terms_of
 from trivet.paths import collection_root
 
 OF_A_SECOND_MACHINE = {"backup_enabled"}
+OF_AN_ARCHIVE = {"solr_enabled", "solr_version"}
+"""Tried by tests/solr."""
 OF_THE_EDGE = {"acme_enabled", "cache_enabled", "dns_enabled", "dns_publisher", "trivet_gateway_mode"}
 """Tried by tests/templates, tests/edge and tests/balancer."""
 
@@ -18,4 +20,6 @@ def test_every_other_setting_differs_from_its_default() -> None:
     file = collection_root() / "molecule/alternative/inventory/group_vars/all/alternative.yml"
     usual = settings_of(Terms())
     moved = settings_of(terms_of(yaml.safe_load(file.read_text(encoding="utf-8"))))
-    assert {name for name, value in moved.items() if value == usual[name]} == OF_A_SECOND_MACHINE | OF_THE_EDGE
+    assert {name for name, value in moved.items() if value == usual[name]} == (
+        OF_A_SECOND_MACHINE | OF_AN_ARCHIVE | OF_THE_EDGE
+    )

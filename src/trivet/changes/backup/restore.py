@@ -21,6 +21,7 @@ from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.machines.ansible import run_playbook
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
+from trivet.node.contracts import solr
 from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.services.backup.catalogue import LATEST, Backup, before
 from trivet.node.services.backup.files import CLOCKS_SECONDS
@@ -173,6 +174,9 @@ def planned(environment: Environment, wish: Wish, backup: Backup) -> RestorePlan
         case Aim.FILES:
             steps = {"files": "they are read from the store; what is there under the name is kept beside"}
             customers, kept = "nothing", f"*.before-{backup.id}" if wish.path and not wish.into else ""
+            if wish.path.strip("/") == solr.COPY and not wish.into:
+                steps = {"files": "Solr's cores are read from the store, and Solr starts anew with them"}
+                customers, kept = "requests to Solr wait meanwhile", f"{solr.LIVE}/before"
         case Aim.EVERYTHING:
             steps = {
                 **read,

@@ -10,15 +10,16 @@ import hashlib
 import json
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Any
 
 from trivet.changes.deploy.database import Account, password, user_name
 from trivet.changes.deploy.plan import Data
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.node.contracts import application as contract
-from trivet.node.contracts import rabbitmq
+from trivet.node.contracts import rabbitmq, solr
 from trivet.node.contracts.cache import ENABLED as CACHE_ENABLED
 from trivet.node.contracts.debian import release_where
 from trivet.node.contracts.files import MOUNT
@@ -51,6 +52,8 @@ class Composed:
     accounts: tuple[Account, ...]
     beside: tuple[Release, ...] = ()
     """The releases of the project's other applications."""
+    cores: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    """Of each Solr that they relate to, with their files: by its id and their names."""
 
     @property
     def data(self) -> Data:
@@ -82,6 +85,8 @@ def compose(
         InputError: the environment does not have what the application asks for.
     """
     check_runtime(environment, project, application)
+    if reach is None:
+        _check_cores(environment, project)
     given = _Given(environment, project, files, custom, reach, (application.name, *(item.name for item, _ in beside)))
     others = []
     for item, its in beside:
@@ -89,7 +94,13 @@ def compose(
         others.append(_named(given, item, its, ()))
     accounts = [account for name in (application, *(item for item, _ in beside)) for account in _accounts(given, name)]
     instance = _named(given, application, release, tuple(others))
-    return Composed(instance, tuple(accounts), tuple(its for _, its in beside))
+    related = {item.service for one in (application, *(item for item, _ in beside)) for item in one.relationships}
+    cores = {
+        service: {name: core.packed(files) for name, core in its.items()}
+        for service, its in project.cores.items()
+        if service in related
+    }
+    return Composed(instance, tuple(accounts), tuple(its for _, its in beside), cores)
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,6 +157,11 @@ def check_runtime(
             f"{application.file}: the relationship {queue} is a RabbitMQ, and {environment.name} has none",
             f"set rabbitmq_enabled: true in the inventory, and run trivet converge {environment.label}",
         )
+    if not environment.terms[solr.ENABLED] and (search := _relates_to(project, application, "solr")):
+        raise InputError(
+            f"{application.file}: the relationship {search} is a Solr, and {environment.name} has none",
+            f"set solr_enabled: true in the inventory, and run trivet converge {environment.label}",
+        )
     asked = environment.application.health_page if environment.application and proxied else None
     if asked is not None and asked != (own := project.own(application.name).health_page):
         raise InputError(
@@ -153,6 +169,18 @@ def check_runtime(
             f"for {asked}",
             f"set trivet_application.health_page to {own} and run trivet converge {environment.label}",
         )
+
+
+def _check_cores(environment: Environment, project: Project) -> None:
+    """Nodes have one Solr for all such services; a branch environment has one for each."""
+    seen: dict[str, str] = {}
+    for service, cores in project.cores.items():
+        for name, core in cores.items():
+            if (first := seen.setdefault(name, service)) != service:
+                raise InputError(
+                    f"{core.key}: {first} has a core {name} too, and {environment.name} has one Solr for both",
+                    "give each core a name of its own under `cores`",
+                )
 
 
 def _relates_to(project: Project, application: Application, kind: str) -> str | None:

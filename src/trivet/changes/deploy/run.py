@@ -158,6 +158,8 @@ class DeployRun:
         if self._work.composed is None:
             self._steps.restore(self._plan.instance)
             return
+        for cores in self._work.composed.cores.values():
+            self._steps.configure_solr(cores)
         self._steps.prepare(self._work.composed.instance, self._work.composed.accounts)
 
     def _ask(self) -> None:

@@ -206,6 +206,7 @@ def keep_project(tree: Tree, project: Project, release: Release, beside: Iterabl
         for item in project.applications
         for name in (item.file, php_ini(item.root), *(posixpath.join(item.root.strip("/"), mark) for mark in MARKS))
     ]
+    inside += [path for cores in project.cores.values() for core in cores.values() for path in core.files.values()]
     staged, kept = release.directory / f".{PROJECT}", release.directory / PROJECT
     shutil.rmtree(staged, ignore_errors=True)
     for name in (*SETTINGS, *inside):

@@ -91,6 +91,11 @@ class DeploySteps:
         )
         self._need_answers(answers, health_page=None)
 
+    def configure_solr(self, cores: Mapping[str, Any]) -> None:
+        """Create or reload the cores of a Solr; one that it refuses stays as it was."""
+        words = ["trivet-agent", "solr", "configure"]
+        self._on_one(lambda node: self._nodes.send(node, words, json.dumps(cores), UNPACK_SECONDS), words)
+
     def restore(self, instance: str) -> None:
         """Start an instance that served before beside the other one on every node."""
         answers = self._everywhere("release", "restore", instance, timeout=PREPARE_SECONDS)

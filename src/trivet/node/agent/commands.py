@@ -37,6 +37,7 @@ MODULES = {
     "database": "services.database.command",
     "redis": "services.redis.command",
     "search": "services.search.command",
+    "solr": "services.solr.command",
     "rabbitmq": "services.rabbitmq.command",
     "files": "services.files.command",
     "web": "services.web.command",

@@ -31,6 +31,7 @@ from trivet.node.agent.lease import is_given
 from trivet.node.agent.systemd import notify, watchdog_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
+from trivet.node.contracts.registry import CONTRACTS
 from trivet.node.health.config import DRAIN_DIRECTORY, LEASE_FILE, NodeConfig
 from trivet.node.services.proxy.former_sessions import end_lost
 from trivet.node.services.proxy.haproxy import (
@@ -160,7 +161,8 @@ async def serve(config: NodeConfig) -> None:
     async def ask_peers() -> list[str | None]:
         return list(await asyncio.gather(*map(writer_of, others)))
 
-    ports = [HoldPort(backend, port, runtime, ask_peers) for backend, port in HOLD_PORTS.items()]
+    here = {backend.name for contract in config.terms.present(CONTRACTS) for backend in contract.backends}
+    ports = [HoldPort(backend, port, runtime, ask_peers) for backend, port in HOLD_PORTS.items() if backend in here]
     responder = Responder(flags, runtime, ports)
     async with contextlib.AsyncExitStack() as stack:
         for address in (config.address, "127.0.0.1"):

@@ -19,6 +19,7 @@ ORDER = (
     "search",
     "rabbitmq",
     "files",
+    "solr",
     "web",
     "cache",
     "backup",

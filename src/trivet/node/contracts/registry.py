@@ -21,6 +21,7 @@ from trivet.node.contracts import (
     rabbitmq,
     redis,
     search,
+    solr,
     web,
 )
 from trivet.node.contracts.contract import FIRST_OUTGOING_PORT, Backend, Contract, Peer, Place, Port, Term, Terms
@@ -35,6 +36,7 @@ CONTRACTS: tuple[Contract, ...] = (
     database.CONTRACT,
     redis.CONTRACT,
     search.CONTRACT,
+    solr.CONTRACT,
     rabbitmq.CONTRACT,
     files.CONTRACT,
     backup.CONTRACT,

@@ -18,7 +18,9 @@ from trivet.release.project.findings import ProjectFinding, Report, near
 from trivet.release.project.own import FILE as OWN_FILE
 from trivet.release.project.own import Own, read_own
 from trivet.release.project.routes import Route, read_routes, resolved
+from trivet.release.project.section import Section
 from trivet.release.project.services import Service, read_services
+from trivet.release.project.solr import Core, read_cores
 from trivet.release.project.stages import check_stages
 
 CLUSTER_FILES = ("services", "routes")
@@ -33,6 +35,7 @@ class Project:
         warnings: it can, and something is probably not meant.
         notes: worth knowing.
         owns: what ``.trivet.yaml`` says, by application; :meth:`own` asks it.
+        cores: of each Solr that an application relates to, by its id and their names.
     """
 
     errors: tuple[ProjectFinding, ...]
@@ -42,6 +45,7 @@ class Project:
     services: tuple[Service, ...]
     routes: tuple[Route, ...]
     owns: dict[str, Own] = field(default_factory=dict)
+    cores: dict[str, dict[str, Core]] = field(default_factory=dict)
 
     def own(self, application_name: str) -> Own:
         """What ``.trivet.yaml`` says of an application, defaults where it says nothing."""
@@ -92,6 +96,14 @@ def check(directory: Path, *, environment: str = "production", domains: Sequence
     told = {pair.key for pair in table or ()} - {service.id for service in services}
     if was_read(services_file, report):
         applications = [_resolved(item, applications, services, told, services_file, report) for item in applications]
+    related = {item.service for application in applications for item in application.relationships}
+    cores = {
+        item.id: read_cores(
+            Section(table, services_file, (), report).section(item.id).section("configuration"), directory
+        )
+        for item in services
+        if table is not None and item.type == "solr" and item.id in related
+    }
     if not report.errors:
         _note_unused(applications, services, services_file, report)
     _note_missing_crons(applications, report)
@@ -103,6 +115,7 @@ def check(directory: Path, *, environment: str = "production", domains: Sequence
         services=services,
         routes=tuple(resolved(routes, domains, environment)),
         owns=owns,
+        cores=cores,
     )
 
 

@@ -176,7 +176,15 @@ CONFIGURATION = (
     Key("plugins", "of a search engine; the inventory says which there are", Use.ACCEPTED),
     Key("maxmemory_policy", "of a Redis; the inventory says which", Use.ACCEPTED),
     Key("vhosts", "of a RabbitMQ, which has one for the application", Use.IGNORED),
+    Key("cores", "of a Solr, by name; `collection1` without it", refused="several without `endpoints`"),
+    Key("configsets", "of a Solr: `!archive FOLDER` by name", refused="a folder without `solrconfig.xml`"),
+    Key("core_config", "of a Solr with one core: `!archive FOLDER`", refused="the same; beside `cores`"),
 )
+SOLR_CORE = (
+    Key("conf_dir", "`!archive FOLDER`; Solr's `_default` without it", refused="a folder without `solrconfig.xml`"),
+    Key("core_properties", "lines of `core.properties`", refused="`name`, `dataDir` and the like; a missing configset"),
+)
+SOLR_ENDPOINT = (Key("core", "of a Solr: the core of its relationship", refused="one that is not there"),)
 PROPERTIES = (
     Key("max_allowed_packet", "megabytes; the inventory says how many", Use.ACCEPTED, "not 1 to 100"),
     Key("*", "other settings of a MySQL; the inventory says which", Use.ACCEPTED),
@@ -280,7 +288,8 @@ FILES: dict[str, tuple[Group, ...]] = {
         Group("*", SERVICE),
         Group("*.configuration", CONFIGURATION),
         Group("*.configuration.properties", PROPERTIES),
-        Group("*.configuration.endpoints.*", ENDPOINT),
+        Group("*.configuration.endpoints.*", (*ENDPOINT, *SOLR_ENDPOINT)),
+        Group("*.configuration.cores.*", SOLR_CORE),
     ),
     "routes.yaml": (
         Group("*", ROUTE),

@@ -48,6 +48,7 @@ FAMILIES: Mapping[str, Family] = {
     "opensearch": Family(("opensearch",)),
     "elasticsearch": Family(("elasticsearch",), oldest=(7,)),
     "rabbitmq": Family(("rabbitmq",)),
+    "solr": Family(("solr",), oldest=(9,)),
     **{
         name: Family((endpoint,), served=False)
         for name, endpoint in {
@@ -61,7 +62,6 @@ FAMILIES: Mapping[str, Family] = {
             "network-storage": "network-storage",
             "oracle-mysql": "mysql",
             "postgresql": "postgresql",
-            "solr": "solr",
             "varnish": "http",
             "vault-kms": "vault-kms",
         }.items()

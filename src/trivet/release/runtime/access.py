@@ -15,6 +15,7 @@ from trivet.node.contracts.registry import BACKENDS
 from trivet.release.project.application import Application, Relationship
 from trivet.release.project.check import Project
 from trivet.release.project.services import Service
+from trivet.release.project.solr import core_of
 
 HOST = "127.0.0.1"
 REPLICA_SUFFIXES = ("-slave", "-replica")
@@ -31,6 +32,7 @@ SCHEMES = {
     **dict.fromkeys(_REDIS, "redis"),
     **dict.fromkeys(_SEARCH, "http"),
     "rabbitmq": "amqp",
+    "solr": "solr",
 }
 
 
@@ -55,7 +57,7 @@ class ServiceAccess:
         service: its id, or the name of an application.
         endpoint: its name.
         type: as the file names it, such as ``mysql:10.6``.
-        path: schema or virtual host; None where there is none.
+        path: schema, virtual host or core; None where there is none.
         query: what the platform adds, such as ``is_master``.
     """
 
@@ -224,13 +226,15 @@ def _port(item: Relationship, service: Service) -> Port:
         instance = "session" if _keeps_sessions(item, service) else "cache"
         backend = f"redis_{instance}_{'replica' if _reads(item) else 'primary'}"
     else:
-        backend = "search" if service.type in _SEARCH else "rabbitmq"
+        backend = "search" if service.type in _SEARCH else service.type
     port = BACKENDS[backend].local
     assert port is not None, f"{backend} is reached by applications"
     return port
 
 
 def _path(application: Application, item: Relationship, service: Service, terms: Terms) -> str | None:
+    if service.type == "solr":
+        return f"solr/{core_of(service.configuration, item.endpoint)}"
     if service.type == "rabbitmq":
         return terms[rabbitmq.VIRTUAL_HOST]
     if service.type not in _DATABASES:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from trivet.errors import InputError
-from trivet.node.contracts import redis, search
+from trivet.node.contracts import redis, search, solr
 from trivet.node.contracts.contract import Terms
 from trivet.node.contracts.debian import RELEASES, Release, release_where
 from trivet.node.contracts.host import DEBIAN_RELEASE
@@ -60,6 +60,8 @@ def _served(service: Service, here: Release, terms: Terms) -> tuple[str, str]:
     """The program that answers for a service, and its version; that is empty where no version can be compared."""
     if service.type == "opensearch":
         return service.type, terms[search.VERSION] if terms[search.ENGINE] == service.type else ""
+    if service.type == "solr":
+        return service.type, terms[solr.VERSION]
     if service.type.startswith(("redis", "valkey")):
         engine = terms[redis.ENGINE]
         return engine, here.valkey if engine == "valkey" else here.redis

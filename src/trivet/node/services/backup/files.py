@@ -13,6 +13,7 @@ from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
+from trivet.node.contracts import solr
 from trivet.node.contracts.application import STORE
 from trivet.node.contracts.backup import FOLDER
 from trivet.node.contracts.files import MOUNT
@@ -22,6 +23,7 @@ from trivet.node.services.backup.catalogue import Files
 from trivet.node.services.backup.refusals import Unread
 from trivet.node.services.backup.settings import Settings
 from trivet.node.services.backup.store import Store
+from trivet.node.services.solr.volume import copied
 
 PASSING = (FOLDER, CLAIMS, DONE, HOLDER, LOCK, PAUSED, "*/*.part")
 """What the nodes tell one another on the volume: it says nothing later."""
@@ -48,12 +50,13 @@ def copy_files(
     root = config.terms[MOUNT]
     if not is_mounted(root):
         raise AgentError(f"{root} is not mounted")
-    left_out = [*(str(root / STORE / name) for name in PASSING), *settings.excluded]
+    left_out = [*(str(root / STORE / name) for name in PASSING), str(root / solr.LIVE), *settings.excluded]
     words = [word for pattern in left_out for word in ("--exclude", pattern)]
     began = time.time()
     # The same file has another inode and change time on each node.
     options = ["--ignore-ctime", "--ignore-inode", *words]
-    saved = store.take([*options, str(root)], tags, FILES_SECONDS, partly=True)
+    with copied(config) if config.terms[solr.ENABLED] else contextlib.nullcontext("") as problem:
+        saved = store.take([*options, str(root)], tags, FILES_SECONDS, partly=True)
     files = Files(
         snapshot=saved.snapshot,
         number=saved.files,
@@ -62,7 +65,7 @@ def copy_files(
         root=str(root),
         sample=dict(_sample(store, saved.snapshot, began - CLOCKS_SECONDS)),
     )
-    return files, saved.unread
+    return files, (*saved.unread, *([Unread(str(root / solr.COPY), problem)] if problem else []))
 
 
 def _sample(store: Store, snapshot: str, moment: float) -> Iterator[tuple[str, str]]:

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
+from trivet.node.contracts import solr
 from trivet.node.contracts.backup import BINARY_LOG, DIRECTORY
 from trivet.node.contracts.files import MOUNT
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
@@ -27,6 +28,7 @@ from trivet.node.services.backup.restored import ACCOUNT, GALERA_FILES, Restored
 from trivet.node.services.backup.store import Snapshot, Store
 from trivet.node.services.backup.stored import found, read_all
 from trivet.node.services.database.command import START_SECONDS, STOP_SECONDS
+from trivet.node.services.solr.volume import take_restored
 
 FOLDER = DIRECTORY.default / "restored"
 LOGS = DIRECTORY.default / "logs"
@@ -264,7 +266,7 @@ def begin_anew(config: NodeConfig) -> None:
 
 
 def restore_files(config: NodeConfig, store: Store, backup: Backup, path: str, into: str) -> dict[str, str]:
-    """Bring shared files back.
+    """Bring shared files back; Solr starts anew with its cores, where they are among them.
 
     Args:
         path: below the shared folder; empty for everything, which goes over what is there.
@@ -277,6 +279,16 @@ def restore_files(config: NodeConfig, store: Store, backup: Backup, path: str, i
         AgentError: the backup does not have it.
     """
     root = config.terms[MOUNT]
+    copy = root / solr.COPY
+    if into or not config.terms[solr.ENABLED] or (path and _below(root, path) != copy):
+        return _restore_files(root, store, backup, path, into)
+    # Of a backup that was killed.
+    shutil.rmtree(copy, ignore_errors=True)
+    answer = _restore_files(root, store, backup, path, into)
+    return answer | take_restored(config) if copy.exists() else answer
+
+
+def _restore_files(root: Path, store: Store, backup: Backup, path: str, into: str) -> dict[str, str]:
     if not path:
         store.run(["restore", backup.files.snapshot, "--target", "/"], LOAD_SECONDS)
         return {"restored": str(root)}

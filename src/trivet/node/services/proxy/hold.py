@@ -36,7 +36,7 @@ from trivet.node.services.proxy.haproxy import (
 )
 
 HOLD_SECONDS = 20.0
-"""The longest that a connection is held."""
+"""The longest that a connection is held, unless its backend may be held for longer."""
 REQUEST_SECONDS = 300.0
 """The longest that a request is held, where any server takes it (as on the platform). Below the patience of the proxy
 with one that is held (``haproxy.cfg``), so that its client gets an answer and no broken connection."""
@@ -126,7 +126,7 @@ class HoldPort:
         self._runtime = runtime
         self._ask_peers = ask_peers
         self._any_server = BACKENDS[backend].any_server
-        self._seconds = REQUEST_SECONDS if self._any_server else HOLD_SECONDS
+        self._seconds = REQUEST_SECONDS if self._any_server else max(HOLD_SECONDS, BACKENDS[backend].hold_limit_seconds)
         self._limit = HELD_REQUESTS_LIMIT if self._any_server else HELD_LIMIT
         self._turns = asyncio.Semaphore(REQUESTS_PER_PROCESSOR * (os.cpu_count() or 1)) if self._any_server else None
         self._answer: asyncio.Future[tuple[Server, ...]] | None = None

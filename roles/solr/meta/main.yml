@@ -1,0 +1,13 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+galaxy_info:
+  role_name: solr
+  author: Trivet
+  description: Solr on one node at a time, with its cores on the shared volume
+  license: GPL-3.0-or-later
+  min_ansible_version: "2.19"
+  platforms:
+    - name: Debian
+      versions: [bookworm, trixie]
+  galaxy_tags: [solr, search]
+dependencies: []

@@ -1,0 +1,29 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Make a place for the archive of Solr
+  trivet.commerce.files:
+    directories:
+      - {path: "{{ __solr_archive | dirname | dirname }}"}
+      - {path: "{{ __solr_archive | dirname }}"}
+
+- name: Download the archive of Solr
+  ansible.builtin.get_url:
+    url: "{{ solr_archive }}"
+    dest: "{{ __solr_archive }}"
+    checksum: "sha512:{{ solr_archive_sha512 }}"
+    mode: "0644"
+    timeout: 60
+  when:
+    - solr_archive is not abs
+    - not ansible_check_mode
+
+- name: Copy the archive of Solr from the controller
+  ansible.builtin.copy:
+    src: "{{ solr_archive }}"
+    dest: "{{ __solr_archive }}"
+    mode: "0644"
+    validate: >-
+      sh -c 'sha512sum <"$0" | grep -q "^{{ solr_archive_sha512 }} " || { echo "solr_archive_sha512 is not its checksum" >&2; exit 1; }' %s
+  when:
+    - solr_archive is abs
+    - not ansible_check_mode

@@ -1,0 +1,36 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+- name: Install Java for Solr
+  ansible.builtin.apt:
+    name: "{{ solr_packages }}"
+    install_recommends: false
+    lock_timeout: 120
+    policy_rc_d: 101
+  when: solr_packages is not subset(ansible_facts['packages'] | default({}) | list)
+
+- name: Look for this version of Solr
+  ansible.builtin.stat:
+    path: "{{ __solr_program }}"
+  register: __solr_installed
+
+- name: Bring the archive of Solr
+  ansible.builtin.include_tasks: archive.yml
+  when: not __solr_installed.stat.exists
+
+# Beside the version that runs, and whole or not at all.
+- name: Unpack Solr
+  trivet.commerce.command:
+    script: |
+      set -e
+      rm -rf {{ __solr_program }}.new
+      mkdir -p {{ __solr_program }}.new
+      tar -xf {{ __solr_archive }} -C {{ __solr_program }}.new --strip-components=1 --no-same-owner
+      test -e {{ __solr_program }}.new/server/solr-webapp/webapp/WEB-INF/lib/solr-core-{{ solr_version }}*.jar ||
+        { echo "solr_archive is no binary release of Solr {{ solr_version }}: correct it, or solr_version" >&2; exit 1; }
+      sync -f {{ __solr_program }}.new
+      mv {{ __solr_program }}.new {{ __solr_program }}
+      rm {{ __solr_archive }}
+  changed_when: true
+  when:
+    - not __solr_installed.stat.exists
+    - not ansible_check_mode

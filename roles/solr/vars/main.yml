@@ -1,0 +1,13 @@
+---
+# SPDX-License-Identifier: GPL-3.0-or-later
+__solr_unit: /etc/systemd/system/trivet-solr.service
+__solr_program: "{{ lookup('trivet.commerce.contract', 'solr_programs_directory') }}/{{ solr_version }}"
+__solr_archive: "{{ lookup('trivet.commerce.contract', 'solr_archives_directory') }}/solr-{{ solr_version }}.tgz"
+__solr_checks:
+  - passes: "{{ solr_archive_sha512 is match('[0-9a-f]{128}$') }}"
+    message: set solr_archive_sha512 to the 128 digits of the checksum of {{ solr_archive | basename }}
+  - passes: "{{ solr_archive is match('https?://[^ ]+$') or (solr_archive is abs and solr_archive is file) }}"
+    message: solr_archive takes an address with https://, or the absolute path of a file on the controller
+  - passes: "{{ solr_heap_mib | int >= 128 }}"
+    message: solr_heap_mib takes 128 or more
+__solr_complaints: "{{ __solr_checks | rejectattr('passes') | map(attribute='message') | list }}"

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Solr in a branch environment: a container of its own, with the archive that the role ``grid`` has brought."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from trivet.branches.containers import Containers
+from trivet.errors import ChangeHalted, InputError
+from trivet.node.contracts import solr
+from trivet.node.services.solr import cores
+
+PROGRAM, HOME, CONFIGURE = "/opt/solr", "/var/lib/solr", "/opt/cores.py"
+AS_SOLR = ("setpriv", "--reuid", str(solr.UID), "--regid", str(solr.UID), "--clear-groups")
+URL = f"http://127.0.0.1:{solr.PORT.default}"
+_OWN = {
+    "SOLR_HOME": HOME,
+    "SOLR_LOGS_DIR": "/var/log/solr",
+    "SOLR_JETTY_HOST": "0.0.0.0",
+    "SOLR_PORT": str(solr.PORT.default),
+    "SOLR_HEAP": "256m",
+    "GC_TUNE": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1",
+}
+_SET = [f"{name}={value}" for name, value in (solr.ENVIRONMENT | _OWN).items()]
+SCRIPT = f"""#!/bin/sh
+install -d -o {solr.UID} -g {solr.UID} {HOME} {_OWN["SOLR_LOGS_DIR"]}
+exec {shlex.join([*AS_SOLR, "env", *_SET, f"{PROGRAM}/bin/solr", "start", "-f"])}
+"""
+
+
+def archive() -> Path:
+    """The server's archive on this machine.
+
+    Raises:
+        InputError: there is none.
+    """
+    found = sorted(solr.ARCHIVES.default.glob("solr-*.tgz"), key=lambda path: path.stat().st_mtime)
+    if not found:
+        raise InputError(
+            f"services.yaml has a Solr, and {solr.ARCHIVES.default} of this machine has no solr-VERSION.tgz",
+            "set solr_enabled: true in the inventory of the grid machine, and run trivet converge ENV",
+        )
+    return found[-1]
+
+
+def installation() -> tuple[str, ...]:
+    """The commands of a recipe that bring the server into an image."""
+    return (
+        f"chroot $1 useradd --system --uid {solr.UID} {solr.USER}",
+        f"mkdir $1{PROGRAM}",
+        f"tar -xf {archive()} -C $1{PROGRAM} --strip-components=1 --no-same-owner",
+    )
+
+
+def configure(containers: Containers, name: str, wanted: Mapping[str, Any]) -> None:
+    """Give a container's Solr its cores, by the program that nodes use.
+
+    Raises:
+        ChangeHalted: Solr refuses one.
+    """
+    containers.write(name, CONFIGURE, Path(cores.__file__).read_text(encoding="utf-8"))
+    said: list[str] = []
+    command = [*AS_SOLR, "python3", "-I", CONFIGURE, HOME, URL, PROGRAM]
+    if containers.follow(name, command, said.append, stdin=json.dumps(wanted))[0] != 0:
+        raise ChangeHalted("\n".join(said))

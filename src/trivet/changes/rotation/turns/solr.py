@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Solr in a node's turn. A drained node hands it over by itself, and the drain waits until no proxy uses it."""
+
+from __future__ import annotations
+
+from trivet.changes.rotation.turn import Turn
+from trivet.node.contracts.solr import BACKEND
+
+TURN = Turn(drained_in=(BACKEND.name,))

@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the keeper of Solr has written down; systemd removes it when the keeper ends."""
+
+from __future__ import annotations
+
+import json
+
+from trivet.node.contracts.solr import STATE_FILE
+from trivet.node.health.collector import Collect
+from trivet.node.health.config import NodeConfig
+from trivet.node.health.decode import decode
+from trivet.node.health.external import Deadline
+from trivet.node.services.solr.facts import SolrFacts
+
+
+def collect(_config: NodeConfig, _deadline: Deadline) -> SolrFacts:
+    """Gather the facts of Solr on this node."""
+    try:
+        facts: SolrFacts = decode(SolrFacts, json.loads(STATE_FILE.default.read_bytes()))
+    except FileNotFoundError:
+        return SolrFacts(error=f"there is no {STATE_FILE.default}", down=True)
+    return facts
+
+
+COLLECT = Collect(facts=SolrFacts, full=collect, members_only=True)
