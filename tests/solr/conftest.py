@@ -11,7 +11,7 @@ import time
 import urllib.request
 import zipfile
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -48,11 +48,8 @@ def running(program: Path, home: Path) -> Iterator[str]:
     with subprocess.Popen(command, env=variables, stdout=subprocess.DEVNULL) as server:
         try:
             url, end = f"http://127.0.0.1:{port}", time.monotonic() + 300
-            while True:
+            while not cores.has_started(url, cores.count(home)):
                 assert server.poll() is None and time.monotonic() < end, "Solr does not start"
-                with suppress(cores.SolrError):
-                    cores.status(url)
-                    break
                 time.sleep(0.5)
             yield url
         finally:

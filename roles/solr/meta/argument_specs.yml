@@ -27,7 +27,7 @@ argument_specs:
         description: Packages to install.
         type: list
         elements: str
-        default: ["openjdk-{{ lookup('trivet.commerce.contract', 'search_java_version') }}-jre-headless", procps]
+        default: [default-jre-headless, procps]
       solr_heap_mib:
         description: Heap of the active server, at least 128. Every node needs room for it. A change waits for a rotation.
         type: int

@@ -66,7 +66,7 @@ def test_no_drain_takes_a_primary_of_redis_out(flags: FlagFiles) -> None:
         flags.set(service, "one", 60)
     answers = {backend: answer(service, flags) for backend, service in BACKEND_SERVICES.items()}
     taken = {backend for backend, said in answers.items() if said == "up 100%"}
-    assert taken == {"redis_cache_primary", "redis_session_primary"}
+    assert taken == {"redis_cache_primary", "redis_session_primary", "solr"}
     assert set(answers.values()) == {"up 0%", "up 100%"}
 
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from types import MappingProxyType
 from typing import Any, cast
 
 import pytest
@@ -123,6 +124,7 @@ class Composed:
 
     instance = name = archive = sha256 = ""
     accounts = ()
+    cores = MappingProxyType({})
 
 
 MOMENTS = st.lists(

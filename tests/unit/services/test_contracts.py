@@ -29,11 +29,13 @@ def test_every_term_has_a_name_of_its_own() -> None:
 
 def test_every_backend_has_a_name_of_its_own() -> None:
     assert len(BACKENDS) == sum(len(contract.backends) for contract in CONTRACTS)
-    assert list(HOLDS) == ["web", "db_writer", "redis_cache_primary", "redis_session_primary"]
+    assert list(HOLDS) == ["web", "db_writer", "redis_cache_primary", "redis_session_primary", "solr"]
 
 
 def test_what_an_agent_check_asks_about_is_a_service_that_can_be_drained_or_a_primary() -> None:
-    assert {backend.asks for backend in BACKENDS.values()} == {*drainable(Terms()), redis.PRIMARY_ROLE}
+    # A drained Solr hands over by itself.
+    asked = {backend.asks for name, backend in BACKENDS.items() if name != "solr"}
+    assert asked == {*drainable(Terms()), redis.PRIMARY_ROLE} - {"solr"}
 
 
 @pytest.mark.parametrize("term", ALL_TERMS, ids=lambda term: term.name)

@@ -54,9 +54,23 @@ def ask(url: str, path: str, seconds: float = ANSWER_SECONDS, **parameters: str)
 
 
 def status(url: str, seconds: float = ANSWER_SECONDS) -> tuple[list[str], dict[str, str]]:
-    """The cores that serve or are being loaded, and why others could not be loaded."""
+    """The cores that serve, and why others could not be loaded."""
     said = ask(url, "admin/cores", seconds, action="STATUS", indexInfo="false")
     return sorted(said["status"]), dict(said["initFailures"])
+
+
+def count(home: Path) -> int:
+    """How many cores a server finds at its start."""
+    return len(list(home.glob("*/core.properties")))
+
+
+def has_started(url: str, expected: int, seconds: float = ANSWER_SECONDS) -> bool:
+    """Whether the server has tried to load so many cores. It answers earlier, and lists none that it still loads."""
+    try:
+        serving, failed = status(url, seconds)
+    except SolrError:
+        return False
+    return len({*serving, *failed}) >= expected
 
 
 def configure(home: Path, url: str, default: Path, cores: Mapping[str, Core], settle_seconds: float = 0.0) -> list[str]:
@@ -141,6 +155,9 @@ def default_of(program: Path) -> Path:
 
 
 if __name__ == "__main__":
+    end = time.monotonic() + ANSWER_SECONDS
+    while not has_started(sys.argv[2], count(Path(sys.argv[1]))) and time.monotonic() < end:
+        time.sleep(0.2)
     try:
         configure(Path(sys.argv[1]), sys.argv[2], default_of(Path(sys.argv[3])), json.load(sys.stdin))
     except SolrError as refused:

@@ -89,13 +89,14 @@ class Keeper:
             self._say(replace(self._facts, role=STARTING))
             if turn.holds:
                 self._volume.open_home()
+            expected = cores.count(self._volume.home)
             if not turn.holds:
                 raise Failed("it lost its turn on the shared volume")
             server = stack.enter_context(self._start())
             stack.callback(server.kill)
             self._restored = False
             threading.Thread(target=self._look_for_restored, args=(server,), daemon=True).start()
-            if not _during(turn, server, START_SECONDS, lambda: self._is_to_leave() or self._look()):
+            if not _during(turn, server, START_SECONDS, lambda: self._is_to_leave() or self._has_started(expected)):
                 raise Failed(f"Solr did not load its cores in {START_SECONDS:.0f} s")
             self._serve(turn, server)
             self._say(SolrFacts(role=LEAVING))
@@ -130,8 +131,11 @@ class Keeper:
     def _is_to_leave(self) -> bool:
         return self._ending or self._restored or self._is_drained()
 
+    def _has_started(self, expected: int) -> bool:
+        return cores.has_started(self._url, expected, LOOK_SECONDS) and self._look()
+
     def _look(self) -> bool:
-        """Whether the server answers. It does not before it has tried to load every core."""
+        """Whether the server answers."""
         try:
             failed = cores.status(self._url, LOOK_SECONDS)[1]
         except cores.SolrError:
