@@ -81,15 +81,18 @@ def renames(old: Surface, new: Surface) -> dict[str, str]:
             after = new.get((kind, name)) or new.get((kind, _renamed(name, found)))
             if after is None or kind not in ("class", "function", "method", "attribute"):
                 continue
-            for one, other in zip(_types(before), _types(after), strict=False):
+            for one, other in zip(_types(before, after), _types(after, before), strict=False):
                 words, others = CLASS.findall(one), CLASS.findall(other)
                 if CLASS.sub("", one) == CLASS.sub("", other):
                     found |= {a: b for a, b in zip(words, others, strict=True) if a != b}
     return found
 
 
-def _types(item: Item) -> list[str]:
-    parameters = sorted(item.get("parameters", ()), key=lambda parameter: str(parameter["name"]))
+def _types(item: Item, other: Item) -> list[str]:
+    """Of the parameters that both have: a new one must not move the others out of their pairs."""
+    both = {parameter["name"] for parameter in other.get("parameters", ())}
+    shared = (parameter for parameter in item.get("parameters", ()) if parameter["name"] in both)
+    parameters = sorted(shared, key=lambda parameter: str(parameter["name"]))
     return [item.get("type") or item.get("returns") or "", *(parameter["type"] for parameter in parameters)]
 
 
