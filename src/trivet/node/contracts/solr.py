@@ -61,6 +61,8 @@ ENVIRONMENT = {
     # Else every account could end it, by a key that everybody knows.
     "STOP_PORT": "-1",
     "SOLR_ULIMIT_CHECKS": "false",
+    # Else each request is a line of the journal, with what customers search for.
+    "SOLR_LOG_LEVEL": "WARN",
     "SOLR_REQUESTLOG_ENABLED": "false",
     # Its default, large pages, is of no use to a small heap.
     "GC_TUNE": "-XX:+UseG1GC -XX:+PerfDisableSharedMem",
