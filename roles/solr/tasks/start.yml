@@ -11,6 +11,11 @@
 - name: Wait until Solr answers
   trivet.commerce.command:
     script: test -e {{ lookup('trivet.commerce.contract', 'drain_directory') }}/solr || trivet-agent solr status
+  register: __solr_answered
+  # A start may take longer than one request is held.
+  until: __solr_answered is succeeded
+  retries: 4
+  delay: 2
   changed_when: false
   when:
     - solr_enabled | bool

@@ -42,7 +42,10 @@ def ask(url: str, path: str, seconds: float = ANSWER_SECONDS, **parameters: str)
     connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=seconds)
     try:
         connection.request("GET", f"/solr/{path}?{urlencode({**parameters, 'wt': 'json'})}")
-        said: dict[str, Any] = json.load(connection.getresponse())
+        answer = connection.getresponse()
+        if "json" not in answer.getheader("Content-Type", ""):
+            raise SolrError(f"Solr does not answer at {url}: {answer.status} {answer.reason}")
+        said: dict[str, Any] = json.load(answer)
     except (OSError, ValueError, http.client.HTTPException) as problem:
         raise SolrError(f"Solr does not answer at {url}: {problem}") from problem
     finally:

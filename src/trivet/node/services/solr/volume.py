@@ -143,5 +143,9 @@ def take_restored(config: NodeConfig) -> dict[str, str]:
         if time.monotonic() > end:
             raise AgentError(f"no Solr has taken {volume.restored} yet; the next one does: journalctl -u {UNIT}")
         time.sleep(1.0)
-    cores.status(URL)
+    # A start may take longer than one request is held.
+    while not cores.has_started(URL, 0):
+        if time.monotonic() > end:
+            raise AgentError(f"the cores are restored, and Solr does not answer: journalctl -u {UNIT}")
+        time.sleep(1.0)
     return {"kept": str(volume.before)}
