@@ -6,6 +6,10 @@ argument_specs:
     description:
       - HAProxy, Varnish, and a relay that follows the purges of the nodes. It needs C(edge_enabled) and C(cache_enabled).
     options: &options
+      edge_enabled:
+        description: Whether the nodes let edges in. Set it in the inventory, for all machines alike.
+        type: bool
+        default: false
       edge_packages:
         description: Packages to install.
         type: list
@@ -28,7 +32,7 @@ argument_specs:
       edge_memory_mib:
         description: Memory for pages and files; at least 32. Answers that pass through may take half as much again. A change empties the edge.
         type: int
-        default: "{{ ansible_facts['memtotal_mb'] * 2 // 5 }}"
+        default: "{{ ansible_facts['memtotal_mb'] | default(512) * 2 // 5 }}"
       edge_file_paths:
         description: Beginnings of the paths of files that it keeps, where their web server lets browsers do so.
         type: list
@@ -38,3 +42,6 @@ argument_specs:
         description: How long it keeps a file at most. A file that is replaced under its name sends no purge.
         type: int
         default: 3600
+  validate:
+    short_description: The input of the role, checked before anything is touched
+    options: *options

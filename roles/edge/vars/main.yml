@@ -12,7 +12,7 @@ __edge_maxconn: "{{ 2000 * ansible_facts['processor_nproc'] }}"
 
 __edge_path_pattern: '/[A-Za-z0-9_./%~-]*\Z'
 __edge_checks:
-  - passes: "{{ lookup('trivet.commerce.contract', 'edge_enabled') and lookup('trivet.commerce.contract', 'cache_enabled') }}"
+  - passes: "{{ edge_enabled | bool and lookup('trivet.commerce.contract', 'cache_enabled') }}"
     message: set edge_enabled and cache_enabled to true, in group_vars/all/
   - passes: >-
       {{ edge_origin_addresses is not string and edge_origin_addresses | length > 0

@@ -27,8 +27,8 @@ def roles(task: dict[str, Any]) -> list[str]:
 
 
 def with_verb(verb: str) -> set[str]:
-    """Roles of a service that have a verb."""
-    return {path.parents[1].name for path in (ROOT / "roles").glob(f"*/tasks/{verb}.yml")} - former.ROLES.keys()
+    """Roles of a node's service that have a verb."""
+    return {path.parents[1].name for path in (ROOT / "roles").glob(f"*/tasks/{verb}.yml")} - {*former.ROLES, "edge"}
 
 
 def test_a_rotation_configures_every_service() -> None:

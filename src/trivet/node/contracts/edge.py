@@ -20,7 +20,7 @@ LINK_FILE = Place(
     what="0600, on nodes and edges: key and certificate by which they know one another",
 )
 LINK_NAME = Name(name="edge_link_name", default="trivet-edge.invalid", what="what an edge asks for in its handshake")
-ADDRESS = Name(name="edge_local_address", default="127.0.0.2", what="where Varnish and the relay of an edge listen")
+ADDRESS = Name(name="edge_local_address", default="127.0.0.81", what="where Varnish and the relay of an edge listen")
 
 CONTRACT = Contract(
     service="edge", places=(LINK_FILE,), names=(LINK_NAME, ADDRESS), enabled=ENABLED, secrets=("edge_secret",)

@@ -47,7 +47,7 @@ def run_certificate(args: argparse.Namespace, _config: Mapping[str, Any]) -> dic
             if time.monotonic() >= end:
                 raise AgentError(
                     f"this edge gets no answer from the nodes ({problem!r}); "
-                    "let it reach port 443 of edge_origin_addresses, and see journalctl -u haproxy"
+                    "let it reach edge_origin_addresses by HTTPS, and see journalctl -u haproxy"
                 ) from problem
             time.sleep(0.5)
         else:
