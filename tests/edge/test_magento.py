@@ -170,7 +170,7 @@ def test_wanted_pages_are_warm_after_a_flush(shop: Magento) -> None:
     for page in pages * 3:
         shop.get(page)
     trivet("ssh", LAB, "--", "php", "bin/magento", "cache:flush")
-    time.sleep(45)
+    time.sleep(90)
     assert [page for page in pages if shop.get(page).found != "HIT"] == []
 
 

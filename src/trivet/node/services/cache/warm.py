@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import re
+import time
 from collections import Counter
 from typing import NamedTuple
 
@@ -58,7 +59,7 @@ def most_wanted(log: str, count: int) -> list[Page]:
 
 
 async def warm(address: str, count: int) -> None:
-    """One page after the other, so that customers lose one worker of PHP at most."""
+    """One page after the other, and half of the time none: customers come first, also when the shop is slow."""
     words = ["varnishncsa", "-d", "-q", WANTED, "-F", "%{VCL_Log:page}x"]
     try:
         pages = most_wanted((await asyncio.to_thread(run_command, words, 30.0)).stdout, count)
@@ -67,11 +68,13 @@ async def warm(address: str, count: int) -> None:
         return
     failures = 0
     for page in pages:
+        began = time.monotonic()
         try:
             await wire.ask(address, PORT.default, "GET", page.headers, target=page.target, seconds=PAGE_SECONDS)
         except wire.FAILURES as problem:
             if (failures := failures + 1) == MOST_FAILURES:
                 logger.warning("warming ends after %d failures, the last one %r", failures, problem)
                 return
+        await asyncio.sleep(time.monotonic() - began)
     if pages:
         logger.info("%d pages are warmed", len(pages) - failures)
