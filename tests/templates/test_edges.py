@@ -45,12 +45,15 @@ class Api(HTTPServer):
     def __init__(self) -> None:
         api, self.status = self, 200
         self.calls: list[tuple[str, str, dict[str, list[str]]]] = []
+        self.refused: set[str] = set()
 
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
                 body, status = json.loads(self.rfile.read(int(self.headers["Content-Length"]))), api.status
                 if status == 200:
                     api.calls.append((self.path, self.headers["Fastly-Key"] or self.headers["Authorization"], body))
+                else:
+                    api.refused.update(*body.values())
                 self.send_response_only(status)
                 self.end_headers()
                 self.wfile.write(f"you sent {TOKEN}".encode())
@@ -215,13 +218,16 @@ def test_no_part_of_a_page_that_a_cdn_keeps_is_made_for_a_session(nodes: list[No
 
 
 def test_a_purge_reaches_the_cdn_again_and_after_a_refusal(nodes: list[Node], api: Api) -> None:
+    """HAProxy gives a purge to any relay. What a relay still owes, it owes once: a refusal swallows the repeats."""
+    tags = {f"t{number}" for number in range(300)}
     api.status = 429
-    purge(nodes[0], *(f"t{number}" for number in range(300)))
-    until(lambda: "429" in failure(nodes[0]))
-    assert TOKEN not in failure(nodes[0])
+    purge(nodes[0], *tags)
+    until(lambda: tags & api.refused and "429" in "".join(map(failure, nodes)))
+    assert TOKEN not in "".join(map(failure, nodes))
     api.status = 200
-    until(lambda: api.keys.count("t0") > 1 and not failure(nodes[0]))
-    assert {f"t{number}" for number in range(300)} <= set(api.keys)
+    until(lambda: tags <= set(api.keys) and not any(map(failure, nodes)))
+    purge(nodes[0], "repeated")
+    until(lambda: api.keys.count("repeated") > 1)
     assert {(path, token) for path, token, _ in api.calls} == {("/service/Shop1/purge", TOKEN)}
     assert max(len(body["surrogate_keys"]) for _, _, body in api.calls) == 256
 
