@@ -11,9 +11,8 @@ import pytest
 
 from tests.databases import ugly
 from tests.failures.commands import Run, healthy, incus, on, trivet
-from trivet.containers.machine import install_packages
+from tests.failures.store import backed_up_here
 
-PORT = 8103
 LOGS_SECONDS = 180
 """The manual's limit on what is lost while nodes are away."""
 TREE = "/srv/shared/pub/media/ugly"
@@ -46,19 +45,8 @@ LARGE = "SELECT SHA2(content, 256) FROM shop.large"
 @pytest.fixture(scope="module")
 def backed_up(lab, tmp_path_factory):
     """The lab, with a store on this machine."""
-    install_packages(print, ("rclone",))
-    address, setting = f"{lab.host_address}:{PORT}", lab.inventory / "group_vars/all/backup.yml"
-    with subprocess.Popen(["rclone", "serve", "restic", "--addr", address, tmp_path_factory.mktemp("store")]) as store:
-        try:
-            # A path of its own: a node may still be sending to the store of an earlier run.
-            setting.write_text(f"backup_enabled: true\nbackup_repository: rest:http://{address}/{time.time_ns()}/\n")
-            trivet("converge", lab.name, timeout=1800)
-            if sql(lab.nodes[0].name, "SELECT @@log_bin") == "0":
-                trivet("restart", lab.name, "--all", "--yes", timeout=1800)
-            yield lab
-        finally:
-            setting.unlink()
-            store.terminate()
+    with backed_up_here(lab, tmp_path_factory.mktemp("store")):
+        yield lab
 
 
 def sql(node, statements):

@@ -29,13 +29,17 @@ from tests.console.browsing import chromium, visiting
 from tests.console_lab.test_controller import Console
 from tests.deploying import edit
 from tests.failures.commands import Run, healthy, incus, on, trivet
+from tests.failures.store import backed_up_here
 from tests.templates.edge import until
 from trivet.api import converge, load_environment, measured
 from trivet.api.metrics import errors, metrics, query, trace
+from trivet.machines.lab import LabState
 from trivet.model import Environment
+from trivet.node.services.metrics.alert_rules import ALERT_RULES
 
 LAB = os.environ.get("TRIVET_METRICS_LAB", "measured")
 ALERTS = "/var/lib/trivet/alerts.jsonl"
+SLOW_STORE_KIB = 200
 SETTINGS = f"""\
 metrics_enabled: true
 php_fpm_max_children: 16
@@ -149,6 +153,28 @@ def test_a_deploy_and_a_rotation_alert_nobody_and_leave_no_gap(lab: Environment,
     # Of the store that was away.
     (rounds,) = query(lab, f'count_over_time(trivet_cpus{{instance="{lab.nodes[1].name}"}}[3m] offset 20s)')
     assert rounds["value"] == 12
+
+
+def test_a_backup_that_outlasts_every_rule_alerts_nobody(lab: Environment, tmp_path: Path) -> None:
+    """The store takes a table that cannot be compressed so slowly."""
+    longest, node = max(rule.seconds for rule in ALERT_RULES), lab.nodes[0].name
+    rows = f"SELECT seq, RANDOM_BYTES(1024) AS noise FROM seq_1_to_{(longest + 60) * SLOW_STORE_KIB}"
+    with backed_up_here(LabState.load(LAB), tmp_path, "--bwlimit", f"{SLOW_STORE_KIB}K:off"):
+        # The first one begins by itself.
+        eventually(lambda: json.loads(trivet("backup", "list", LAB, "--json").stdout)["backups"], 600)
+        on(node, f"mariadb -e 'CREATE DATABASE slow; USE slow; CREATE TABLE slow (PRIMARY KEY (seq)) {rows}'")
+        try:
+            began = time.monotonic()
+            with customers(lab, "/", 10) as answers:
+                trivet("backup", "create", LAB, timeout=1800)
+                seconds = time.monotonic() - began
+                time.sleep(30)
+        finally:
+            on(node, "mariadb -e 'DROP DATABASE slow'")
+        print(f"{seconds:.0f} s, {len(answers)} requests")
+        assert seconds > longest and {status for status, _, _ in answers} == {200}
+        assert told(lab) == []
+    trivet("converge", LAB, timeout=1800)
 
 
 def test_a_slow_page_and_a_new_error_are_found(lab: Environment) -> None:

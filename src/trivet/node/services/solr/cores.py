@@ -110,13 +110,22 @@ def configure(home: Path, url: str, default: Path, cores: Mapping[str, Core], se
             raise SolrError(f"{core['key']}: Solr refuses the core {name}: {problem}") from problem
         (folder / f"{GIVEN}.new").write_text(json.dumps({"digest": digest, "properties": core["properties"]}))
         (folder / f"{GIVEN}.new").replace(folder / GIVEN)
-        shutil.rmtree(before, ignore_errors=True)
+        _remove(before)
         changed.append(name)
     return changed
 
 
+def _remove(folder: Path) -> None:
+    """By way of another name: what is left of one that was broken off must not pass for a configuration."""
+    gone = folder.with_name("conf.removed")
+    if gone.exists():
+        shutil.rmtree(gone)
+    if folder.exists():
+        shutil.rmtree(folder.rename(gone))
+
+
 def _write(conf: Path, files: Mapping[str, str], default: Path) -> None:
-    shutil.rmtree(conf, ignore_errors=True)
+    _remove(conf)
     if not files:
         shutil.copytree(default, conf)
     for path, content in files.items():
@@ -142,7 +151,7 @@ def _unload(url: str, folder: Path) -> None:
 
 
 def _take_back(url: str, folder: Path, given: Mapping[str, Any], settle_seconds: float, *, reloads: bool) -> None:
-    shutil.rmtree(folder / "conf")
+    _remove(folder / "conf")
     if (folder / "conf.before").exists():
         (folder / "conf.before").rename(folder / "conf")
     if given:

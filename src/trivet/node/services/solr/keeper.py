@@ -37,6 +37,8 @@ IN_FLIGHT_SECONDS = 30.0
 STOP_SECONDS = 120.0
 PAUSE_SECONDS = 5.0
 """After a failure, so that another node tries first."""
+CHATTY_LOGGER = "org.apache.solr.servlet.HttpSolrCall"
+"""It has a level of its own, and would write a line for each look."""
 
 log = logging.getLogger(__name__)
 
@@ -132,7 +134,11 @@ class Keeper:
         return self._ending or self._restored or self._is_drained()
 
     def _has_started(self, expected: int) -> bool:
-        return cores.has_started(self._url, expected, LOOK_SECONDS) and self._look()
+        if not cores.has_started(self._url, expected, LOOK_SECONDS):
+            return False
+        with contextlib.suppress(cores.SolrError):
+            cores.ask(self._url, "admin/info/logging", LOOK_SECONDS, set=f"{CHATTY_LOGGER}:WARN")
+        return self._look()
 
     def _look(self) -> bool:
         """Whether the server answers."""

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A store of backups on this machine, for a lab."""
+
+from __future__ import annotations
+
+import subprocess
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from tests.failures.commands import on, trivet
+from trivet.containers.machine import install_packages
+from trivet.machines.lab import LabState
+
+PORT = 8103
+
+
+@contextmanager
+def backed_up_here(lab: LabState, folder: Path, *options: str) -> Iterator[None]:
+    """Have the lab send its backups to rclone, which gets the options."""
+    install_packages(print, ("rclone",))
+    address, setting = f"{lab.host_address}:{PORT}", lab.inventory / "group_vars/all/backup.yml"
+    with subprocess.Popen(["rclone", "serve", "restic", "--addr", address, *options, folder]) as store:
+        try:
+            # A path of its own: a node may still be sending to the store of an earlier run.
+            setting.write_text(f"backup_enabled: true\nbackup_repository: rest:http://{address}/{time.time_ns()}/\n")
+            trivet("converge", lab.name, timeout=1800)
+            if on(lab.nodes[0].name, "mariadb -Ne 'SELECT @@log_bin'").strip() == "0":
+                trivet("restart", lab.name, "--all", "--yes", timeout=1800)
+            yield
+        finally:
+            setting.unlink()
+            store.terminate()
