@@ -20,7 +20,8 @@ from pathlib import Path
 
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.images import SERVE
-from trivet.branches.life import MOST_ACTIVE, Integration, Settings
+from trivet.branches.life import Integration
+from trivet.branches.settings import MOST_ACTIVE, Settings
 from trivet.changes.deploy.source import Source
 from trivet.containers.shell import run
 from trivet.node.contracts.web import NGINX_PORT
@@ -146,10 +147,10 @@ def main() -> None:
             active = grid.memory_mib()
             say("all asleep")
             for item in grid.integration.registry.list(PROJECT):
-                grid.integration.sleep(PROJECT, item.branch)
+                grid.integration.sleeping.sleep(PROJECT, item.branch)
             asleep = grid.memory_mib()
             began = time.monotonic()
-            grid.integration.wake(PROJECT, "one")
+            grid.integration.sleeping.wake(PROJECT, "one")
             wake = grid.first_page("one", began)
         finally:
             grid.remove()

@@ -18,7 +18,8 @@ from pathlib import Path
 import pytest
 
 from trivet.branches.containers import Containers
-from trivet.branches.life import Integration, Settings
+from trivet.branches.life import Integration
+from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.changes.deploy.source import Source
 from trivet.containers.machine import POOL

@@ -20,7 +20,8 @@ import pytest
 from tests.branches.conftest import MARK, PROJECT, REDIS_CLI, SMALL, SQL, Grid, Notes, things, until
 from trivet.branches.containers import Containers
 from trivet.branches.images import DATABASE, REDIS
-from trivet.branches.life import Integration, Settings
+from trivet.branches.life import Integration
+from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.branches.variables import have
 from trivet.containers.shell import run
@@ -195,7 +196,8 @@ def test_a_branch_there_is_and_a_parent_there_is_not(
 CALL = """
 import sys
 from pathlib import Path
-from trivet.branches.life import Integration, Settings
+from trivet.branches.life import Integration
+from trivet.branches.settings import Settings
 made = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
 made.branch("small", "killed", "main", lambda line: print(line, flush=True))
 """
@@ -237,16 +239,16 @@ def test_it_sleeps_and_wakes_with_what_it_had_and_for_its_crons(note: Notes) -> 
     counts = "/srv/shared/note/var/counts"
     # As if the last run of its cron were longer ago.
     note.ask("main", f"cd /srv/shared/{STORE} && rm -rf {CLAIMS} && echo {minute - 1} >{DONE} && rm -f {counts}")
-    note.integration.sleep(SMALL, "main")
+    note.integration.sleeping.sleep(SMALL, "main")
     assert set(note.integration.containers(SMALL, "main").values()) == {"Stopped"}
     assert note.page("main") == ""
-    assert not any(item.project == SMALL for item in note.integration.wake_all(note.lines.append))
+    assert not any(item.project == SMALL for item in note.integration.sleeping.wake_all(note.lines.append))
     assert 0 < note.get("main").next_cron - minute * 60 <= 120
-    note.integration.wake_for_crons(SMALL, "main")
-    seconds = until(lambda: note.integration.rest(note.get("main")), 60)
+    note.integration.sleeping.wake_for_crons(SMALL, "main")
+    seconds = until(lambda: note.integration.sleeping.rest(note.get("main")), 60)
     assert set(note.integration.containers(SMALL, "main").values()) == {"Stopped"}
     began = time.monotonic()
-    note.integration.wake(SMALL, "main")
+    note.integration.sleeping.wake(SMALL, "main")
     until(lambda: note.page("main") == page, 30)
     print(f"its crons were done after {seconds:.1f} s; awake after {time.monotonic() - began:.1f} s")
     assert note.ask("main", f"head -n 1 {counts}") == page
@@ -259,7 +261,7 @@ def test_an_inactive_one_has_no_containers_and_no_data(note: Notes) -> None:
         note.integration.deactivate(SMALL, "idle")
         assert note.integration.containers(SMALL, "idle") == {}
         with pytest.raises(InputError, match="idle is inactive"):
-            note.integration.wake(SMALL, "idle")
+            note.integration.sleeping.wake(SMALL, "idle")
         note.push("idle", "first")
         assert note.page("idle") == "first 1"
     finally:

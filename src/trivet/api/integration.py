@@ -16,9 +16,10 @@ from typing import Any, TypeVar
 from trivet.api.build_settings import project_settings
 from trivet.branches import router
 from trivet.branches.containers import APPLICATION, Containers, client
-from trivet.branches.life import Integration, Settings
+from trivet.branches.life import Integration
 from trivet.branches.live import as_environment
 from trivet.branches.names import environment_id
+from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.branches.waker import Waker
 from trivet.errors import InputError, RemoteError, TrivetError
@@ -314,7 +315,7 @@ def located(name: str) -> Environment:
         project, branch = named(integration, name)
         if (inventory := inventory_of(project, branch)) is not None:
             return load_environment(inventory)
-        return _entered(integration.wake(project, branch), None, "")
+        return _entered(integration.sleeping.wake(project, branch), None, "")
     assert through.grid is not None
     with Nodes(through) as nodes:
         words = ["trivet", "environment", "wake", name, "--json"]

@@ -8,8 +8,9 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from trivet.branches.containers import REPLICA, Containers, remove_strangers
-from trivet.branches.life import Integration, Say, memory_of
-from trivet.branches.live import releases_seen
+from trivet.branches.life import Integration
+from trivet.branches.live import Say, releases_seen
+from trivet.branches.sleep import memory_of
 from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.errors import ChangeHalted, InputError
 from trivet.model.grid import place
@@ -31,7 +32,7 @@ class Evacuation(Integration):
             InputError: no other machine answers.
         """
         with self.registry.turn(item.project, item.branch):
-            found = self._active(item.project, item.branch)
+            found = self.sleeping.active(item.project, item.branch)
             self._replicated(found, self._elsewhere(found), say)
 
     def _elsewhere(self, found: BranchEnvironment) -> str:
@@ -42,7 +43,7 @@ class Evacuation(Integration):
     def _replicated(self, found: BranchEnvironment, member: str, say: Say) -> None:
         if found.replica != member:
             if found.replica is not None:
-                self._remove_from(found, found.replica)
+                self._making.remove_from(found, found.replica)
             found.replica, found.replicated, found.replicated_releases = member, 0.0, []
         source, copy = Containers(found), Containers(replace(found, member=member))
         releases = {found.release, *releases_seen(source), *found.snapshots.values()}
@@ -92,10 +93,10 @@ class Evacuation(Integration):
             there.ensure_project(outbound=self.settings.outbound)
         except BaseException:
             if not found.asleep:
-                self._awake(found, used=False)
+                self.sleeping.awake(found, used=False)
             raise
         self.registry.save(moved)
-        self._remove_from(found, source)
+        self._making.remove_from(found, source)
         self._go_on(moved)
         say(f"{found.branch} is there; it was stopped for {time.monotonic() - began:.0f} s")
 
@@ -115,7 +116,7 @@ class Evacuation(Integration):
     def _go_on(self, moved: BranchEnvironment) -> None:
         self.members.count_disks(moved.member, print)
         if not moved.asleep:
-            self._awake(moved, used=False)
+            self.sleeping.awake(moved, used=False)
         self._code.forget_everywhere()
 
     # ---------------------------------------------------------------- a machine

@@ -109,8 +109,8 @@ class Waker:
 
     def _start_again(self) -> None:
         """The start of this machine wakes its own environments; here are those of others that come back."""
-        for item in self._integration.stopped():
-            self._integration.wake(item.project, item.branch)
+        for item in self._integration.sleeping.stopped():
+            self._integration.sleeping.wake(item.project, item.branch)
             print(f"{item.branch} is awake again: {item.member} was started", flush=True)
 
     def _reached(self) -> list[BranchEnvironment]:
@@ -123,7 +123,7 @@ class Waker:
         if self._cron_seconds > 0 and (item := first_due(known, self._slept, time.time(), self._cron_seconds)):
             # However it ends, it is not tried again at once.
             self._slept[item.id] = time.time()
-            self._integration.wake_for_crons(item.project, item.branch)
+            self._integration.sleeping.wake_for_crons(item.project, item.branch)
             print(f"{item.branch} is awake for its crons", flush=True)
 
     def _doze(self) -> None:
@@ -133,7 +133,7 @@ class Waker:
             self._tried(partial(self._rest, item))
 
     def _rest(self, item: BranchEnvironment) -> None:
-        if self._integration.rest(item):
+        if self._integration.sleeping.rest(item):
             self._slept[item.id] = time.time()
             print(f"{item.branch} sleeps: nobody asked for it", flush=True)
 
@@ -146,7 +146,7 @@ class Waker:
         found = next((item for item in self._integration.registry.list() if item.answers(host)), None)
         if found is None or found.state != ACTIVE:
             return False
-        self._integration.wake(found.project, found.branch)
+        self._integration.sleeping.wake(found.project, found.branch)
         end = time.monotonic() + ANSWERS_SECONDS
         while not _answers(found):
             if time.monotonic() > end:

@@ -333,7 +333,7 @@ def sleep(name: Branch, project: ProjectName = "") -> None:
     Example: trivet environment sleep feature/checkout
     """
     integration, chosen, name = _place(name, project)
-    integration.sleep(chosen, name)
+    integration.sleeping.sleep(chosen, name)
 
 
 @app.command("wake")
@@ -353,10 +353,10 @@ def wake(
     if bool(name) == everyone:
         raise InputError("name a branch, or --all", "trivet environment list")
     if everyone:
-        woken = here().wake_all(_progress(output))
+        woken = here().sleeping.wake_all(_progress(output))
     else:
         integration, chosen, name = _place(name, project)
-        woken = [integration.wake(chosen, name)]
+        woken = [integration.sleeping.wake(chosen, name)]
     if json:
         output.data({"event": "done", "environments": [item.to_dict() for item in woken]})
 

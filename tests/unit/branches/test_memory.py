@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.branches import life, router
+from trivet.branches import router, sleep
 from trivet.branches.life import Integration
 from trivet.branches.memory import fitting
 from trivet.branches.state import ACTIVE, BranchEnvironment
@@ -26,6 +26,7 @@ class Grid(Integration):
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
         self.busy: set[str] = set()
+        self.sleeping.rest = self.rest
 
     def have(self, branch: str, idle_seconds: float) -> BranchEnvironment:
         made = self.registry.new("shop", branch, "shops.example", None)
@@ -46,7 +47,7 @@ class Grid(Integration):
     def room(self) -> list[str]:
         """Have memory for another one; what is told."""
         told: list[str] = []
-        self._placed(life.memory_of(SERVICES.values()), None, told.append, "new")
+        self._making.placed(sleep.memory_of(SERVICES.values()), None, told.append, "new")
         return told
 
 
@@ -102,9 +103,9 @@ def test_a_machine_that_starts_wakes_as_many_as_fit(grid: Grid, monkeypatch: pyt
     for number in range(6):
         grid.have(f"b{number}", 1000 * number)
     monkeypatch.setattr(machine, "prepare", lambda *_words: None)
-    monkeypatch.setattr(grid, "wake", lambda project, branch: grid.registry.get(project, branch))
+    monkeypatch.setattr(grid.sleeping, "wake", lambda project, branch: grid.registry.get(project, branch))
     told: list[str] = []
-    assert [item.branch for item in grid.wake_all(told.append)] == ["b0", "b1", "b2"]
+    assert [item.branch for item in grid.sleeping.wake_all(told.append)] == ["b0", "b1", "b2"]
     assert grid.awake() == ["b0", "b1", "b2"]
     assert "b5 sleeps: there is no memory for it beside the others" in told
     assert grid.registry.get("shop", "b5").next_cron > 0

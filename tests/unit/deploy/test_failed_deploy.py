@@ -11,8 +11,9 @@ import pytest
 from tests.unit.deploy.test_deploy_plan import PLAN
 from tests.unit.deploy.test_deploy_run import Lines, World
 from tests.unit.environments import environment
-from trivet.changes.deploy import deploys
-from trivet.changes.deploy.deploys import Deploys
+from trivet.changes.deploy import runner
+from trivet.changes.run.events import unheard
+from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, LeaseHeld
 
 
@@ -20,15 +21,15 @@ from trivet.errors import ChangeHalted, LeaseHeld
 def world(monkeypatch: pytest.MonkeyPatch) -> World:
     """The nodes, which every ``Steps`` is about."""
     made = World(hold=True)
-    monkeypatch.setattr(deploys, "DeploySteps", lambda *_arguments: made)
+    monkeypatch.setattr(runner, "DeploySteps", lambda *_arguments: made)
     return made
 
 
 def failed(error: BaseException, *, held: bool, beyond_return: bool) -> Lines:
     journal = Lines()
     run = SimpleNamespace(held=held, beyond_return=beyond_return)
-    made = Deploys(environment())
-    made._failed(cast(Any, None), cast(Any, journal), PLAN, cast(Any, run), error)
+    made = runner.DeployRunner(environment(), cast(Any, None), "owner", unheard, StopRequest())
+    made._failed(cast(Any, journal), PLAN, cast(Any, run), error)
     return journal
 
 

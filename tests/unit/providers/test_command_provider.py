@@ -88,7 +88,8 @@ def test_a_program_that_never_ends_is_ended_with_its_children(
     monkeypatch.setattr("trivet.machines.providers.command.TIMEOUT_SECONDS", 1.5)
     with pytest.raises(TrivetError, match="stop node-2 did not end within"):
         CommandProvider(environment(str(program))).stop(NODE)
-    assert not alive(int((tmp_path / "child").read_text()))
+    # A signal takes effect when its process gets a core.
+    until(lambda: not alive(int((tmp_path / "child").read_text())))
 
 
 def test_a_program_that_ignores_the_polite_signal_is_killed(

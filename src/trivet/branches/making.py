@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How the containers of a branch environment are placed, made, copied, given a release, and removed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
+
+from trivet.branches import images, memory
+from trivet.branches.code import Code
+from trivet.branches.containers import APPLICATION, Containers
+from trivet.branches.live import (
+    Live,
+    Say,
+    as_environment,
+    composed,
+    debian_of,
+    disks_of,
+    name_names,
+    opened_project,
+    redis_settings,
+    releases_seen,
+    wait_for_system,
+)
+from trivet.branches.members import Members
+from trivet.branches.settings import Settings
+from trivet.branches.sleep import APPLICATION_LIMITS, Sleep, memory_of
+from trivet.branches.state import (
+    ACTIVE,
+    APPLICATION_NUMBER,
+    INACTIVE,
+    BranchEnvironment,
+    Registry,
+)
+from trivet.branches.variables import variables_of
+from trivet.changes.deploy.source import Opened, Source
+from trivet.errors import InputError
+from trivet.model.grid import FIRST, place
+from trivet.release.build import BuildSettings, Release
+
+
+class Making:
+    """The steps of which the verbs of Integration consist. Their caller has the environment's turn."""
+
+    def __init__(self, settings: Settings, registry: Registry, members: Members, sleep: Sleep, code: Code) -> None:
+        self._settings, self._registry, self._members = settings, registry, members
+        self._sleep, self._code = sleep, code
+
+    def refuse_too_many(self, project: str, branch: str) -> None:
+        """Refuse one more than may be, beside those that are being made at this moment."""
+        others = [item for item in self._registry.list(project) if item.branch != branch]
+        active = [item.branch for item in others if item.state != INACTIVE]
+        if len(active) >= self._settings.most_active:
+            raise InputError(
+                f"{project} has {len(active)} active environments, and {self._settings.most_active} may be: "
+                f"{', '.join(active)}",
+                f"trivet environment deactivate {active[-1]}",
+            )
+
+    def beside(self, origin: BranchEnvironment, say: Say, own: str) -> str:
+        """The machine for a copy of an environment."""
+        return self.placed(memory_of(origin.services.values()), origin.member, say, own)
+
+    def placed(self, needed_mib: int, beside: str | None, say: Say, own: str) -> str:
+        """The machine for a new environment, with memory for it: see :func:`trivet.model.grid.place`.
+
+        Args:
+            needed_mib: that it may use.
+            own: id of the environment.
+
+        Raises:
+            InputError: all that are awake there are in use.
+        """
+        machines = self._settings.machines
+        chosen = place(self._members.seen(), needed_mib, beside) if machines.others else FIRST
+        if beside not in (None, chosen):
+            say(f"{machines.called(beside)} has no room for another environment: {machines.called(chosen)} takes it")
+        self._sleep.memory.free(chosen, memory.needed_mib(needed_mib), say, own)
+        return chosen
+
+    @contextmanager
+    def made(
+        self, project: str, branch: str, origin: BranchEnvironment | None, member: str
+    ) -> Iterator[BranchEnvironment]:
+        """A new environment, which is active afterwards, or when something failed as before: gone, or inactive."""
+        before = self._registry.find(project, branch)
+        if before is not None:
+            self.remove_containers(before)
+        check = partial(self.refuse_too_many, project, branch)
+        made = self._registry.new(project, branch, self._settings.domain, origin, check, member)
+        if before is not None:
+            made.parent, made.variables, made.sensitive = (
+                made.parent or before.parent,
+                before.variables,
+                before.sensitive,
+            )
+            self._registry.save(made)
+        try:
+            yield made
+        except BaseException:
+            self.remove_containers(made)
+            if before is not None and before.state == INACTIVE:
+                before.index = made.index
+                self._registry.save(before)
+            else:
+                self._registry.forget(made)
+                self._code.forget_everywhere()
+            self._sleep.lead()
+            raise
+        made.state = ACTIVE
+        self._registry.save(made)
+
+    def make_containers(self, made: BranchEnvironment, opened: Opened, say: Say) -> None:
+        """Make and start those of a project, without data."""
+        containers = Containers(made)
+        self._members.ready(made)
+        containers.ensure_project(outbound=self._settings.outbound)
+        templates = [service.id for service in opened.project.services]
+        made.services = {service.id: service.type for service in opened.project.services}
+        made.debian = debian_of(opened.application).name
+        self._registry.save(made)
+        say(f"Creating environment {made.branch}: {', '.join([APPLICATION, *templates])}")
+        with ThreadPoolExecutor(max_workers=4) as pool:
+            services = pool.map(lambda name: self._make_service(made, name, say), templates)
+            application = images.ensure_application(made.debian_release, made.member, lambda line: say(f"  {line}"))
+            containers.copy_template(application, APPLICATION, APPLICATION_NUMBER, APPLICATION_LIMITS, "")
+            list(services)
+        name_names(containers, made, outbound=self._settings.outbound)
+        containers.start()
+        wait_for_system(containers, made)
+
+    def _make_service(self, made: BranchEnvironment, name: str, say: Say) -> None:
+        containers, kind = Containers(made), made.services[name]
+        image = images.KINDS[kind]
+        number = APPLICATION_NUMBER + 1 + list(made.services).index(name)
+        template = images.ensure_service(image, made.debian_release, made.member, lambda line: say(f"  {line}"))
+        containers.copy_template(template, name, number, image.limits, images.SERVE)
+        if image is images.REDIS:
+            lasting = kind.endswith("-persistent")
+            containers.write(name, images.REDIS_SETTINGS, redis_settings(made, lasting=lasting), mode="0600")
+
+    def add_services(self, found: BranchEnvironment, opened: Opened, say: Say) -> None:
+        """Make the services that the project has now and the environment does not. None goes: it may have data."""
+        wanted = {service.id: service.type for service in opened.project.services}
+        for name in found.services.keys() - wanted.keys():
+            say(f"W: services.yaml has no {name} any more; it goes with the environment")
+        there = Containers(found).states()
+        for name in (name for name in wanted if name not in found.services or name not in there):
+            say(f"Creating service {name}")
+            found.services[name] = wanted[name]
+            self._registry.save(found)
+            self._make_service(found, name, say)
+        name_names(Containers(found), found, outbound=self._settings.outbound)
+
+    def copy(self, origin: BranchEnvironment, made: BranchEnvironment, say: Say) -> None:
+        """Make and start copies of the containers of another environment."""
+        source, target = Containers(origin), Containers(made)
+        self._members.ready(made)
+        target.ensure_project(outbound=self._settings.outbound)
+        made.services, made.release, made.application = dict(origin.services), origin.release, origin.application
+        made.debian = origin.debian
+        self._registry.save(made)
+        say(f"Copying the data of {origin.branch}")
+        if made.member != origin.member:
+            self._code.bring(releases_seen(source), made.member)
+        seconds = source.snapshot()
+        try:
+            say(f"  {origin.branch} stood still for {seconds:.1f} s")
+            numbers = {name: number for number, name in enumerate((APPLICATION, *made.services), APPLICATION_NUMBER)}
+            target.each(
+                numbers,
+                lambda name: target.copy_of(origin, name, numbers[name], "" if name == APPLICATION else images.SERVE),
+            )
+        finally:
+            source.drop_snapshot()
+        name_names(target, made, outbound=self._settings.outbound)
+        target.start()
+        wait_for_system(target, made)
+
+    def redeploy(self, made: BranchEnvironment, say: Say) -> None:
+        """Bring the release that an environment has live again."""
+        with opened_project(Source.built(made.release), made, say) as opened:
+            self.bring_live(made, opened, opened.release(as_environment(made), BuildSettings(), say), say)
+
+    def bring_live(self, made: BranchEnvironment, opened: Opened, release: Release, say: Say) -> None:
+        """Have the containers serve a release, and the router lead to them."""
+        Containers(made).limit_disks(disks_of(opened))
+        self._members.count_disks(made.member, say)
+        custom = {name: item.value for name, item in variables_of(self._registry.lineage(made)).items()}
+        with self._code.needed(made, [release.name]):
+            Live(made, Containers(made), self._code, say).apply(release, composed(made, opened, release, custom))
+            made.release, made.application, made.used = release.name, release.application, time.time()
+        self._sleep.lead()
+
+    def remove_containers(self, found: BranchEnvironment) -> None:
+        """Remove the containers of an environment, its network, and its replica.
+
+        A machine that is lost keeps what it has; ``trivet grid restore`` removes it when it is back.
+        """
+        self.remove_from(found, found.member)
+        if found.replica is not None:
+            self.remove_from(found, found.replica)
+            found.replica = None
+
+    def remove_from(self, found: BranchEnvironment, member: str) -> None:
+        """Remove what one machine has of an environment, if that machine answers."""
+        if self._members.answers(member):
+            Containers(there := replace(found, member=member)).remove()
+            self._members.leave(there)
