@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.templates.caches import caches, kept, purge, settle, tagged, varnish
-from tests.templates.edge import Answer, Node, Page, Shop, ip, load, network, until
+from tests.templates.edge import DOMAIN, Answer, Node, Page, Shop, ip, load, network, until
 from trivet.node.contracts.cache import RELAY_UNIT, VARNISH_UNIT
 from trivet.node.services.cache.relay import PERMIT_SECONDS
 
@@ -69,7 +69,13 @@ def test_who_saves_reads_his_save_on_every_node(nodes: list[Node]) -> None:
         assert {varnish(node, f"/saved{number}").text for node in nodes} == {"new"}
     seconds.sort()
     print(f"purge on all nodes: p50 {seconds[100] * 1000:.1f} ms, p99 {seconds[197] * 1000:.1f} ms")
-    assert seconds[100] < 0.05
+    assert seconds[197] < 0.05
+
+
+def test_a_page_that_took_longer_than_purges_are_repeated_is_kept_for_a_minute(nodes: list[Node]) -> None:
+    shop.pages["/slow"] = lambda _: time.sleep(26) or tagged("slow", "slow")
+    assert nodes[0].get("/slow").text == "slow"
+    assert 0 < nodes[0].agent("cache", "look", f"http://{DOMAIN}/slow")["left_seconds"] <= 60
 
 
 def test_a_drained_node_has_no_page_made_again(nodes: list[Node]) -> None:

@@ -27,7 +27,7 @@ import pytest
 from tests.failures.commands import healthy, incus, on, trivet
 from tests.templates.edge import UNVERIFIED, Answer, load, until
 from trivet.api import load_environment, measured
-from trivet.node.services.cache.relay import REPEAT_SECONDS
+from trivet.node.services.cache.relay import BEHIND_SECONDS, REPEAT_SECONDS
 
 LAB = os.environ.get("TRIVET_EDGE_LAB", "")
 SECONDS = float(os.environ.get("TRIVET_EDGE_SECONDS", "3600"))
@@ -79,10 +79,12 @@ class Magento:
         self.keep()
         self.php("save", title := uuid.uuid4().hex)
         saved, old = time.monotonic(), 0.0
-        while not all(title in self.get(self.path, gateway).text for gateway in self.each):
-            old = time.monotonic() - saved
-            assert old < REPEAT_SECONDS[-1]
-            time.sleep(0.1)
+        for gateway in self.each:
+            # From when a page is asked for: the time in which the new one is made is not that of an old one.
+            while (asked := time.monotonic()) and title not in self.get(self.path, gateway).text:
+                old = asked - saved
+                assert old < REPEAT_SECONDS[0] + BEHIND_SECONDS
+                time.sleep(0.1)
         return round(old, 1)
 
 
@@ -100,13 +102,35 @@ def test_pages_are_kept_whole_and_magento_purges_them(shop: Magento) -> None:
     print("seconds of an old page:", [shop.save_and_read() for _ in range(3)])
 
 
+def cookies_of(shop: Magento, name: str) -> dict[str, str]:
+    """Of a customer who has logged in, or of a guest."""
+    cookies = {"form_key": RUN * 2}
+    if name in CUSTOMERS:
+        form = {**cookies, "login[username]": f"{name}@example.com", "login[password]": PASSWORD}
+        shop.get("/customer/account/loginPost/", 0, cookies, urlencode(form))
+        assert name in shop.get("/customer/account/", 1, cookies).text
+    return cookies
+
+
+def test_no_guest_sees_the_price_that_graphql_told_a_session(shop: Magento) -> None:
+    price = "price_range{minimum_price{final_price{value}}}"
+    query = f'{{{RUN.join("aa")}:products(filter:{{url_key:{{eq:"{shop.path[1:-5]}"}}}}){{items{{{price}}}}}}}'
+    target, cookies = "/graphql?" + urlencode({"query": query}), cookies_of(shop, f"dora{RUN}")
+    del cookies["X-Magento-Vary"]
+    assert PRICES[3] in shop.get(target, 0, cookies).text
+    assert PRICES[0] in shop.get(target).text
+
+
+def test_a_profile_has_the_route_and_the_functions_of_magento(shop: Magento) -> None:
+    if not shop.environment.variables.get("metrics_enabled"):
+        pytest.skip("the lab has no metrics")
+    said = trivet("profile", LAB, shop.path, "--json").stdout
+    assert "catalog_product_view" in said and any("Magento\\" in one for one in json.loads(said)["profile"]["stacks"])
+
+
 def test_no_customer_sees_the_page_of_another(shop: Magento) -> None:
     def visit(name: str) -> Counter[str | None]:
-        cookies, found = {"form_key": RUN * 2}, Counter[str | None]()
-        if name in CUSTOMERS:
-            form = {**cookies, "login[username]": f"{name}@example.com", "login[password]": PASSWORD}
-            shop.get("/customer/account/loginPost/", 0, cookies, urlencode(form))
-            assert name in shop.get("/customer/account/", 1, cookies).text
+        cookies, found = cookies_of(shop, name), Counter[str | None]()
         end = time.monotonic() + SECONDS
         while time.monotonic() < end:
             # A new address now and then, so that each of them is the first at times.
@@ -240,6 +264,11 @@ def test_a_lost_node_costs_seconds_and_comes_back_with_no_old_page(shop: Magento
 def test_a_change_fails_no_request(shop: Magento, change: str) -> None:
     """By the change's own probe: that of a deploy waits for as long as the hook may hold a request."""
     shop.keep()
-    said = trivet(*change.split(), LAB, "--yes", "--probe", str(RATE), timeout=1800).stdout
-    print(said[-1500:])
-    print("seconds of an old page:", shop.save_and_read())
+    with ThreadPoolExecutor(1) as pool:
+        changed = pool.submit(trivet, *change.split(), LAB, "--yes", "--probe", str(RATE), timeout=1800)
+        old = []
+        # Saves are made on the first node, which a restart takes away.
+        while "--all" not in change and not changed.done():
+            old.append(shop.save_and_read())
+    print(changed.result().stdout[-500:])
+    print("seconds of an old page:", [*old, shop.save_and_read()])

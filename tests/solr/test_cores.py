@@ -80,6 +80,13 @@ def test_a_refused_configuration_leaves_the_core_as_it_was(server: Server, schem
     assert server.configure("kept") == []
 
 
+def test_a_change_that_was_broken_off_is_mended_by_the_old_configuration(server: Server) -> None:
+    server.configure("halfway")
+    (server.home / "halfway/conf").rename(server.home / "halfway/conf.before")
+    assert server.configure("halfway") == ["halfway"] and (server.home / "halfway/conf/schema.xml").exists()
+    assert server.configure("halfway") == []
+
+
 def test_a_refused_new_core_leaves_nothing_that_fails(server: Server) -> None:
     with pytest.raises(cores.SolrError, match="refuses the core new"):
         server.configure("new", "<broken")

@@ -111,6 +111,21 @@ def test_graphql_is_kept_apart_by_store_and_token(nodes: list[Node]) -> None:
     assert nodes[0].get("/graphql?query=q", {"X-Magento-Cache-Id": "8"}).found == "UNCACHEABLE"
 
 
+@pytest.mark.parametrize(
+    ("path", "said"),
+    [
+        ("/graphql", [("X-Magento-Tags", "a"), ("X-Magento-Cache-Id", "dealers")]),
+        ("/de/graphql", [("X-Magento-Tags", "a")]),
+        ("/route", [("X-Cache", "BYPASS")]),
+    ],
+)
+def test_what_a_session_got_is_no_guests_page(nodes: list[Node], path: str, said: list[tuple[str, str]]) -> None:
+    public = ("Cache-Control", "public, max-age=600")
+    shop.pages[path] = lambda got: Page(got.get("Cookie", "guest"), [public, *said])
+    assert nodes[0].get(f"{path}?query=price", {"Cookie": "session=ann"}).text == "session=ann"
+    assert nodes[0].get(f"{path}?query=price").text == "guest"
+
+
 def test_a_campaign_makes_no_other_page(nodes: list[Node]) -> None:
     shop.pages["/sale"] = lambda _: tagged("sale", "a")
     kept(nodes, "/sale?utm_source=a&p=2&gclid=1&not_gclid=3")

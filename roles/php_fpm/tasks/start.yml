@@ -8,6 +8,14 @@
   changed_when: (__php_fpm_synced.stdout | default('{}', true) | from_json).changed | default(false)
   when: not ansible_check_mode or 'php' ~ php_fpm_version ~ '-fpm' in ansible_facts['packages'] | default({})
 
+- name: Look whether a release has taken the place of the plain PHP-FPM
+  trivet.commerce.command:
+    argv: [sh, -c, "if command -v trivet-agent >/dev/null; then trivet-agent release list; fi"]
+  register: __php_fpm_listed
+  changed_when: false
+  check_mode: false
+  when: ansible_check_mode
+
 # Web nodes have no say in who runs the crons.
 - name: Start the daemon of the crons
   trivet.commerce.unit:
@@ -25,3 +33,4 @@
   when:
     - not ansible_check_mode or 'php' ~ php_fpm_version ~ '-fpm' in ansible_facts['packages'] | default({})
     - not (__php_fpm_synced.stdout | default('{}', true) | from_json).deployed | default(false)
+    - not (__php_fpm_listed.stdout | default('{}', true) | from_json).current | default(false, true)

@@ -27,3 +27,11 @@
   when:
     - solr_archive is abs
     - not ansible_check_mode
+
+# Branch environments take the one that is there.
+- name: Remove the archives of other versions of Solr
+  trivet.commerce.command:
+    argv: [find, "{{ __solr_archive | dirname }}", -name, "solr-*.tgz", -not, -path, "{{ __solr_archive }}", -print, -delete]
+  register: __solr_removed
+  changed_when: __solr_removed.stdout != ""
+  when: not ansible_check_mode

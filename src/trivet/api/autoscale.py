@@ -50,8 +50,7 @@ def plan_autoscale(environment: Environment) -> Decision:
     """
     limits, record, count = check_autoscale(environment), Record(environment), len(environment.web_nodes)
     with Nodes(environment) as nodes:
-        series = Reader(nodes).values(queries(limits))
-        demand = Demand(**{name: round(found[0]["value"], 3) for name, found in series.items() if found})
+        demand = Demand(**{name: round(value, 3) for name, value in Reader(nodes).highest(queries(limits)).items()})
         decision = decide(limits, demand, len(environment.nodes), count)
         if unfinished := record.of(*UNFINISHED_IN) or record.of(*UNFINISHED_OUT):
             names = ", ".join(host.name for host in unfinished)

@@ -49,10 +49,13 @@ def archive() -> Path:
 
 def installation() -> tuple[str, ...]:
     """The commands of a recipe that bring the server into an image."""
+    file = archive()
     return (
+        # Another archive of the same name makes another image.
+        f": {file.stat().st_size} {file.stat().st_mtime_ns}",
         f"chroot $1 useradd --system --uid {solr.UID} {solr.USER}",
         f"mkdir $1{PROGRAM}",
-        f"tar -xf {archive()} -C $1{PROGRAM} --strip-components=1 --no-same-owner",
+        f"tar -xf {file} -C $1{PROGRAM} --strip-components=1 --no-same-owner",
     )
 
 

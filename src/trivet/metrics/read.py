@@ -107,6 +107,15 @@ class Reader:
             raise InputError(f"a query takes {LONGEST_QUERY} characters")
         return dict(self._first("query", json.dumps(queries))["series"])
 
+    def highest(self, queries: Mapping[str, str]) -> dict[str, float]:
+        """The highest value of each query that has one, among all stores: one may have begun anew, or be full."""
+        found: dict[str, float] = {}
+        for answer in self._asked(self._environment.nodes, "query", json.dumps(queries)).values():
+            for name, series in answer["series"].items():
+                for one in series:
+                    found[name] = max(one["value"], found.get(name, one["value"]))
+        return found
+
     def _figures(self, seconds: int, *words: str) -> Data:
         """Of the store that has the most: that of a node that was replaced has begun anew."""
         answers = self._asked(self._environment.nodes, "figures", _period(seconds), *words)

@@ -85,7 +85,9 @@ def planned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., tu
             web_nodes=tuple(Node(host.name, host.node_id, host.address) for host in hosts),
         )
         Record(shop).add(hosts)
-        monkeypatch.setattr(Reader, "values", lambda *_: {"now": [{"value": load * len(shop.nodes)}], "peak": []})
+        # The first node was replaced, and has nothing yet.
+        stores = [{"now": [], "peak": []}, {"now": [{"value": load * len(shop.nodes)}], "peak": []}]
+        monkeypatch.setattr(Reader, "_asked", lambda *_: dict(enumerate({"series": one} for one in stores)))
         monkeypatch.setattr(autoscale, "provider_for", lambda _: None)
         monkeypatch.setattr(autoscale, "lease_holder", lambda _: holder)
         monkeypatch.setattr(autoscale, "list_runs", lambda *_: runs)

@@ -163,7 +163,7 @@ class FakeSteps:
         return self.world.machines[name]
 
     def __getattr__(self, name: str) -> Callable[..., None]:
-        def step(*arguments: Any) -> None:
+        def step(*arguments: Any, **_options: bool) -> None:
             known = {node.name for node in self.environment.web_nodes}
             assert set(self.names) <= known, "the inventory knows the nodes by the time a step is done on them"
             self.world.do(name)
@@ -378,6 +378,15 @@ def test_an_environment_that_is_not_healthy_is_not_touched(world: World) -> None
     assert refusal.next_command == f"trivet status {world.environment.label}"
     assert world.done == []
     assert world.machines == {}
+
+
+def test_an_overloaded_environment_grows_and_does_not_shrink(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(engine, "SETTLE_SECONDS", 0.0)
+    world.findings = (Finding("web", "shop-2", State.BROKEN, "the page does not come", late=True),)
+    out(world, 1)
+    assert world.steps == OUT
+    with pytest.raises(InputError, match="the page does not come"):
+        ScaleIn(world.environment, 1).apply()
 
 
 def test_a_web_node_that_is_broken_can_be_taken_away(world: World) -> None:

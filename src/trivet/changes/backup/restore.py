@@ -21,11 +21,12 @@ from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.machines.ansible import run_playbook
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.node.contracts import solr
+from trivet.node.contracts import cache, solr
 from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.services.backup.catalogue import LATEST, Backup, before
 from trivet.node.services.backup.files import CLOCKS_SECONDS
 from trivet.node.services.backup.fitness import WRITER
+from trivet.node.services.cache.keys import ALL
 
 LONG_SECONDS = 24 * 3600.0
 JOIN_SECONDS = 6 * 3600.0
@@ -168,7 +169,7 @@ def planned(environment: Environment, wish: Wish, backup: Backup) -> RestorePlan
                 **read,
                 "load": "its tables go into a database beside the live one",
                 "exchange": "requests wait, crons and workers end, and the tables change places in one statement",
-                "refresh": "the post-deploy hook runs, which empties caches; workers and crons go on",
+                "refresh": "the post-deploy hook runs, workers and crons go on, and kept pages are purged",
             }
             customers, kept = "requests wait for some seconds", f"database {kept}"
         case Aim.FILES:
@@ -315,6 +316,9 @@ class Restore:
         if current is not None:
             steps.hook(current, HOOK, node.name)
             steps.work()
+        # Not every shop's hook does it.
+        if self._environment.terms[cache.ENABLED]:
+            nodes.agent(node, "cache", "purge", ALL)
 
     def _on(self, nodes: Nodes, node: Node, words: list[str]) -> None:
         """A long command of a node's agent, with its progress."""

@@ -219,6 +219,8 @@ class _Scaling(OnNodes):
         present = nodes.of(self._environment)
         while True:
             findings = [item for item in observe(present).verdict.findings if item.node not in plan.names]
+            # Pages that come late are why nodes are added.
+            findings = [item for item in findings if not (item.late and plan.kind == SCALE_OUT)]
             reasons = wrong(findings)
             passing = all(item.may_pass for item in findings)
             if not reasons or not passing or time.monotonic() > deadline:
@@ -330,7 +332,7 @@ class ScaleOut(_Scaling):
         self._step(run, OutStep.GATE, lambda steps: steps.gate())
         record.progressed(plan.names, Progress.ENTERING)
         self._step(run, OutStep.ENTER, lambda steps: steps.enter())
-        self._step(run, OutStep.VERDICT, lambda steps: steps.verdict())
+        self._step(run, OutStep.VERDICT, lambda steps: steps.verdict(may_be_late=True))
 
     def _settle(self, record: Record, names: tuple[str, ...]) -> None:
         record.progressed(names, Progress.SERVING)

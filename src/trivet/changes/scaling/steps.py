@@ -193,13 +193,19 @@ class ScalingSteps:
             return
         self._playbook("web/stop.yml", limit=[node.name])
 
-    def verdict(self) -> None:
-        """Wait until the whole environment is healthy, but for nodes that are not in service, and stays so."""
+    def verdict(self, *, may_be_late: bool = False) -> None:
+        """Wait until the whole environment is healthy, but for nodes that are not in service, and stays so.
+
+        Args:
+            may_be_late: pages that come late do not count: the load may ask for yet more nodes.
+        """
         since: float | None = None
 
         def unhealthy() -> str:
             nonlocal since
-            words = self._first_wrong(self._wrong_with_rest)
+            words = self._first_wrong(
+                lambda seen: (item for item in self._wrong_with_rest(seen) if not (item.late and may_be_late))
+            )
             since = None if words else since or time.monotonic()
             return words or ("" if since and time.monotonic() - since >= SOAK_SECONDS else "it has only just become so")
 

@@ -94,10 +94,10 @@ def configure(home: Path, url: str, default: Path, cores: Mapping[str, Core], se
         digest = hashlib.sha256(json.dumps([core["files"], core["properties"]], sort_keys=True).encode()).hexdigest()
         given = json.loads((folder / GIVEN).read_bytes()) if (folder / GIVEN).exists() else {}
         serves = name in status(url)[0]
-        if serves and given.get("digest") == digest:
-            continue
-        conf, before = folder / "conf", folder / "conf.before"
         # One that is there is of a run that was broken off, and is the last good one.
+        conf, before = folder / "conf", folder / "conf.before"
+        if serves and given.get("digest") == digest and not before.exists():
+            continue
         if conf.exists() and not before.exists():
             conf.rename(before)
         _write(conf, core["files"], default)
