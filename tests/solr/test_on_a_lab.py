@@ -172,6 +172,7 @@ def test_a_restore_brings_the_documents_of_its_backup() -> None:
 
 def test_a_branch_has_the_index_of_its_parent_and_outlasts_a_bad_core(lab: LabState, tmp_path: Path) -> None:
     project = with_solr(shutil.copytree(Path(__file__).parents[1] / "applications" / "note", tmp_path / "note"))
+    edit(project / ".magento.app.yaml", "type: php:8.2", "type: php:8.4")
     desk = Desk(clone := Clone(lab, project))
 
     def succeed(outcome: tuple[int, str]) -> str:
