@@ -124,6 +124,8 @@ def test_what_a_session_got_is_no_guests_page(nodes: list[Node], path: str, said
     shop.pages[path] = lambda got: Page(got.get("Cookie", "guest"), [public, *said])
     assert nodes[0].get(f"{path}?query=price", {"Cookie": "session=ann"}).text == "session=ann"
     assert nodes[0].get(f"{path}?query=price").text == "guest"
+    if "graphql" in path:
+        kept(nodes, f"{path}?query=other", {"Cookie": ""})
 
 
 def test_a_campaign_makes_no_other_page(nodes: list[Node]) -> None:
