@@ -11,6 +11,9 @@ from tests.templates.caches import caches, tagged
 from tests.templates.edge import DOMAIN, ROOT, Shop
 from trivet.node.contracts.cache import PORT, VARNISH_UNIT
 
+LEAST_SHARE = 0.2
+"""Of Varnish alone, for a page that passes HAProxy with TLS too."""
+
 
 def test_a_crowd_costs_one_page_and_few_connections(tmp_path: Path) -> None:
     shop, rates = Shop(), {}
@@ -24,8 +27,12 @@ def test_a_crowd_costs_one_page_and_few_connections(tmp_path: Path) -> None:
             assert "Non-2xx" not in said
             used = node.used_seconds("haproxy", VARNISH_UNIT) - before
             rates[url] = round(int(re.findall(r"(\d+) requests in", said)[0]) / used)
+        alone = ["wrk", "-t1", "-c1", "-d3s", "--latency", *words[4:]]
+        print(*re.findall(r"(?:50|99)% +\S+", subprocess.check_output(alone, text=True)), "with TLS, one at a time")
         counted = node.run("varnishstat", "-1", "-f", "MAIN.sess_conn", "-f", "MAIN.client_req").stdout
     connections, requests = (int(line.split()[1]) for line in counted.splitlines())
     print(rates, f"{requests} requests by {connections} connections")
     assert shop.asked.count("/") == len(rates)
+    varnish, _plain, tls = rates.values()
+    assert tls > LEAST_SHARE * varnish
     assert connections < requests / 20
