@@ -8,3 +8,4 @@ bugfixes:
   - A page that took more than 25 s to make is kept for a minute only, since it may have missed a purge.
   - A scale-out is not refused because pages come late. The autoscaler reads the load from all stores.
   - "``trivet converge --check`` no longer says that it would start PHP-FPM on a node that serves a release."
+  - A new store of backups gets its first backup at once. Before, it could stay empty for hours while the status named a backup of the old one.

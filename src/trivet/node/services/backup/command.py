@@ -120,9 +120,13 @@ def _alone(config: NodeConfig, work: Callable[[], dict[str, Any]]) -> dict[str, 
         return work()
 
 
-def run_store(_args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    """Harmless when it is there."""
-    return {"made": Store(load()).ensure()}
+def run_store(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
+    """Harmless when it is there. A new one has none of the backups that the notes name, and gets its first at once."""
+    made, node = Store(load()).ensure(), NodeConfig.from_mapping(config)
+    if made and Notes(node).read(LAST):
+        restore.begin_anew(node)
+        Notes(node).remove(PROVEN)
+    return {"made": made}
 
 
 def run_create(args: argparse.Namespace, config: Config) -> dict[str, Any]:
