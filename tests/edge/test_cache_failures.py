@@ -74,7 +74,7 @@ def test_who_saves_reads_his_save_on_every_node(nodes: list[Node]) -> None:
 
 def test_a_page_that_took_longer_than_purges_are_repeated_is_kept_for_a_minute(nodes: list[Node]) -> None:
     shop.pages["/slow"] = lambda _: time.sleep(26) or tagged("slow", "slow")
-    assert nodes[0].get("/slow").text == "slow"
+    assert varnish(nodes[0], "/slow").text == "slow"
     assert 0 < nodes[0].agent("cache", "look", f"http://{DOMAIN}/slow")["left_seconds"] <= 60
 
 

@@ -159,21 +159,22 @@ def test_a_backup_that_outlasts_every_rule_alerts_nobody(lab: Environment, tmp_p
     """The store takes a table that cannot be compressed so slowly."""
     longest, node = max(rule.seconds for rule in ALERT_RULES), lab.nodes[0].name
     rows = f"SELECT seq, RANDOM_BYTES(1024) AS noise FROM seq_1_to_{(longest + 60) * SLOW_STORE_KIB}"
-    with backed_up_here(LabState.load(LAB), tmp_path, "--bwlimit", f"{SLOW_STORE_KIB}K:off"):
-        # The first one begins by itself.
-        eventually(lambda: json.loads(trivet("backup", "list", LAB, "--json").stdout)["backups"], 600)
-        on(node, f"mariadb -e 'CREATE DATABASE slow; USE slow; CREATE TABLE slow (PRIMARY KEY (seq)) {rows}'")
-        try:
-            began = time.monotonic()
+
+    def backups() -> list[dict[str, float]]:
+        return json.loads(trivet("backup", "list", LAB, "--json").stdout)["backups"]
+
+    on(node, f"mariadb -e 'CREATE DATABASE slow; USE slow; CREATE TABLE slow (PRIMARY KEY (seq)) {rows}'")
+    try:
+        with backed_up_here(LabState.load(LAB), tmp_path, "--bwlimit", f"{SLOW_STORE_KIB}K"):
             with customers(lab, "/", 10) as answers:
-                trivet("backup", "create", LAB, timeout=1800)
-                seconds = time.monotonic() - began
-                time.sleep(30)
-        finally:
-            on(node, "mariadb -e 'DROP DATABASE slow'")
-        print(f"{seconds:.0f} s, {len(answers)} requests")
-        assert seconds > longest and {status for status, _, _ in answers} == {200}
-        assert told(lab) == []
+                # A new store gets its first backup by itself.
+                eventually(lambda: backups() or time.sleep(20), 1200)
+            (made,) = backups()
+    finally:
+        on(node, "mariadb -e 'DROP DATABASE slow'")
+    print(f"{made['ended'] - made['began']:.0f} s, {len(answers)} requests")
+    assert made["ended"] - made["began"] > longest and {status for status, _, _ in answers} == {200}
+    assert told(lab) == []
     trivet("converge", LAB, timeout=1800)
 
 
