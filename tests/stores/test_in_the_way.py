@@ -15,6 +15,7 @@ from types import SimpleNamespace
 import pytest
 
 from trivet.node.common.errors import AgentError
+from trivet.node.contracts import solr
 from trivet.node.contracts.files import MOUNT
 from trivet.node.services.backup import files as files_module
 from trivet.node.services.backup import store as module
@@ -37,7 +38,7 @@ def shared(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def node(shared: Path) -> SimpleNamespace:
-    return SimpleNamespace(terms={MOUNT: shared})
+    return SimpleNamespace(terms={MOUNT: shared, solr.ENABLED: False})
 
 
 def held(settings: Settings, host: str = "") -> subprocess.Popen[bytes]:
@@ -93,7 +94,7 @@ def test_files_that_vanish_meanwhile_are_no_failure(settings: Settings, shared: 
         for number in range(1000, 6000, 3):
             (shared / f"{number:05}").unlink()
 
-    remover = threading.Thread(target=vanish)
+    remover = threading.Thread(target=vanish, daemon=True)
     remover.start()
     taken, unread = copy_files(node(shared), settings, store, TAGS)
     remover.join()
