@@ -136,6 +136,7 @@ class Keeper:
     def _has_started(self, expected: int) -> bool:
         if not cores.has_started(self._url, expected, LOOK_SECONDS):
             return False
+        # A Solr that logs too much is better than none.
         with contextlib.suppress(cores.SolrError):
             cores.ask(self._url, "admin/info/logging", LOOK_SECONDS, set=f"{CHATTY_LOGGER}:WARN")
         return self._look()
