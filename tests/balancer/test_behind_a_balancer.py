@@ -88,6 +88,7 @@ def test_a_second_converge_changes_nothing_and_another_mode_is_refused(lab: Envi
         converge(replace(lab, nodes=nodes))
 
 
+@pytest.mark.piece(number=2)
 def test_three_nodes_are_rotated_and_the_balancer_always_has_two(lab: Environment) -> None:
     counts = []
 
@@ -126,6 +127,7 @@ def test_a_dead_node_costs_customers_no_longer_than_is_promised(lab: Environment
     assert seen <= promised
 
 
+@pytest.mark.piece(number=3)
 def test_a_node_is_replaced_while_customers_go_on(lab: Environment) -> None:
     def work() -> None:
         trivet("replace", lab.label, "--node", lab.nodes[2].name, "--yes", timeout=2400)
@@ -135,6 +137,7 @@ def test_a_node_is_replaced_while_customers_go_on(lab: Environment) -> None:
     assert report.total.failures == 0, report.failures
 
 
+@pytest.mark.piece(number=4)
 def test_a_web_node_comes_and_goes_and_finds_the_shop_by_the_balancer(lab: Environment) -> None:
     def work() -> None:
         trivet("scale-out", lab.label, "--web", "1", "--yes", timeout=1800)

@@ -122,6 +122,7 @@ def test_ten_pushes_at_once_to_eight_branches_end_in_their_order(notes: Notes) -
     assert things(notes.integration) == before
 
 
+@pytest.mark.piece(number=2)
 @pytest.mark.long
 def test_a_hundred_pushes_leave_nothing_behind(notes: Notes) -> None:
     nothing = things(notes.integration)

@@ -111,6 +111,7 @@ def go(visitor: Visitor, branch: str, verb: str) -> None:
         visitor.press(name)
 
 
+@pytest.mark.piece(number=2)
 @pytest.mark.parametrize("hand", ["mouse", "keyboard"])
 def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browser, hand: str) -> None:
     with visiting(browser, grid.link(), keyboard=hand == "keyboard") as developer:
@@ -139,6 +140,7 @@ def test_branch_push_log_and_merge_through_a_restart(grid: Grid, browser: Browse
     assert "feature/x" not in grid.asks("environment", "list")[1]
 
 
+@pytest.mark.piece(number=2)
 @pytest.mark.parametrize("hand", ["mouse", "keyboard"])
 def test_a_merge_goes_to_production_and_is_rolled_back(grid: Grid, browser: Browser, hand: str) -> None:
     assert grid.clone.there() in grid.clone.git("rev-list", "HEAD").split(), "production is not the demo shop"
@@ -162,6 +164,7 @@ def test_a_merge_goes_to_production_and_is_rolled_back(grid: Grid, browser: Brow
         assert shown(grid.clone) == before
 
 
+@pytest.mark.piece(number=3)
 def test_the_script_of_the_manual_branches_waits_and_deletes(grid: Grid, browser: Browser) -> None:
     script = re.search(r"```sh\n(.*?)```", Path(collection_root(), "docs/how-to/rest.md").read_text(), re.S)[1]
     assert len(script.splitlines()) == 3
@@ -174,6 +177,7 @@ def test_the_script_of_the_manual_branches_waits_and_deletes(grid: Grid, browser
     ]
 
 
+@pytest.mark.piece(number=3)
 def test_the_other_verbs_of_a_branch_by_rest(grid: Grid, browser: Browser) -> None:
     with visiting(browser, grid.link()) as admin:
         token = token_of(admin, "admin")
@@ -193,6 +197,7 @@ def test_the_other_verbs_of_a_branch_by_rest(grid: Grid, browser: Browser) -> No
     assert grid.asks("ssh", "main", "printenv GREETING")[0] == 1
 
 
+@pytest.mark.piece(number=3)
 def test_a_viewer_and_a_neighbour_change_nothing(grid: Grid, browser: Browser) -> None:
     path, neighbour = "/environments/main/sleep", f"https://{environment_id('shop', 'main')}.{DOMAIN}/assets/push.txt"
     with visiting(browser, grid.link(VIEWER)) as vera, visiting(browser, grid.link()) as admin:
@@ -208,6 +213,7 @@ def test_a_viewer_and_a_neighbour_change_nothing(grid: Grid, browser: Browser) -
     assert "Uid:\t0" not in process and "NoNewPrivs:\t1" in process
 
 
+@pytest.mark.piece(number=3)
 def test_the_first_page_is_quick_and_ten_browsers_cost_the_nodes_little(grid: Grid, browser: Browser) -> None:
     with visiting(browser, grid.link(VIEWER)) as vera:
         token, loads, refreshes = token_of(vera, "viewer"), [], []
@@ -227,6 +233,7 @@ def test_the_first_page_is_quick_and_ten_browsers_cost_the_nodes_little(grid: Gr
     assert refreshes.count(200) > 60 and 0 < looks <= 30 and statistics.median(loads) <= 300
 
 
+@pytest.mark.piece(number=3)
 def test_the_settings_of_the_role(grid: Grid) -> None:
     assert not grid.converge() and grid.status(f"http://{HOST}/") == 308
     openid = {"grid_openid_issuer": "https://localhost", "grid_openid_client": "a", "grid_openid_secret": "hush"}

@@ -20,7 +20,7 @@ from trivet.probe import ProbeReport
 from trivet.results import ResultKind, leave
 
 RATE = 50.0
-"""Requests per second beside every change: issue 3 asks for as many."""
+"""Requests per second beside every change."""
 STEP_SECONDS = 900.0
 
 

@@ -41,6 +41,12 @@ def environment(lab: LabState) -> Environment:
 
 
 @pytest.fixture
+def size(lab: LabState) -> str:
+    """A size that the lab does not have now."""
+    return "6" if LabState.load(lab.name).size == "12" else "12"
+
+
+@pytest.fixture
 def shop(tmp_path: Path) -> Path:
     """The demo shop's project, to be changed from release to release."""
     return Path(shutil.copytree(shop_directory(), tmp_path / "shop"))

@@ -20,7 +20,13 @@ GONE_ON_WITH_IN = ("hook", "warm", "record", "switch", "retire")
 HELD_IN = ("hold", *GONE_ON_WITH_IN)
 
 
-@pytest.mark.parametrize("held", [False, True], ids=["nobody-waits", "requests-wait"])
+@pytest.mark.parametrize(
+    "held",
+    [
+        pytest.param(False, id="nobody-waits", marks=pytest.mark.piece(number=8)),
+        pytest.param(True, id="requests-wait", marks=pytest.mark.piece(number=9)),
+    ],
+)
 def test_a_killed_runner_of_a_deploy_is_gone_on_with(
     environment: Environment, lab: LabState, shop: Path, held: bool
 ) -> None:

@@ -19,16 +19,9 @@ from trivet.machines.lab import LabState
 from trivet.node.contracts.contract import Terms
 from trivet.probe import ProbeReport
 
-BIG, SMALL = "12", "6"
 NETWORK_LOST_SECONDS = 60
 ROOM_MIB = 100
 HEALTHY_SECONDS = 300
-
-
-@pytest.fixture
-def size(lab: LabState) -> str:
-    """A size that the lab does not have now."""
-    return SMALL if LabState.load(lab.name).size == BIG else BIG
 
 
 def check(report: ProbeReport, lab: LabState, size: str, scenario: str) -> None:
@@ -62,6 +55,7 @@ def wait_until_two_serve(env: str) -> None:
         time.sleep(2)
 
 
+@pytest.mark.piece(number=5)
 def test_a_machine_a_provider_and_a_service_that_fail(
     environment: Environment, lab: LabState, size: str, tmp_path: Path
 ) -> None:
@@ -89,10 +83,10 @@ def test_a_machine_a_provider_and_a_service_that_fail(
 
     def does_not_come_back(run: Run) -> None:
         node = run.until("step begins", step="drain")["node"]
-        on(node, "systemctl mask php8.2-fpm")
-        halted(run, node, "php")
+        on(node, "systemctl mask nginx")
+        halted(run, node, "nginx")
         assert "start" in run.error or "gate" in run.error
-        on(node, "systemctl unmask php8.2-fpm")
+        on(node, "systemctl unmask nginx")
 
     report = measure(environment, work)
     check(report, lab, size, "a machine does not boot; the provider fails half-way; a service does not start")
@@ -114,6 +108,7 @@ def failing_provider(folder: Path) -> str:
     return f"{folder}:{os.environ['PATH']}"
 
 
+@pytest.mark.piece(number=6)
 def test_a_state_transfer_a_full_disk_and_a_lost_network(environment: Environment, lab: LabState, size: str) -> None:
     """Three more in one rotation: the first needs nobody, the two others are resumed."""
     transfers: list[str] = []
@@ -168,6 +163,7 @@ def with_network_lost(lab: LabState, seconds: float) -> None:
         subprocess.run(["nft", "delete table inet trivet_failures"], check=True, timeout=10)
 
 
+@pytest.mark.piece(number=7)
 def test_another_node_dies_during_the_rotation(environment: Environment, lab: LabState, size: str) -> None:
     """The rotation halts, naming the dead node; when that is back, all is rolled back.
 

@@ -10,6 +10,8 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
+import pytest
+
 from tests.failures.commands import Run, healthy, measure, on, record
 from trivet.api import Environment
 from trivet.machines.lab import LabState
@@ -49,6 +51,7 @@ def rotated(environment: Environment, lab: LabState, number: int) -> tuple[Any, 
     return report, median(stops)
 
 
+@pytest.mark.piece(number=12)
 def test_consumers_hold_no_rotation_up(environment: Environment, lab: LabState, shop: Path) -> None:
     seconds = {}
     for number in (0, CONSUMERS):

@@ -7,28 +7,21 @@ import random
 import subprocess
 import time
 
+import pytest
+
 from tests.failures.commands import Run, children, healthy, measure, record, sizes
 from trivet.api import Environment
 from trivet.changes.run.lease import LEASE_SECONDS, RENEW_SECONDS
 from trivet.machines.lab import LabState
 
-KILLED_IN = {
-    "drain": 0.3,
-    "stop": 3.0,
-    "start": 0.0,
-    "hand over": 0.1,
-    "resize": 3.0,
-    "undrain": 2.0,
-    "gateway": 1.0,
-    "gate": 2.0,
-    "soak": 3.0,
-}
-"""Three steps of each node in their order; the longest time after the step began, in seconds.
-
-In the longest of them a second runner is tried first, which takes some ten seconds to be refused.
-"""
+KILLED_IN = (
+    pytest.param({"drain": 0.3, "stop": 3.0, "start": 0.0}, marks=pytest.mark.piece(number=2)),
+    pytest.param({"hand over": 0.1, "resize": 3.0, "undrain": 2.0}, marks=pytest.mark.piece(number=3)),
+    pytest.param({"gateway": 1.0, "gate": 2.0, "soak": 3.0}, marks=pytest.mark.piece(number=4)),
+)
+"""Three steps of a resize in their order; the longest time after the step began, in seconds."""
 SECOND_RUNNER_IN = "start"
-SIZE = "12"
+"""The longest step: a second runner takes some ten seconds to be refused."""
 
 
 def take_over_is_not_early(killed_at: float, run: Run) -> None:
@@ -37,27 +30,30 @@ def take_over_is_not_early(killed_at: float, run: Run) -> None:
     assert taken["at"] - killed_at > LEASE_SECONDS - 2 * RENEW_SECONDS, run.events
 
 
-def test_a_killed_runner_loses_nothing(environment: Environment, lab: LabState) -> None:
+@pytest.mark.parametrize("steps", KILLED_IN, ids=", ".join)
+def test_a_killed_runner_loses_nothing(
+    environment: Environment, lab: LabState, size: str, steps: dict[str, float]
+) -> None:
     moments = random.Random(20261124)
-    second: list[str] = []
 
     def work() -> None:
-        run = Run("upscale", lab.name, "--size", SIZE, "--yes")
+        run = Run("upscale", lab.name, "--size", size, "--yes")
         killed_at: float | None = None
-        for step, seconds in KILLED_IN.items():
+        for step, seconds in steps.items():
             run.until("step begins", step=step)
             if killed_at is not None:
                 take_over_is_not_early(killed_at, run)
             if step == SECOND_RUNNER_IN:
                 other = subprocess.run(
-                    ["trivet", "upscale", lab.name, "--size", SIZE, "--yes"],
+                    ["trivet", "upscale", lab.name, "--size", size, "--yes"],
                     capture_output=True,
                     text=True,
                     timeout=120,
                     stdin=subprocess.DEVNULL,
                 )
                 assert other.returncode == 2, other.stdout
-                second.append(" ".join(other.stderr.split()))
+                said = " ".join(other.stderr.split())
+                assert f"resize to size {size}" in said and "is not over" in said, said
             time.sleep(moments.uniform(0.0, seconds))
             killed_at = run.kill()
             assert not children(["ansible-playbook", "rotation/", lab.name]), "a killed runner's playbook goes on"
@@ -67,11 +63,10 @@ def test_a_killed_runner_loses_nothing(environment: Environment, lab: LabState) 
         take_over_is_not_early(killed_at, run)
 
     report = measure(environment, work)
-    record(f"runner killed {len(KILLED_IN)} times", report)
-    assert "resize to size 12" in second[0] and "is not over" in second[0], second
+    record(f"runner killed in {', '.join(steps)}", report)
     assert report.total.failures == 0, report.failures
     assert report.orders.verified and report.orders.found == report.orders.acknowledged
     assert healthy(lab.name)
-    target = LabState.load(lab.name).node_size(SIZE)
+    target = LabState.load(lab.name).node_size(size)
     assert sizes(lab.name) == {(target.cpus, target.memory_mib)}
     assert Environment.load(lab.name).rotations().status()["state"] == "done"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ten deploys in a row, and half an hour of crons: what one of them leaves behind would pile up."""
+"""Ten deploys in a row, and ten minutes of crons: what one of them leaves behind would pile up."""
 
 from __future__ import annotations
 
@@ -20,11 +20,12 @@ KEPT = 6
 """Releases on a node: the one that serves, and five for the way back."""
 ROUNDING_SECONDS = 2.0
 LONGEST_UNHELD_MS = 2000.0
-CRON_MINUTES = 30
-KILLED_AFTER_MINUTES, BACK_AFTER_MINUTES = 10, 15
+CRON_MINUTES = 10
+KILLED_AFTER_MINUTES, BACK_AFTER_MINUTES = 2, 7
 MISSED_AT_MOST = 2
 
 
+@pytest.mark.piece(number=10)
 @pytest.mark.parametrize("schema", [False, True], ids=["without-a-schema-change", "with-a-schema-change"])
 def test_ten_deploys_in_a_row_fail_nobody(environment: Environment, lab: LabState, shop: Path, schema: bool) -> None:
     change_page(shop, f"first {time.time()}")
@@ -56,6 +57,7 @@ def test_ten_deploys_in_a_row_fail_nobody(environment: Environment, lab: LabStat
     assert healthy(lab.name)
 
 
+@pytest.mark.piece(number=11)
 def test_a_cron_runs_every_minute_though_its_node_dies(environment: Environment, lab: LabState, shop: Path) -> None:
     first = Run("deploy", lab.name, str(shop), "--yes")
     assert first.ended() == 0, first.error

@@ -120,6 +120,7 @@ def _free_port() -> int:
         return port
 
 
+@pytest.mark.piece(number=13)
 def test_a_message_accepted_by_one_node_is_read_from_another_after_the_first_was_killed(
     ways: Ways, lab: LabState
 ) -> None:
@@ -137,6 +138,7 @@ def test_a_message_accepted_by_one_node_is_read_from_another_after_the_first_was
     assert sorted(found) == sorted(MESSAGES)
 
 
+@pytest.mark.piece(number=14)
 def test_a_rolling_change_loses_and_doubles_no_message(ways: Ways, lab: LabState) -> None:
     """Beside the load, a thousand messages go to thirty consumers that die, before the change and during it."""
     waiting = [str(number).encode() for number in range(1000)]
@@ -159,6 +161,7 @@ def test_a_rolling_change_loses_and_doubles_no_message(ways: Ways, lab: LabState
     assert healthy(lab.name)
 
 
+@pytest.mark.piece(number=13)
 def test_all_nodes_off_and_on(ways: Ways, lab: LabState) -> None:
     names = [node.name for node in lab.nodes]
     send(ways.proxies, "kept", MESSAGES)

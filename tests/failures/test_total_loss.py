@@ -72,6 +72,7 @@ def contents(node):
     return [*dump.splitlines(), sql(node, LARGE), *on(node, FILE_SUMS).splitlines()]
 
 
+@pytest.mark.piece(number=15)
 def test_binary_logs_reach_the_store_while_their_sender_restarts(backed_up):
     lab = backed_up
     trivet("backup", "create", lab.name)
@@ -91,6 +92,7 @@ def test_binary_logs_reach_the_store_while_their_sender_restarts(backed_up):
     assert max(ages) < LOGS_SECONDS
 
 
+@pytest.mark.piece(number=16)
 def test_ugly_data_come_back_on_new_machines(backed_up):
     lab, first = backed_up, backed_up.nodes[0].name
     sql(first, f"DROP DATABASE IF EXISTS shop; {ugly.SHOP}{ugly.VALUES}{ugly.LARGE_ROW}")

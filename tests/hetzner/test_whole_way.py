@@ -61,6 +61,7 @@ def assert_brick_on_volume(operator: Operator, node: str) -> None:
     assert on(operator, node, "findmnt --noheadings --output FSTYPE --target /srv/glusterfs/shared/brick") == "ext4"
 
 
+@pytest.mark.every_piece
 def test_ctrl_c_leaves_an_inventory_that_knows_what_is_made(operator: Operator) -> None:
     shop = f"--shop demo --domain shop.example --search-packages {SEARCH_DIRECTORY}"
     place = f"--location fsn1 --network {operator.ground.private.subnet} --volume-gb 10"
@@ -79,6 +80,7 @@ def test_ctrl_c_leaves_an_inventory_that_knows_what_is_made(operator: Operator) 
     settings.write_text(re.sub("trivet_hetzner_server_types: .*", FOR_A_SMALL_MACHINE, settings.read_text()))
 
 
+@pytest.mark.every_piece
 def test_a_second_run_ends_with_a_shop(operator: Operator) -> None:
     operator.api.calls_left = -5
     [address] = operator.run("init shop --provider hetzner --yes")[-1]["addresses"]
@@ -119,11 +121,13 @@ def test_it_is_enlarged_under_load_while_a_resize_hangs(operator: Operator) -> N
         assert_brick_on_volume(operator, node)
 
 
+@pytest.mark.piece(number=2)
 def test_a_machine_is_replaced_under_load_while_its_volume_sticks(operator: Operator) -> None:
     project = operator.api.project
     await_health(operator)
     on(operator, "shop-1", "echo kept >/srv/shared/before-the-replacement")
     old = project.get("servers", "shop-2")
+    old_type = old["server_type"]["name"]
     project.sticking = True
     project.failing.add("detach_volume")
     # Every one of its detachments must be seen to fail.
@@ -137,12 +141,13 @@ def test_a_machine_is_replaced_under_load_while_its_volume_sticks(operator: Oper
     project.sticking = False
     new = project.get("servers", "shop-2")
     assert new["id"] != old["id"] and new["public_net"]["ipv4"] == old["public_net"]["ipv4"]
-    assert new["server_type"]["name"] == "larger", "the upscale has written the size down"
+    assert new["server_type"]["name"] == old_type, "an upscale has written its size down"
     assert_brick_on_volume(operator, "shop-2")
     assert on(operator, "shop-2", "cat /srv/glusterfs/shared/brick/before-the-replacement") == "kept"
     assert (443, new["private_net"][0]["ip"]) in operator.ground.healthy_targets()
 
 
+@pytest.mark.piece(number=3)
 def test_a_web_node_comes_and_goes(operator: Operator) -> None:
     await_health(operator)
     before = operator.api.project.names()
@@ -152,6 +157,7 @@ def test_a_web_node_comes_and_goes(operator: Operator) -> None:
     assert operator.api.project.names() == before
 
 
+@pytest.mark.every_piece
 def test_it_goes_without_a_leftover(operator: Operator) -> None:
     assert len(operator.run("destroy shop --plan")[0]["things"]) == 14
     operator.run("destroy shop --confirm shop")

@@ -134,6 +134,14 @@ def lab() -> Environment:
     return load_environment(LAB)
 
 
+@pytest.fixture(scope="module")
+def deployed(lab: Environment, tmp_path_factory: pytest.TempPathFactory) -> None:
+    """The shop has pages that are slow or broken."""
+    shop = shutil.copytree(Path(__file__).parents[2] / "demo" / "store", tmp_path_factory.mktemp("project") / "store")
+    edit(shop / "pub" / "index.php", "\nStore\\Application::run", PAGES)
+    trivet("deploy", LAB, str(shop), "--yes", "--probe", "10")
+
+
 def test_every_node_reaches_the_receiver(lab: Environment) -> None:
     trivet("alert", "test", LAB)
     assert told(lab).count(("test", "noticed")) >= 3
@@ -142,10 +150,7 @@ def test_every_node_reaches_the_receiver(lab: Environment) -> None:
     assert converge(lab).changed == 0
 
 
-def test_a_deploy_and_a_rotation_alert_nobody_and_leave_no_gap(lab: Environment, tmp_path: Path) -> None:
-    shop = shutil.copytree(Path(__file__).parents[2] / "demo" / "store", tmp_path / "store")
-    edit(shop / "pub" / "index.php", "\nStore\\Application::run", PAGES)
-    trivet("deploy", LAB, str(shop), "--yes", "--probe", "10")
+def test_a_deploy_and_a_rotation_alert_nobody_and_leave_no_gap(lab: Environment, deployed: None) -> None:
     trivet("restart", LAB, "--node", lab.nodes[0].name, "--yes", "--probe", "10")
     time.sleep(30)
     assert told(lab) == []
@@ -155,6 +160,7 @@ def test_a_deploy_and_a_rotation_alert_nobody_and_leave_no_gap(lab: Environment,
     assert rounds["value"] == 12
 
 
+@pytest.mark.piece(number=2)
 def test_a_backup_that_outlasts_every_rule_alerts_nobody(lab: Environment, tmp_path: Path) -> None:
     """The store takes a table that cannot be compressed so slowly."""
     longest, node = max(rule.seconds for rule in ALERT_RULES), lab.nodes[0].name
@@ -178,7 +184,7 @@ def test_a_backup_that_outlasts_every_rule_alerts_nobody(lab: Environment, tmp_p
     trivet("converge", LAB, timeout=1800)
 
 
-def test_a_slow_page_and_a_new_error_are_found(lab: Environment) -> None:
+def test_a_slow_page_and_a_new_error_are_found(lab: Environment, deployed: None) -> None:
     ids = [get(lab, "/report", number)[2] for number in range(8)]
     assert get(lab, "/broken")[0] == 500
     eventually(lambda: [row["requests"] for row in metrics(lab, 900, "/report")["routes"]] == [8], 90)
@@ -187,9 +193,9 @@ def test_a_slow_page_and_a_new_error_are_found(lab: Environment) -> None:
     assert "findOrders" in max(found["profile"]["stacks"], key=found["profile"]["stacks"].get)
     assert found["statements"][0]["text"] == "SELECT SLEEP(?), ? AS a"
     error = errors(lab)["errors"][0]
-    deployed = next(mark["began"] for mark in found["marks"] if mark["kind"] == "deploy")
+    began = next(mark["began"] for mark in found["marks"] if mark["kind"] == "deploy")
     # A lab that stands has seen it in an earlier run.
-    assert (error["kind"], error["new"]) == ("DomainException", error["first"] > deployed)
+    assert (error["kind"], error["new"]) == ("DomainException", error["first"] > began)
     followed = trace(lab, ids[-1])
     assert [line["log"] for line in followed["lines"]] == ["haproxy", "nginx"] and followed["statements"]
     assert "findOrders" in json.dumps(json.loads(trivet("profile", LAB, "/report", "--json").stdout)["profile"])
@@ -223,7 +229,8 @@ def test_what_it_costs(lab: Environment) -> None:
     assert own < 0.1 * whole and memory <= 80 and recorded - plain < 0.001
 
 
-def test_a_web_node_comes_with_the_load_and_goes(lab: Environment) -> None:
+@pytest.mark.piece(number=3)
+def test_a_web_node_comes_with_the_load_and_goes(lab: Environment, deployed: None) -> None:
     """48 workers take 240 such requests a second; at 150 they are 62 % full."""
     page, seen = "/nap?ms=200", []
     watching = Run("autoscale", LAB, "--watch")
@@ -250,6 +257,7 @@ def test_a_web_node_comes_with_the_load_and_goes(lab: Environment) -> None:
     assert {status for part in seen for status, _, _ in part} == {200} and max(p95) < 2 * p95[0]
 
 
+@pytest.mark.piece(number=3)
 def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab: Environment) -> None:
     settings, name = lab.inventory / "group_vars" / "all" / "metrics.yml", f"{LAB}-web-1"
     settings.write_text(SETTINGS.replace("{max", "{min: 1, max"))
@@ -267,7 +275,8 @@ def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab:
         settings.write_text(SETTINGS)
 
 
-def test_each_rule_fires_once_and_is_over_again(lab: Environment) -> None:
+@pytest.mark.piece(number=4)
+def test_each_rule_fires_once_and_is_over_again(lab: Environment, deployed: None) -> None:
     """Yesterday's quick answers and a disk that fills are given to the stores; the rest happens."""
     assert told(lab) == [], "neither the load nor the web nodes have set one off"
     now = int(time.time())

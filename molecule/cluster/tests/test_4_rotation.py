@@ -35,6 +35,7 @@ def ending(lab: LabState, nodes: list[Host]) -> str:
     return served(nodes[0], lab.nodes[0].address)
 
 
+@pytest.mark.piece(number=2)
 def test_upscale_under_load(lab: LabState, nodes: list[Host], ending: str, tmp_path: Path) -> None:
     environment = Environment.load(lab.name)
     report, rotation = measured(
