@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import base64
 import json
-import re
 import urllib.parse
 from collections.abc import Iterator
 from dataclasses import replace
@@ -143,9 +142,8 @@ def asked(recording: Path) -> set[str]:
 
 
 def allowed() -> set[str]:
-    """The actions in the policy of the runbook."""
-    runbook = (Path(__file__).parents[2] / "docs" / "how-to" / "providers.md").read_text()
-    (policy,) = re.findall(r'```json\n(\{\n  "Version".*?)```', runbook, re.DOTALL)
+    """The actions in the policy of the manual."""
+    policy = (Path(__file__).parents[2] / "docs" / "examples" / "aws-policy.json").read_text()
     lists = [statement["Action"] for statement in json.loads(policy)["Statement"]]
     return {action for one in lists for action in ([one] if isinstance(one, str) else one)}
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The table of variables that an earlier Trivet had."""
+"""The tables of variables that an earlier Trivet had."""
 
 from __future__ import annotations
 
@@ -8,10 +8,26 @@ from trivet.node.contracts import former
 
 
 def variables() -> str:
-    """Each with what took its place."""
-    rows = [
-        *((f"`{old}`", f"`{new}`", "yes") for old, new in former.RENAMED.items()),
-        *((f"`{old}`", f"`{new}`", "no") for old, new in former.MERGED.items()),
-        *((f"`{old}`", why, "no") for old, why in former.GONE.items()),
-    ]
-    return table(("former variable", "today", "its value holds"), sorted(rows))
+    """Those whose value holds, and the others; each with what took its place."""
+    renamed: dict[str, str] = {}
+    by_role: dict[str, list[str]] = {role: [] for role in former.ROLES}
+    for old, new in sorted(former.RENAMED.items()):
+        role = next((role for role, now in former.ROLES.items() if old.replace(role, now, 1) == new), None)
+        if role:
+            by_role[role].append(old)
+        else:
+            renamed[f"`{old}`"] = f"`{new}`"
+    renamed |= {_listed(olds): f"the same, with `{former.ROLES[role]}_`" for role, olds in by_role.items()}
+    others: dict[str, list[str]] = {}
+    for old, today in (*((old, f"`{new}`") for old, new in former.MERGED.items()), *former.GONE.items()):
+        others.setdefault(today, []).append(old)
+    return "\n".join(
+        (
+            table(("its value holds", "today"), renamed.items()),
+            table(("no longer read", "today"), sorted((_listed(olds), today) for today, olds in others.items())),
+        )
+    )
+
+
+def _listed(names: list[str]) -> str:
+    return ", ".join(f"`{name}`" for name in names)

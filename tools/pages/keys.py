@@ -7,33 +7,42 @@ from collections.abc import Callable
 
 from pages.contracts import table
 from trivet.release.project.cleaning import METHODS
-from trivet.release.project.keys import FILES
+from trivet.release.project.keys import FILES, Use
 from trivet.release.project.stages import VARIABLES
+
+NOT_SERVED = {Use.ACCEPTED: "Accepted, without an effect or a warning:", Use.IGNORED: "Ignored, with a warning:"}
 
 
 def project_keys(file: str) -> str:
-    """Every key of a file."""
-    rows = [
-        (f"`{'.'.join(filter(None, (group.path, key.name)))}`", key.what, str(key.use), key.refused)
-        for group in FILES[file]
-        for key in group.keys
-    ]
-    return table(("key", "what it is for", "what becomes of it", "an error"), rows)
+    """Every key of a file: a table of those that are served, and lists of the others."""
+    parts = [table(("key", "what it is for", "an error"), _alike(file, Use.SERVED))]
+    for use, heading in NOT_SERVED.items():
+        if rows := _alike(file, use):
+            lines = (f"- {keys}: {what}{f'. An error: {refused}' if refused else ''}\n" for keys, what, refused in rows)
+            parts += [f"{heading}\n", "".join(lines)]
+    return "\n".join(parts)
+
+
+def _alike(file: str, use: Use) -> list[tuple[str, str, str]]:
+    """Keys, what they are for, and what is refused. Keys of which the same is said share a row."""
+    found: dict[tuple[str, str], list[str]] = {}
+    for group in FILES[file]:
+        for key in group.keys:
+            if key.use is use:
+                path = ".".join(filter(None, (group.path, key.name)))
+                found.setdefault((key.what, key.refused), []).append(f"`{path}`")
+    return [(", ".join(keys), *said) for said, keys in found.items()]
 
 
 def stage_variables() -> str:
-    """Every variable of ``.magento.env.yaml``."""
-    rows = [
-        (
-            f"`{name}`",
-            variable.type,
-            ", ".join(variable.stages),
-            ", ".join(f"`{value}`" for value in variable.allowed if value)
-            or (" to ".join(map(str, variable.between)) if variable.between else ""),
-        )
-        for name, variable in VARIABLES.items()
-    ]
-    return table(("variable", "type", "stages", "values"), rows)
+    """Every variable of ``.magento.env.yaml``, by its stages and its type."""
+    found: dict[tuple[str, str, str], list[str]] = {}
+    for name, variable in VARIABLES.items():
+        values = ", ".join(f"`{value}`" for value in variable.allowed if value)
+        values = values or " to ".join(map(str, variable.between or ()))
+        found.setdefault((", ".join(variable.stages), variable.type, values), []).append(f"`{name}`")
+    rows = [(*said, ", ".join(names)) for said, names in sorted(found.items())]
+    return table(("stages", "type", "values", "variables"), rows)
 
 
 def cleaning_methods() -> str:
