@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
@@ -22,6 +23,8 @@ from trivet.node.services.database.election import MemberReport, elect
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.database.repair import BOOTSTRAP, SETTLE
 from trivet.node.services.proxy.facts import ProxiesFacts
+
+pytestmark = pytest.mark.slow
 
 MEMBERS = views.config(1).members
 POLICY = Policy(attempts=10**6, first_pause=0.0)

@@ -148,28 +148,33 @@ def test_a_healthy_cluster_is_left_alone() -> None:
             assert symptoms(views.view(cluster, name)) == []
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(NAMES))
 def test_nothing_is_repaired_during_a_rotation(cluster: Cluster, voter: str, name: str) -> None:
     assert acts(views.view(views.leased(cluster, voter), name)) == []
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(NAMES))
 def test_a_backup_keeps_no_repair_from_being_made(cluster: Cluster, voter: str, name: str) -> None:
     beside = views.leased(cluster, voter, by="backup", mode=LeaseMode.NO_CHANGE)
     assert acts(views.view(beside, name)) == acts(views.view(cluster, name))
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_nothing_is_repaired_during_a_pause(cluster: Cluster, name: str) -> None:
     assert acts(views.view(views.paused(cluster, name), name)) == []
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(NAMES))
 def test_nothing_of_the_cluster_is_repaired_while_a_member_is_paused(cluster: Cluster, idle: str, name: str) -> None:
     for action in acts(views.view(views.paused(cluster, idle), name)):
         assert not action.symptom.cluster_wide
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(["web", "database", "redis", "search"]))
 def test_nothing_that_is_drained_is_repaired(cluster: Cluster, name: str, service: str) -> None:
     drained = views.drained(cluster, name, service)
@@ -179,16 +184,19 @@ def test_nothing_that_is_drained_is_repaired(cluster: Cluster, name: str, servic
             assert action.symptom.service != service or not action.symptom.cluster_wide
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_a_node_that_is_drained_altogether_is_left_alone(cluster: Cluster, name: str) -> None:
     assert acts(views.view(views.drained(cluster, name, "web", "database", "redis", "search"), name)) == []
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_nothing_is_repaired_while_packages_are_worked_on(cluster: Cluster, name: str) -> None:
     assert acts(views.view(views.change(cluster, name, "host", package_lock=True), name)) == []
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_nothing_is_repaired_where_the_flags_are_not_known(cluster: Cluster, name: str) -> None:
     assert acts(views.view(views.change(cluster, name, "host", error="systemctl did not end in 3.0 s"), name)) == []
@@ -245,6 +253,7 @@ def test_a_masked_unit_is_not_started(name: str, unit: str) -> None:
     assert not acts(views.view(views.unit(views.healthy(), name, unit, "masked"), name))
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(UNITS))
 def test_a_unit_that_was_disabled_for_a_time_is_not_started(cluster: Cluster, name: str, unit: str) -> None:
     disabled = views.change(cluster, name, "host", disabled_units={unit: Flag(owner="rotation-1")})
@@ -252,6 +261,7 @@ def test_a_unit_that_was_disabled_for_a_time_is_not_started(cluster: Cluster, na
         assert action.symptom.subject != unit
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_a_state_transfer_is_never_disturbed(cluster: Cluster, name: str) -> None:
     receiving = views.change(cluster, name, "database", transfer="wsrep_sst_mariabackup")
@@ -261,6 +271,7 @@ def test_a_state_transfer_is_never_disturbed(cluster: Cluster, name: str) -> Non
             assert action.symptom.remedy and action.symptom.remedy.kind not in (SETTLE, BOOTSTRAP)
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_a_unit_on_its_way_is_left_alone_unless_the_whole_cluster_is_down(cluster: Cluster, name: str) -> None:
     for action in acts(views.view(cluster, name)):
@@ -298,6 +309,7 @@ def test_a_node_that_does_not_answer_for_many_services_is_overloaded() -> None:
     assert len(told) == 3 and all("overloaded" in notice.symptom.reason for notice in told)
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_what_is_taken_away_is_served_by_somebody_else(cluster: Cluster, name: str) -> None:
     view = views.view(cluster, name)
@@ -447,6 +459,7 @@ def test_a_primary_is_not_demoted_on_the_word_of_a_few() -> None:
     assert acts(views.view(gone, "n2")) == []
 
 
+@pytest.mark.slow
 @given(clusters())
 def test_at_most_one_primary_is_left_without_being_demoted(cluster: Cluster) -> None:
     """Whatever the Sentinels say, the primary that one node is made to follow is not demoted itself."""
@@ -466,6 +479,7 @@ def test_at_most_one_primary_is_left_without_being_demoted(cluster: Cluster) -> 
 # ---------------------------------------------------------------- two agents
 
 
+@pytest.mark.slow
 @given(clusters(), st.sets(st.sampled_from(NAMES)))
 def test_two_agents_never_act_on_one_incident_of_the_cluster(cluster: Cluster, heard: set[str]) -> None:
     acting: dict[str, set[str]] = {}
@@ -477,6 +491,7 @@ def test_two_agents_never_act_on_one_incident_of_the_cluster(cluster: Cluster, h
     assert all(len(names) == 1 for names in acting.values())
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_an_agent_alone_does_nothing_for_the_cluster(cluster: Cluster, name: str) -> None:
     for action in acts(views.view(cluster, name, heard=set())):
@@ -494,6 +509,7 @@ def test_the_lowest_of_those_that_may_act_owns_an_incident() -> None:
 # ---------------------------------------------------------------- Galera after an outage
 
 
+@pytest.mark.slow
 @given(clusters())
 def test_only_the_elected_bootstraps_and_only_after_an_outage(cluster: Cluster) -> None:
     reports = views.reports(cluster)
@@ -662,6 +678,7 @@ def test_a_machine_that_has_just_started_is_given_time() -> None:
     assert acts(views.view(cluster, "n2")) == []
 
 
+@pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
 def test_the_memory_outlives_the_agent(cluster: Cluster, name: str) -> None:
     view = views.view(cluster, name)

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
+import shutil
 import subprocess
 import time
 from collections.abc import Iterator
@@ -207,6 +209,7 @@ def test_all_forwards_are_ended_each_in_its_way(node: Node) -> None:
     assert run("end", SECOND)["ended"] == {}
 
 
+@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="needs root and nft")
 def test_nft_accepts_the_ruleset() -> None:
     forwards = {
         address: {"number": number, "next": "10.0.0.2", "retained": number == 2}

@@ -14,6 +14,8 @@ from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.release.runtime.mail import relay_of
 
+pytestmark = pytest.mark.slow
+
 THREE = Answers(
     Kind.PRODUCTION,
     "shop",

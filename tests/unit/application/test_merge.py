@@ -17,6 +17,8 @@ import pytest
 from trivet.node.services.application.merge import Merge, Overlay
 from trivet.node.services.application.view import OPTIONS
 
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="mounts overlays")
+
 Tree = dict[str, tuple[str, object]]
 
 

@@ -17,6 +17,8 @@ from trivet.api.new_inventory import Answers, Kind, files_of
 from trivet.cli.main import app, report_errors
 from trivet.machines.ansible import load_environment
 
+pytestmark = pytest.mark.slow
+
 FILES = files_of(
     Answers(
         kind=Kind.PRODUCTION,

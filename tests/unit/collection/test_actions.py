@@ -3,9 +3,11 @@
 
 from __future__ import annotations
 
+import grp
 import importlib
 import json
 import os
+import pwd
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -203,10 +205,13 @@ def test_the_first_unit_that_does_not_come_up_ends_it_with_the_words_of_systemd(
 # ----------------------------------------------------------------------------------------------------------- files
 
 
+MINE = {"owner": pwd.getpwuid(os.geteuid()).pw_name, "group": grp.getgrgid(os.getegid()).gr_name}
+
+
 def test_the_tree_is_applied_by_the_nodes_python(tmp_path: Path) -> None:
     path = tmp_path / "secret"
     wanted = {
-        "files": [{"dest": str(path), "content": "pässword\n", "mode": "0600"}],
+        "files": [{"dest": str(path), "content": "pässword\n", "mode": "0600", **MINE}],
         "links": [{"path": str(tmp_path / "link"), "target": "secret"}],
     }
     assert act("files", check_mode=True, **wanted)["changed"]
@@ -218,7 +223,7 @@ def test_the_tree_is_applied_by_the_nodes_python(tmp_path: Path) -> None:
 
 
 def test_a_check_that_fails_is_told_with_its_words(tmp_path: Path) -> None:
-    entry = {"dest": str(tmp_path / "a"), "content": "x", "validate": "sh -c 'echo line 7; exit 1' %s"}
+    entry = {"dest": str(tmp_path / "a"), "content": "x", "validate": "sh -c 'echo line 7; exit 1' %s", **MINE}
     result = act("files", files=[entry])
     assert result["failed"] and "nothing was changed" in result["msg"]
     assert result["detail"] == "line 7"

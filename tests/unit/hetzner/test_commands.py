@@ -20,6 +20,8 @@ from trivet.cli import destroy, rent
 from trivet.cli.main import app, report_errors
 from trivet.model import Environment
 
+pytestmark = pytest.mark.slow
+
 RENT = "init shop --provider hetzner --domain shop.example --search-packages . --location fsn1"
 Trivet = Callable[..., tuple[object, str]]
 

@@ -21,6 +21,8 @@ from tests.unit.probe.shop_server import Fault, ShopServer
 from trivet.probe import BackgroundProbe, ProbeError, ProbeReport, ProbeSettings
 from trivet.probe.arguments import arguments_of
 
+pytestmark = pytest.mark.slow
+
 
 @contextmanager
 def shop_in_a_thread() -> Iterator[ShopServer]:

@@ -14,6 +14,8 @@ from trivet.probe import Probe, ProbeReport, ProbeSettings
 from trivet.probe.arguments import mix_of
 from trivet.probe.capacity import Capacity, climb
 
+pytestmark = pytest.mark.slow
+
 
 def test_the_last_quick_step_counts_and_a_slow_one_ends_it() -> None:
     with shop_in_a_thread() as shop:

@@ -14,6 +14,8 @@ from tests.unit.probe.shop_server import Fault, Request
 from trivet.probe import FailureKind, Probe, ProbeError, ProbeReport, ProbeSettings
 from trivet.probe.contracts.magento import MAGENTO, TOKEN_VARIABLE
 
+pytestmark = pytest.mark.slow
+
 QUICK: dict[str, Any] = {"rate": 150.0, "duration": 1.0, "timeout": 10.0, "clients": 8, "verify_timeout": 0.2}
 Prepare = Callable[[MagentoServer], None]
 

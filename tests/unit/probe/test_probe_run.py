@@ -27,6 +27,8 @@ from trivet.probe.failures import RequestFailed
 from trivet.probe.http import Endpoint
 from trivet.probe.load import Visitor
 
+pytestmark = pytest.mark.slow
+
 QUICK: dict[str, Any] = {"rate": 150.0, "duration": 0.8, "timeout": 10.0, "clients": 8, "verify_timeout": 0.2}
 
 Prepare = Callable[[ShopServer, Probe], Awaitable[None] | None]

@@ -24,13 +24,14 @@ from trivet.changes.rotation.change import Change, Kind, Step
 from trivet.changes.rotation.rotations import Rotations
 from trivet.errors import ChangeHalted, InputError, RemoteError
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     monkeypatch.setattr(engine, "SETTLE_SECONDS", -1.0)
     monkeypatch.setattr(engine, "LOOK_SECONDS", 0.0)
-    # Reports have tests of their own (test_rotations.py); thousands of them would only cost time here.
     # As in life, no two runs have one process: their journals would have one name.
     numbers = itertools.count()
     monkeypatch.setattr(rotations_module, "run_owner", lambda: f"operator@laptop:{next(numbers)}")

@@ -75,10 +75,11 @@ def pattern(term: Term[int] | Term[Path] | Term[str]) -> re.Pattern[str]:
 
 
 def found(expression: re.Pattern[str], folders: tuple[str, ...]) -> list[str]:
+    begins = tuple(f"{ROOT}/{folder}" for folder in folders)
     return [
         f"{path.relative_to(ROOT)}: {line.strip()}"
         for path, text in SOURCES.items()
-        if str(path.relative_to(ROOT)).startswith(folders)
+        if str(path).startswith(begins) and expression.search(text)
         for line in text.splitlines()
         if expression.search(line)
     ]
