@@ -22,7 +22,7 @@ from trivet.branches.life import Integration
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.changes.deploy.source import Source
-from trivet.containers.machine import POOL
+from trivet.containers.machine import POOL, prepare
 from trivet.containers.shell import run
 from trivet.node.contracts.web import NGINX_PORT
 from trivet.paths import collection_root
@@ -157,6 +157,7 @@ def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="session")
 def grid(directory: Path) -> Iterator[Grid]:
+    prepare(print)
     os.environ |= {"TRIVET_RELEASES": str(directory / "built"), "TRIVET_ENVIRONMENTS": str(directory / "kept")}
     made = Grid(Integration(directory / "kept", Settings(domain=DOMAIN, most_active=3, outbound=False)))
     try:

@@ -9,6 +9,7 @@ import re
 import signal
 import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from playwright.sync_api import expect
@@ -16,6 +17,7 @@ from playwright.sync_api import expect
 from tests.console.browsing import Visitor, chromium, visiting
 from tests.console.stage import free_port
 from tests.failures.commands import healthy, on, sizes, trivet
+from tests.failures.store import back_up, backed_up_here
 from trivet.machines.lab import LabState
 
 CHANGE_SECONDS = 2400
@@ -102,7 +104,16 @@ def test_an_upscale_survives_the_death_of_the_console(operator: Visitor, console
     operator.inspect("controller-upscale")
 
 
-def test_a_backup_is_made_and_restored_beside_the_shop(operator: Visitor, console: Console) -> None:
+@pytest.fixture
+def backed_up(standing: LabState, tmp_path: Path) -> Iterator[None]:
+    with backed_up_here(standing, tmp_path):
+        back_up(standing)
+        yield
+    trivet("converge", standing.name, timeout=1800)
+
+
+@pytest.mark.piece(number=4)
+def test_a_backup_is_made_and_restored_beside_the_shop(backed_up: None, operator: Visitor, console: Console) -> None:
     node = f"{console.name}-1"
     on(node, "mariadb -e 'CREATE OR REPLACE DATABASE kept; CREATE TABLE kept.t (a INT KEY); INSERT kept.t VALUES (7)'")
     operator.press("Backups")

@@ -26,7 +26,7 @@ def change_schema(shop: Path) -> None:
     schema = shop / SCHEMA
     text = schema.read_text(encoding="utf-8")
     # A lab that stands has the steps of earlier tests.
-    number = time.time_ns() // 10**6
+    number = int(time.time())
     column = f"        {number} => 'ALTER TABLE store_order ADD COLUMN IF NOT EXISTS note{number} INT NULL',\n"
     schema.write_text(text.replace(FIRST_STEP, column + FIRST_STEP), encoding="utf-8")
 

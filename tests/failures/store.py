@@ -14,6 +14,7 @@ from trivet.containers.machine import install_packages
 from trivet.machines.lab import LabState
 
 PORT = 8103
+FIRST_BACKUP_SECONDS = 300
 
 
 @contextmanager
@@ -32,3 +33,12 @@ def backed_up_here(lab: LabState, folder: Path, *options: str) -> Iterator[None]
         finally:
             setting.unlink()
             store.terminate()
+
+
+def back_up(lab: LabState) -> None:
+    """Make a backup, once the one is over that a new store gets by itself."""
+    end = time.monotonic() + FIRST_BACKUP_SECONDS
+    words = ["trivet", "backup", "create", lab.name]
+    while (done := subprocess.run(words, capture_output=True, text=True, timeout=900)).returncode:
+        assert "makes a backup just now" in " ".join(done.stderr.split()) and time.monotonic() < end, done.stderr
+        time.sleep(5)

@@ -11,7 +11,7 @@ import pytest
 
 from tests.databases import ugly
 from tests.failures.commands import Run, healthy, incus, on, trivet
-from tests.failures.store import backed_up_here
+from tests.failures.store import back_up, backed_up_here
 
 LOGS_SECONDS = 180
 """The manual's limit on what is lost while nodes are away."""
@@ -75,11 +75,11 @@ def contents(node):
 @pytest.mark.piece(number=15)
 def test_binary_logs_reach_the_store_while_their_sender_restarts(backed_up):
     lab = backed_up
-    trivet("backup", "create", lab.name)
+    sql(lab.nodes[0].name, "CREATE OR REPLACE TABLE store.ticks (id SERIAL PRIMARY KEY)")
+    back_up(lab)
     wait_for_logs(lab.nodes[0].name)
     sender = shipped(lab.nodes[0].name)["node"]
     other = next(node.name for node in lab.nodes if node.name != sender)
-    sql(other, "CREATE OR REPLACE TABLE store.ticks (id SERIAL PRIMARY KEY)")
     run, ages = Run("restart", lab.name, "--node", sender, "--yes"), []
     while run.process.poll() is None and len(ages) < 200:
         sql(other, "INSERT INTO store.ticks VALUES ()")
@@ -100,7 +100,7 @@ def test_ugly_data_come_back_on_new_machines(backed_up):
     sql(first, "TRUNCATE shop.counted; TRUNCATE shop.log; TRUNCATE shop.search")
     on(first, f"rm -rf {TREE}")
     incus("exec", first, "--", "python3", "-c", FILES)
-    trivet("backup", "create", lab.name)
+    back_up(lab)
     said = subprocess.run(["trivet", "status", lab.name, "--json"], capture_output=True, text=True).stdout
     assert "not InnoDB: shop.counted, shop.log, shop.search" in said
     sql(first, "INSERT INTO shop.orders (email) VALUES ('after-the-backup@example.com')")

@@ -131,7 +131,10 @@ def lab() -> Environment:
     (load_environment(LAB).inventory / "group_vars" / "all" / "metrics.yml").write_text(SETTINGS)
     trivet("converge", LAB, timeout=1800)
     eventually(lambda: healthy(LAB), 300)
-    return load_environment(LAB)
+    made = load_environment(LAB)
+    for node in made.nodes:
+        on(node.name, f"rm -f {ALERTS}")
+    return made
 
 
 @pytest.fixture(scope="module")

@@ -48,7 +48,15 @@ class Backups:
         self.repository = json.loads(node.check_output(f"cat {SETTINGS}"))["repository"]
 
     def create(self) -> api.Backup:
-        return api.create(self.environment, "", anywhere=False, tell=print)
+        """Make one, once that is over which a new store gets by itself."""
+        until = time.monotonic() + SECONDS
+        while True:
+            try:
+                return api.create(self.environment, "", anywhere=False, tell=print)
+            except RemoteError as error:
+                if "makes a backup just now" not in str(error) or time.monotonic() > until:
+                    raise
+            time.sleep(2)
 
     def begin(self, *words: str) -> subprocess.Popen[bytes]:
         """A runner of its own, which has come so far that a backup is being made."""
