@@ -745,6 +745,7 @@ def test_an_unreachable_node_is_broken_everywhere_and_named_once() -> None:
     assert verdict.of("search", "node-3") is BROKEN
     about = [item for item in verdict.findings if item.node == "node-3"]
     assert [item.reason for item in about] == ["node-3 cannot be reached: SSH: timed out"]
+    assert about[0].next_command.endswith("docs/how-to/outages.md")
 
 
 def test_a_node_nobody_asked_is_unreachable() -> None:

@@ -142,6 +142,16 @@ def test_a_failure_after_the_node_was_touched_leaves_it_drained(step: Step) -> N
     assert rotations(world).status()["state"] == "halted"
 
 
+@pytest.mark.parametrize("kind", list(Kind))
+def test_the_way_out_that_a_halt_names_is_not_refused(kind: Kind) -> None:
+    world = World(fails={(name, Step.SOAK): ChangeHalted("waited in vain") for name in NAMES})
+    with pytest.raises(ChangeHalted) as raised:
+        rotations(world).apply(change_of(kind))
+    world.fails.clear()
+    getattr(rotations(world), raised.value.next_command.split()[-1])()
+    assert rotations(world).history()[-1]["state"] in ("aborted", "rolled back", "done")
+
+
 @pytest.mark.parametrize("step", list(RESIZE.steps))
 @pytest.mark.parametrize("verb", ["resume", "rollback", "abort"])
 def test_every_failed_step_can_be_continued_taken_back_or_ended(step: Step, verb: str) -> None:

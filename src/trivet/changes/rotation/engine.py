@@ -120,7 +120,7 @@ class Planner:
             refusals.append(
                 Refusal(
                     f"a {first['change'].get('summary', 'change')} by {first['owner']} is not over ({first['state']})",
-                    f"trivet rotation status {label}; then resume, abort or rollback",
+                    f"trivet rotation status {label}; then resume or abort, or roll a resize back",
                 )
             )
         if view.strangers:
@@ -413,9 +413,10 @@ class Engine:
     def _halt_error(self, error: TrivetError, name: str, step: Step, left: str) -> TrivetError:
         kind = type(error) if isinstance(error, ChangeStopped | LeaseHeld) else ChangeHalted
         label = self._environment.label
+        back = "rollback" if self._change.kind is Kind.RESIZE else "abort"
         return kind(
             f"{name}: {step.value}: {error.message} ({left}; journal: {self._journal.id})",
-            error.next_command or f"trivet rotation status {label}; then trivet rotation resume {label}, or rollback",
+            error.next_command or f"trivet rotation status {label}; then trivet rotation resume {label}, or {back}",
         )
 
     def _tell(self, name: str, text: str) -> None:

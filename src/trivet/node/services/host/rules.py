@@ -21,7 +21,7 @@ OWN_UNITS = ("trivet-agent", "trivet-heal")
 def findings(cluster: Cluster) -> Iterator[Finding]:
     """Judge the machines of all nodes."""
     for node, silence in cluster.unreachable().items():
-        command = cluster.on(node, "systemctl is-system-running")
+        command = cluster.on(node, "systemctl is-system-running") + "  # if it is lost: docs/how-to/outages.md"
         if not silence.is_set_up:
             command = f"trivet converge {cluster.expectation.argument}"
         yield Finding(SERVICE, node, State.BROKEN, f"{node} cannot be reached: {silence.reason}", command)

@@ -1,0 +1,4 @@
+---
+bugfixes:
+  - rolling changes - a halted restart, patch, upgrade or replacement no longer suggests ``rollback``, which it refuses.
+  - status - an unreachable node names the page on outages.
