@@ -21,7 +21,7 @@ from tests.power.conftest import RELEASE, Clusters
 from tests.power.machine import CHECKOUT, cut
 
 CUTS = int(os.environ.get("TRIVET_POWER_CUTS", "100"))
-SERIES = CHECKOUT / ".cache" / "power" / RELEASE.name
+SERIES = CHECKOUT / ".cache" / os.environ.get("TRIVET_POWER_SERIES", "power") / RELEASE.name
 COMMITS, ROUNDS = 300, 7
 
 

@@ -168,7 +168,10 @@ def summary(row: Row) -> str:
 
 def table_of(rows: Sequence[Row]) -> Table:
     """The rows as they stand in the Markdown table; a missed goal in red."""
-    table = Table(*COLUMNS, title=f"{sum(row.ok for row in rows)} of {len(rows)} as they should be")
+    tried = [row for row in rows if not row.skipped]
+    title = f"{sum(row.ok for row in tried)} of {len(tried)} kept their goal"
+    skipped = len(rows) - len(tried)
+    table = Table(*COLUMNS, title=f"{title}; {skipped} not possible in this lab" if skipped else title)
     for row in rows:
         table.add_row(*(Text(cell) for cell in cells(row)), style=None if row.ok else "red")
     return table

@@ -15,6 +15,7 @@ from trivet.chaos.row import Row, customers_of, missed, row_of, skipped_row
 from trivet.chaos.scenario import Goal, Scenario, Where, possible
 from trivet.chaos.table import COLUMNS, cells, markdown, merged, read_rows, write
 from trivet.chaos.timeline import Detected, Look, Recovered, Sighting, detected, recovered, settled
+from trivet.cli.chaos import table_of
 from trivet.errors import InputError
 from trivet.probe.report import Described, Gap, Mark, Orders
 
@@ -178,3 +179,9 @@ def test_orders_are_read_from_the_probes_events(tmp_path: Path) -> None:
     text = "".join(json.dumps(row, separators=(",", ":")) + "\n" for row in rows)
     events.write_text(text + '{"event":"order","order":8,"key":"k","at":2.')
     assert acknowledged(events) == [1.5]
+
+
+def test_a_scenario_that_was_not_run_has_kept_no_goal() -> None:
+    kept = Row("kill-x", "services", "kill -9 of x", "0 failed", "now")
+    rows = [kept, replace(kept, missed=("3 failed",)), replace(kept, skipped="the lab has no x")]
+    assert table_of(rows).title == "1 of 2 kept their goal; 1 not possible in this lab"
