@@ -7,7 +7,7 @@
 Reads the newest journal of ENV; from each node's systemd journal, when the units stopped and started during the node's
 turn; and from the logs of the search engine, when the last copy was in step. ``services_seconds`` is the sum of their
 stops, starts (of MariaDB with its catch-up: systemd learns of the start when it is in step) and of the search engine's
-catch-up, counted from the gate's begin, when copies may be placed again. ``machine_seconds`` is the provider's step.
+catch-up, from the end of its start until its last copy is in step. ``machine_seconds`` is the provider's step.
 ``ratio`` is the node's seconds ÷ the sum of both. Services overlap where the rotation has several stop or start at
 once: ``floor_seconds`` counts no second twice. Prints JSON; touches nothing.
 """
@@ -25,17 +25,18 @@ from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes
 from trivet.model import Node
 from trivet.node.agent.journal import parse
+from trivet.node.contracts.debian import RELEASES
 from trivet.results import ResultKind, leave
 
+ENGINES = ("elasticsearch", "opensearch")
 UNITS = (
-    "elasticsearch",
+    *ENGINES,
     "glusterd",
     "haproxy",
     "keepalived",
     "mariadb",
     "nginx",
-    "opensearch",
-    "php8.2-fpm",
+    *(f"php{release.php}-fpm" for release in RELEASES.values()),
     "redis-cache",
     "redis-sentinel",
     "redis-session",
@@ -89,19 +90,11 @@ def in_step_times(nodes: Nodes) -> list[float]:
     return times
 
 
-def catch_up_spans(lines: list[dict[str, Any]], in_step: list[float]) -> list[Span]:
-    """From the begin of a gate to the last copy that was in step before the gate was passed."""
-    spans, began = [], None
-    for line in lines:
-        if line.get("step") != "gate":
-            continue
-        if line["kind"] == "begin":
-            began = line["at"]
-        elif line["kind"] == "end" and began is not None:
-            passed = [at for at in in_step if began < at < line["at"]]
-            spans += [Span(began, max(passed))] if passed else []
-            began = None
-    return spans
+def catch_up_spans(units: dict[str, dict[str, list[Span]]], in_step: list[float], until: float) -> list[Span]:
+    """From the start of the search engine to the last copy that was in step before the node's turn ended."""
+    started = [span.end for engine in ENGINES for span in units.get(engine, {}).get("start", [])]
+    passed = [at for at in in_step if started and max(started) < at < until]
+    return [Span(max(started), max(passed))] if passed else []
 
 
 def machine_spans(lines: list[dict[str, Any]]) -> list[Span]:
@@ -131,7 +124,7 @@ def covered(spans: list[Span]) -> float:
 def figures(own: list[dict[str, Any]], units: dict[str, dict[str, list[Span]]], in_step: list[float]) -> dict[str, Any]:
     """A node's figures, from its lines of the journal, its units' times and those of the search cluster."""
     seconds = own[-1]["at"] - own[0]["at"]
-    catch_up, machine = catch_up_spans(own, in_step), machine_spans(own)
+    catch_up, machine = catch_up_spans(units, in_step, own[-1]["at"]), machine_spans(own)
     services = [span for kinds in units.values() for spans in kinds.values() for span in spans] + catch_up
     whole, floor = total(services + machine), covered(services + machine)
     return {

@@ -1,12 +1,16 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Configures one node for the size it now has and starts its services. Run by the rotation with --limit.
+# The rotation names in rotation_behind the roles whose start it does not wait for here, but in join.yml.
 
 - name: Configure the node for its size and start its services
   hosts: trivet_nodes
   become: true
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    # A task that is skipped costs nearly as much as one that runs.
+    rotation_has_role: "{{ lookup('trivet.commerce.contract').get(rotation_role ~ '_enabled', true) | bool }}"
   tasks:
     - name: Look at what the node has
       trivet.commerce.node_facts:
@@ -41,11 +45,13 @@
       loop: [rabbitmq, redis, php_fpm, nginx, haproxy, agent, cache, files, solr, dns, gateway, acme, metrics]
       loop_control:
         loop_var: rotation_role
+      when: rotation_has_role
 
     - name: Start RabbitMQ without waiting
       ansible.builtin.include_role:
         name: trivet.commerce.rabbitmq
         tasks_from: start_async
+      when: lookup('trivet.commerce.contract', 'rabbitmq_enabled')
 
     - name: Start one service after the other
       ansible.builtin.include_role:
@@ -54,6 +60,9 @@
       loop: [agent, haproxy, files, redis, php_fpm, nginx, cache, solr, dns, gateway, acme, metrics, rabbitmq, database, search]
       loop_control:
         loop_var: rotation_role
+      when:
+        - rotation_has_role
+        - rotation_role not in rotation_behind | default([])
 
     - name: Let the node repair itself again
       ansible.builtin.include_role:

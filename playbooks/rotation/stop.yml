@@ -10,6 +10,8 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
+    # A task that is skipped costs nearly as much as one that runs.
+    rotation_has_role: "{{ lookup('trivet.commerce.contract').get(rotation_role ~ '_enabled', true) | bool }}"
     # The rotation names itself, so that what it disables is known as its own.
     database_disable_owner: "{{ rotation_owner | default('ansible') }}"
     search_disable_owner: "{{ rotation_owner | default('ansible') }}"
@@ -42,6 +44,7 @@
       loop: [gateway, haproxy, search, database, rabbitmq]
       loop_control:
         loop_var: rotation_role
+      when: rotation_has_role
 
     - name: Keep what is configured by the size of the node from starting with the machine
       ansible.builtin.include_role:
@@ -58,3 +61,4 @@
       loop: [gateway, haproxy, dns, cache, solr, acme, metrics, rabbitmq, database, search, files]
       loop_control:
         loop_var: rotation_role
+      when: rotation_has_role

@@ -5,4 +5,3 @@
     name: haproxy.service
     state: started
     enabled: true
-    daemon_reload: "{{ __haproxy_files is defined and __haproxy_files is changed }}"

@@ -9,7 +9,6 @@
     name: "{{ __search_unit }}"
     state: started
     enabled: true
-    daemon_reload: true
 
 - name: Wait until the search engine of this node is in the cluster
   trivet.commerce.command:

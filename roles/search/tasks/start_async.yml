@@ -25,5 +25,4 @@
       trivet.commerce.unit:
         name: "{{ __search_unit }}"
         state: started
-        daemon_reload: true
         no_block: true

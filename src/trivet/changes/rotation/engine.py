@@ -349,8 +349,10 @@ class Engine:
             self._under_way.check_lease(step.value, node=name)
             self._heed_stop(name)
             # Also before a machine is removed: on a resumption it may hold the second copy of what a lost node had.
-            if step in (Step.STOP, Step.REPLACE):
-                self._check_others_serve(name)
+            if step is Step.STOP:
+                self._check_others_serve(name, lambda view: view.against_stop(name))
+            elif step is Step.REPLACE:
+                self._check_others_serve(name, lambda view: view.not_serving(but=name))
             self._under_way.begin(step.value, node=name, majority=step not in BRINGS_BACK)
         except LeaseHeld:
             raise
@@ -367,14 +369,13 @@ class Engine:
         if safe and (by := self._under_way.stopped_by()):
             raise ChangeStopped(f"stopped by {by}", f"trivet rotation resume {self._environment.label}")
 
-    def _check_others_serve(self, name: str) -> None:
+    def _check_others_serve(self, name: str, objections: Callable[[View], list[str]]) -> None:
         """Never go below two serving nodes by an act of one's own.
 
         Raises:
             ChangeHalted: when another node does not serve.
         """
-        view = settled(self._cluster, enough=lambda seen: not seen.not_serving(but=name))
-        reasons = view.not_serving(but=name)
+        reasons = objections(settled(self._cluster, enough=lambda seen: not objections(seen)))
         if reasons:
             raise ChangeHalted(
                 f"{name} stays as it is, since another node does not serve: {'; '.join(reasons)}",

@@ -14,6 +14,7 @@ from trivet.changes.rotation.looks import Looks
 from trivet.changes.rotation.priorities import CorePriorities, OwnCores
 from trivet.changes.rotation.turn import (
     BEFORE_STOP,
+    BEHIND,
     CATCH_UP,
     DRAIN,
     DRAIN_EXPIRES_SECONDS,
@@ -21,13 +22,12 @@ from trivet.changes.rotation.turn import (
     LET_GO,
     UNDO,
     USED,
-    WARM,
     OnTurn,
     Tell,
     Turn,
 )
 from trivet.changes.rotation.turns.gateway import GatewayMove
-from trivet.changes.rotation.view import blocking, others_broken, own_blocking, releases_of
+from trivet.changes.rotation.view import apart_from, blocking, others_broken, own_blocking, releases_of
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.ansible import PlaybookEvent, run_playbook
 from trivet.machines.doctor import Machine, look_at
@@ -37,7 +37,7 @@ from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.model.size import is_of_size
 from trivet.node.contracts.debian import RELEASES
-from trivet.node.contracts.registry import SERVICES, present
+from trivet.node.contracts.registry import SERVICES, drainable, present
 from trivet.node.health.findings import State
 from trivet.node.services.parts import parts
 from trivet.node.verdict.assess import Verdict
@@ -52,8 +52,8 @@ CATCH_UP_SECONDS = 20.0
 SOAK_SECONDS = 6.0
 # Customers are served meanwhile, and a look costs every node some CPU.
 LOOK_SECONDS = 2.0
-# From its stop to its start a node may get another machine, and another agent.
-AGENT_EXCHANGED = (Step.STOP, Step.RESIZE, Step.PATCH, Step.UPGRADE, Step.REBOOT, Step.REPLACE, Step.START)
+# After its stop a node may get another machine, and another agent.
+AGENT_EXCHANGED = (Step.RESIZE, Step.PATCH, Step.UPGRADE, Step.REBOOT, Step.REPLACE, Step.START)
 
 TURNS = parts("turn", Turn, "trivet.changes.rotation.turns.{folder}")
 
@@ -122,6 +122,7 @@ class NodeSteps:
         absent = {*SERVICES} - {*present(environment.terms)}
         self._turns = {service: turn for service, turn in TURNS.items() if service not in absent}
         balancer = environment.balancer
+        self._has_configured = False
         self._gateway = BalancerTurn(nodes, balancer, tell) if balancer else GatewayMove(nodes, owner, tell)
 
     @cached_property
@@ -317,10 +318,11 @@ class NodeSteps:
 
     def start(self) -> None:
         """Configure the services for what the node now has, and start them."""
-        self._playbook("rotation/start.yml")
+        self._playbook("rotation/start.yml", rotation_behind=list(BEHIND))
+        self._has_configured = True
 
     def gate(self) -> None:
-        """Wait until nothing of the node is broken or busy, but for its own drain.
+        """Wait until nothing of the node is broken or busy, but for its own drain and for what joins behind.
 
         When another node was lost meanwhile, this one is needed: then only what is wrong on itself counts, so that it
         is back before the change halts.
@@ -330,8 +332,6 @@ class NodeSteps:
         """
         # Of a run that was broken off; the verdict would wait for it.
         self._gateway.settle(self._node)
-        for turn in self._of(WARM):
-            turn.warm(self._on)
         patience = Patience(self._tell)
         caught_up_at = 0.0
         whole = True
@@ -343,7 +343,7 @@ class NodeSteps:
                 caught_up_at = time.monotonic()
             # Every node is asked everything in the first look, where often nothing is wrong any more, and in the last:
             # what lets the node in was seen from all sides.
-            verdict = self._look(None if whole else self._node)
+            verdict = apart_from(self._look(None if whole else self._node), BEHIND, self._node.name)
             words = self._kept_out(verdict)
             if not words and whole:
                 if lost := others_broken(verdict, self._node.name):
@@ -367,19 +367,24 @@ class NodeSteps:
 
     def bring_back(self) -> None:
         """Use the node again, and wait until customers come to it."""
-        self.undrain()
+        self.undrain(but=BEHIND)
         self._gateway.wait_back(self._node)
 
-    def undrain(self) -> None:
-        """Use the node again, and bring its gateway address home."""
+    def undrain(self, but: Sequence[str] = ()) -> None:
+        """Use the node again, and bring its gateway address home.
+
+        Args:
+            but: services that stay drained.
+        """
         # First: what is used must not be the last that gets a core, however this step ends.
         self._priorities.restore_node_priority(self._node.name)
-        self._nodes.agent(self._node, "undrain", "all")
+        for service in [name for name in drainable(self._environment.terms) if name not in but] if but else ["all"]:
+            self._nodes.agent(self._node, "undrain", service)
         try:
             # The proxies learn of it at their next checks, and the node's own HAProxy serves already.
             self._come_home()
         finally:
-            self._use()
+            self._use([service for service in self._turns if service not in but])
 
     def _come_home(self) -> None:
         """Bring the node's gateway address home, while every node answers."""
@@ -389,21 +394,33 @@ class NodeSteps:
             # keepalived has given the addresses of a lost node to others; they are sorted out when it is back.
             self._tell(f"the gateway addresses are left as they are: {error.message}")
 
-    def _use(self) -> None:
-        """Wait until every proxy uses the node, and have it take part in everything."""
-        backends = [backend for turn in self._turns.values() for backend in turn.used_in]
+    def _use(self, services: Sequence[str]) -> None:
+        """Wait until every proxy uses these services of the node, and have them take part in everything."""
+        backends = [backend for turn in self._of(services) for backend in turn.used_in]
         answers = self._on.answering_agents(*self._until("--used-in", backends), timeout=SETTLE_SECONDS + 15)
         self._all_done(answers, f"every proxy to use {self._node.name} again")
-        for turn in self._of(USED):
+        for turn in self._of([service for service in USED if service in services]):
             turn.used(self._on)
 
+    def _join(self) -> None:
+        """Wait for the services that start behind the others, make them warm, and have every proxy use them."""
+        self._playbook("rotation/join.yml", rotation_configured=self._has_configured)
+        for turn in self._of(BEHIND):
+            turn.warm(self._on)
+        self._nodes.agent(self._node, "undrain", "all")
+        self._use(BEHIND)
+
     def soak(self) -> None:
-        """Have the whole environment healthy for a while, without a break.
+        """Have the whole environment healthy for a while. What starts behind joins meanwhile, and counts at the end.
 
         Raises:
-            ChangeHalted: when it stays broken, or busy beyond all patience.
+            TrivetError: when that does not start; when something stays broken, or busy beyond all patience.
         """
-        since: float | None = None
+        asked = time.monotonic()
+        # Whatever this look finds, the node is made whole first: when another one was lost, it is needed.
+        is_healthy = not blocking(apart_from(self._look(self._node), BEHIND, self._node.name), self._node.name)
+        since = asked if is_healthy else None
+        self._join()
         patience = Patience(self._tell)
         while True:
             asked = time.monotonic()
@@ -432,7 +449,7 @@ class NodeSteps:
             turn.undo(self._on)
         self.undrain()
 
-    def _playbook(self, playbook: str, **variables: str) -> None:
+    def _playbook(self, playbook: str, **variables: object) -> None:
         role = ""
 
         def listen(event: PlaybookEvent) -> None:

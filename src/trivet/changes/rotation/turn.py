@@ -27,8 +27,9 @@ LET_GO = ("database", "redis")
 """When something still is in flight that does not end by itself."""
 BEFORE_STOP = ("redis", "search")
 """When nothing comes by way of the node any more, right before its services are stopped."""
-WARM = ("search",)
-"""Made ready for customers, while none reaches the node."""
+BEHIND = ("search",)
+"""Slow to start, and served by the other nodes meanwhile: still drained when the node is used again. The soak waits for
+them, makes them warm and has them used."""
 CATCH_UP = ("files", "rabbitmq")
 """Asked again and again at the gate to catch up now with what was missed."""
 USED = ("database", "rabbitmq")

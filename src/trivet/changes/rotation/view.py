@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from trivet.changes.rotation.plan import Roles
@@ -46,6 +46,7 @@ class View:
         strangers: why the nodes are not those of the inventory, in words.
         machines: what each machine is and has, as JSON data for the report.
         releases: the Debian that each node was set up with, by its name.
+        without_search: nodes that answer, and whose search engine is in no cluster.
     """
 
     verdict: Verdict
@@ -58,6 +59,7 @@ class View:
     strangers: tuple[str, ...] = ()
     machines: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     releases: Mapping[str, str] = field(default_factory=dict)
+    without_search: frozenset[str] = frozenset()
 
     @property
     def state(self) -> State:
@@ -71,6 +73,13 @@ class View:
     def not_serving(self, but: str) -> list[str]:
         """Why the nodes other than ``but`` could not carry the shop, in words; empty when all of them can."""
         return [f"{name}: {why}" for name, why in self.out_of_service.items() if name != but]
+
+    def against_stop(self, name: str) -> list[str]:
+        """Why the services of a node may not be stopped, in words; empty when the others do without them."""
+        # One engine alone is no majority. Where this node's is gone already, its stop takes none away.
+        is_gone = name in self.without_search | self.unreachable
+        missed = () if is_gone else self.without_search - self.out_of_service.keys()
+        return self.not_serving(but=name) + [f"{other}: its search engine is in no cluster" for other in sorted(missed)]
 
     def to_line(self, when: str) -> dict[str, Any]:
         """The journal's ``snapshot`` line."""
@@ -89,6 +98,12 @@ def blocking(verdict: Verdict, drained: str | None) -> list[str]:
         for finding in verdict.findings
         if finding.state is not State.HEALTHY and not (finding.by_drain and finding.node == drained)
     ]
+
+
+def apart_from(verdict: Verdict, services: Collection[str], node: str) -> Verdict:
+    """The verdict without these services of a node, and without their clusters, which miss it."""
+    kept = (item for item in verdict.findings if item.service not in services or item.node not in (node, None))
+    return replace(verdict, findings=tuple(kept))
 
 
 def own_blocking(verdict: Verdict, node: str) -> list[str]:
@@ -130,6 +145,9 @@ def view_of(environment: Environment, observation: Observation) -> View:
         strangers=tuple(word for name, facts in known.items() for word in _strange(environment, name, facts)),
         machines={name: _machine(facts) for name, facts in known.items()},
         releases=releases_of(observation),
+        without_search=frozenset(
+            name for name in order if name in known and not known[name].of(SearchFacts).in_cluster
+        ),
     )
 
 

@@ -81,8 +81,9 @@ def systemctl(verb: str, *units: str) -> None:
     Raises:
         AgentError: systemd does not do it.
     """
-    words = ["systemctl", verb, *(f"{unit}.service" for unit in units)]
-    environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
+    # Only the next boot reads the links. A reload, and those of the links of SysV, would take a second each.
+    words = ["systemctl", verb, "--no-reload", *(f"{unit}.service" for unit in units)]
+    environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C", "SYSTEMCTL_SKIP_SYSV": "1"}
     try:
         done = subprocess.run(
             words, capture_output=True, text=True, env=environment, timeout=SYSTEMD_SECONDS, check=False

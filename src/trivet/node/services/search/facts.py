@@ -37,5 +37,10 @@ class SearchFacts(ServiceFacts):
     allocation_flag: Flag | None = None
     """Who limited the allocation; None when nobody did, or without saying so."""
 
+    @property
+    def in_cluster(self) -> bool:
+        """Whether the engine answered, and has found a cluster."""
+        return self.error is None and bool(self.status) and self.cluster_uuid not in ("", "_na_")
+
 
 FACTS = SearchFacts

@@ -25,21 +25,13 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
 
 def _of_node(cluster: Cluster, node: str, search: SearchFacts) -> Finding | None:
     unit = cluster.terms[ENGINE]
-    if search.error is None and not _in_cluster(search):
+    if search.error is None and not search.in_cluster:
         return Finding(SERVICE, node, State.BROKEN, "has found no cluster", cluster.logs(node, unit))
     return cluster.silent(SERVICE, node, search, unit, search.unit)
 
 
-def _in_cluster(search: SearchFacts) -> bool:
-    return bool(search.status) and search.cluster_uuid not in ("", "_na_")
-
-
 def _of_cluster(cluster: Cluster) -> Iterator[Finding]:
-    views = {
-        node: facts.of(SearchFacts)
-        for node, facts in cluster.members()
-        if facts.of(SearchFacts).error is None and _in_cluster(facts.of(SearchFacts))
-    }
+    views = {node: facts.of(SearchFacts) for node, facts in cluster.members() if facts.of(SearchFacts).in_cluster}
     uuids = {node: search.cluster_uuid for node, search in views.items()}
     if len(set(uuids.values())) > 1:
         parts = ", ".join(f"{node}: {uuid}" for node, uuid in uuids.items())
