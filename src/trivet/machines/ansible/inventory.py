@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
+from trivet.machines.ansible.kept import KeptListing
 from trivet.machines.ansible.settings import QUIET, ansible_environment
 from trivet.machines.ansible.sources import check, check_readable
 from trivet.model.environment import Environment
@@ -91,11 +92,23 @@ def inventory_listing(path: Path) -> dict[str, Any]:
     Raises:
         InputError: when it cannot be read, with the file and the line, or with Ansible's own words.
     """
+    environment = {**os.environ, **ansible_environment(), **QUIET, "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True"}
+    kept = KeptListing(path, environment)
+    known = kept.read()
+    text = known or _listed(path, environment)
+    listing: dict[str, Any] = json.loads(text, object_hook=_plain)
+    files = listing["_meta"].pop("files")
+    if files is not None and known is None:
+        kept.write(text, files)
+    return listing
+
+
+def _listed(path: Path, environment: dict[str, str]) -> str:
     check_readable(path)
     completed = subprocess.run(
         # -P: the modules beside the program are no modules of the standard library.
         [sys.executable, "-P", str(Path(__file__).with_name("listing.py")), "-i", str(path), "--list"],
-        env={**os.environ, **ansible_environment(), **QUIET, "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True"},
+        env=environment,
         capture_output=True,
         text=True,
         check=False,
@@ -104,8 +117,7 @@ def inventory_listing(path: Path) -> dict[str, Any]:
     )
     if completed.returncode != 0:
         raise InputError(f"{path} cannot be read: {_reason(completed.stderr)}")
-    listing: dict[str, Any] = json.loads(completed.stdout, object_hook=_plain)
-    return listing
+    return completed.stdout
 
 
 def _reason(said: str) -> str:

@@ -8,9 +8,12 @@ here, so that nobody else needs to know where it was said.
 
 from __future__ import annotations
 
+import os
+import re
+import sys
 from typing import Any
 
-from ansible import constants
+from ansible import constants, release
 from ansible.cli.inventory import InventoryCLI
 from ansible.errors import AnsibleError
 from ansible.parsing.vault import EncryptedString
@@ -40,10 +43,49 @@ RENDERED = (
     *("base_mail_relay_host", "base_mail_relay_port"),
 )
 """Variables of Trivet that may be templates. Others may need facts of a node, which nobody has here."""
+READS = ("open", "os.listdir", "os.scandir")
+ASKS = ("subprocess.Popen", "os.system", "os.posix_spawn", "os.fork", "socket.connect", "socket.getaddrinfo")
+"""Both are audit events of Python."""
+UNFORESEEABLE = re.compile(r".*\.plugins\.lookup\..+|ansible_collections\.(?!ansible\b|trivet\b).+")
+"""Modules of plugins whose answers may change while no file does."""
+
+
+class Reading:
+    """Watches what a listing is made of."""
+
+    def __init__(self) -> None:
+        self._paths = {__file__, release.__file__}
+        self._has_asked = False
+        sys.addaudithook(self._note)
+
+    def _note(self, event: str, arguments: tuple[Any, ...]) -> None:
+        if event in ASKS:
+            self._has_asked = True
+        elif event in READS and isinstance(arguments[0], str | bytes | os.PathLike):
+            self._paths.add(os.path.join(os.getcwd(), os.fsdecode(arguments[0])))  # noqa: PTH109, PTH118
+
+    def files(self) -> list[str] | None:
+        """Those that were read; None where more than files went into it."""
+        if self._has_asked or any(map(UNFORESEEABLE.fullmatch, sys.modules)):
+            return None
+        # Of a module that is compiled, Python opens no source.
+        own = (module for name, module in sys.modules.items() if "trivet" in name)
+        sources = {str(module.__file__) for module in own if getattr(module, "__file__", None)}
+        return sorted(path for path in self._paths | sources if "__pycache__" not in path)
 
 
 class Listing(InventoryCLI):  # type: ignore[misc]
-    """The inventory as Trivet reads it."""
+    """The inventory as Trivet reads it, and in ``_meta.files`` what it is made of."""
+
+    def __init__(self, args: list[str]) -> None:
+        self._reading = Reading()
+        super().__init__(args)
+
+    def json_inventory(self, top: Any) -> dict[str, Any]:
+        """All groups and hosts."""
+        found: dict[str, Any] = super().json_inventory(top)
+        found.setdefault("_meta", {})["files"] = self._reading.files()
+        return found
 
     def _get_host_variables(self, host: Any) -> dict[str, Any]:
         found: dict[str, Any] = super()._get_host_variables(host)

@@ -20,8 +20,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-import ansible_runner
-
 from trivet.errors import PlaybookError, TrivetError
 from trivet.machines.ansible.settings import ansible_environment
 from trivet.model.environment import Environment
@@ -175,6 +173,9 @@ def _run(
     interruptible: bool,
     timeout: float,
 ) -> PlaybookResult:
+    # Here, not above: most commands run no playbook.
+    import ansible_runner
+
     result = PlaybookResult()
     base = made(cache_directory() / "runs")
     made(cache_directory() / "facts", 0o700)

@@ -22,6 +22,7 @@ INVENTORY_PLUGINS = (
     "ansible.builtin.ini",
     "ansible.builtin.auto",
 )
+VARS_PLUGINS = ("trivet.commerce.former_names", "trivet.commerce.preload")
 
 SSH_ARGUMENTS = "-o ControlMaster=auto -o ControlPersist=120s -o PreferredAuthentications=publickey"
 LONGEST_FOLDER = 75
@@ -94,7 +95,7 @@ def ansible_environment() -> dict[str, str]:
         "ANSIBLE_CACHE_PLUGIN_CONNECTION": str(cache / "facts"),
         "ANSIBLE_CACHE_PLUGIN_TIMEOUT": "86400",
         "ANSIBLE_INVENTORY_ENABLED": ",".join(INVENTORY_PLUGINS),
-        "ANSIBLE_VARS_ENABLED": f"{vars_plugins or 'host_group_vars'},trivet.commerce.former_names",
+        "ANSIBLE_VARS_ENABLED": ",".join((vars_plugins or "host_group_vars", *VARS_PLUGINS)),
         "ANSIBLE_RETRY_FILES_ENABLED": "False",
         "ANSIBLE_DEPRECATION_WARNINGS": "False",
         # Ansible would look for the newest one and remember its version, which an upgrade of the node takes away.
