@@ -27,6 +27,7 @@ haproxy_web_retry_on: conn-failure empty-response 502
 haproxy_health_check_timeout_seconds: 15
 haproxy_health_check_interval_seconds: 1
 haproxy_request_timeout_seconds: 120
+haproxy_silent_node_seconds: 3
 haproxy_queue_timeout_seconds: 20
 haproxy_keep_alive_timeout_seconds: 30
 haproxy_tcp_timeout_seconds: 28800

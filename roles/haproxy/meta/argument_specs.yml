@@ -128,6 +128,12 @@ argument_specs:
         description: How long a request may wait for a free place on a node.
         type: int
         default: 20
+      haproxy_silent_node_seconds:
+        description:
+          - How long a request waits for a node whose kernel answers nothing, from 2 to 120. Then it goes to another node, or fails where it may not be repeated.
+          - Raise it across sites, or with live migration.
+        type: int
+        default: 3
       haproxy_keep_alive_timeout_seconds:
         description: How long an idle client connection stays open. Keep it below the 50 s that a rotation waits before it moves a gateway address.
         type: int

@@ -28,6 +28,7 @@
   trivet.commerce.files:
     directories:
       - {path: /etc/systemd/system/haproxy.service.d, mode: "0755"}
+      - {path: "{{ __haproxy_wait_idle | dirname }}", mode: "0755"}
     files:
       - src: haproxy.cfg.j2
         dest: /etc/haproxy/haproxy.cfg
@@ -35,10 +36,10 @@
         mode: "0640"
         # In check mode the files of the link may not be there yet.
         validate: "{{ 'test -s %s' if ansible_check_mode and __haproxy_link.changed | default(false) else 'haproxy -c -f %s' }}"
+      - {src: haproxy-wait-idle.j2, dest: "{{ __haproxy_wait_idle }}", mode: "0755", validate: sh -n %s}
       - {src: haproxy-override.conf.j2, dest: /etc/systemd/system/haproxy.service.d/trivet.conf}
     pending: [{reload: haproxy}]
   no_log: true
-  register: __haproxy_files
 
 - name: Reload HAProxy where a changed configuration waits
   trivet.commerce.reload:

@@ -35,3 +35,4 @@ __haproxy_checks:
   - passes: "{{ lookup('trivet.commerce.contract', 'cache_enabled') or not lookup('trivet.commerce.contract', 'edge_enabled') }}"
     message: edge_enabled needs cache_enabled
 __haproxy_complaints: "{{ __haproxy_checks | rejectattr('passes') | map(attribute='message') | list }}"
+__haproxy_wait_idle: /usr/local/lib/trivet/haproxy-wait-idle
