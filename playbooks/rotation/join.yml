@@ -21,6 +21,11 @@
             name: trivet.commerce.search
             tasks_from: install_and_configure
 
+        - name: Forget the starts that failed, after five of which systemd refuses for an hour
+          trivet.commerce.command:
+            script: systemctl reset-failed {{ lookup('trivet.commerce.contract', 'search_engine') }}.service || true
+          changed_when: false
+
     - name: Wait until the search engine is in its cluster
       ansible.builtin.include_role:
         name: trivet.commerce.search

@@ -107,7 +107,8 @@ class InventoryModule(BaseInventoryPlugin):
     def _add_web_nodes(self, state: dict[str, Any], directory: str) -> None:
         """The hosts of web-nodes.yml, which Trivet writes for every environment, with what the lab's nodes share."""
         path = os.path.join(directory, "inventory", "web-nodes.yml")
-        if not os.path.exists(path):
+        # Listed, so that whoever keeps this inventory watches the folder for a new file.
+        if not os.path.isdir(folder := os.path.dirname(path)) or os.path.basename(path) not in os.listdir(folder):
             return
         groups = self.loader.load_from_file(path)["all"]["children"]["trivet_web"]["children"]
         for group, section in groups.items():

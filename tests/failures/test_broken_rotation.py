@@ -189,3 +189,23 @@ def test_another_node_dies_during_the_rotation(environment: Environment, lab: La
     # While one node was out and another dead, one alone was left: what failed then is told, not forgiven.
     record("another node dies during the rotation, then rollback", report)
     check_end(report, lab, before)
+
+
+@pytest.mark.piece(number=4)
+def test_a_search_engine_that_does_not_start_keeps_the_next_node_in(environment: Environment, lab: LabState) -> None:
+    """Its node serves without it. No other node is stopped until it is mended, and the change resumed."""
+    first, second = (node.name for node in lab.nodes[:2])
+    options = "/etc/opensearch/jvm.options.d/wrong.options"
+
+    def work() -> None:
+        run = Run("restart", lab.name, "--node", first, "--node", second, "--yes")
+        node = run.until("step begins", step="drain")["node"]
+        on(node, f"echo -XX:+NoSuchOption >{options}")
+        halted(run, f"{node}: soak", "search", "the node is in use again")
+        assert [event["node"] for event in run.events if event.get("step") == "stop"] == [node, node]
+        assert on(node, "ls /var/lib/trivet/drain").split() == ["search"]
+        on(node, f"rm {options}")
+        run = Run("rotation", "resume", lab.name)
+        assert run.ended() == 0, run.error
+
+    check(measure(environment, work), lab, LabState.load(lab.name).size, "a search engine does not start")

@@ -19,7 +19,7 @@ CHECKED = {
         "/usr/local/lib/trivet/gateway-addresses",
         "/usr/local/lib/trivet/gateway-settle",
     },
-    "haproxy": {"/etc/haproxy/haproxy.cfg"},
+    "haproxy": {"/etc/haproxy/haproxy.cfg", "/usr/local/lib/trivet/haproxy-wait-idle"},
     "database": {"/etc/mysql/mariadb.conf.d/90-trivet.cnf", "/etc/mysql/mariadb.conf.d/91-trivet-live.cnf"},
     "nginx": {"/etc/nginx/nginx.conf"},
     "php_fpm": {"/etc/php/8.2/fpm/php-fpm.conf", "/etc/trivet/php-fpm/measure.php"},

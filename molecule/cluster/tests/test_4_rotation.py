@@ -66,7 +66,7 @@ def test_nothing_of_their_start_is_left_on_the_search_engines(nodes: list[Host],
         threads = node.check_output(f"ps -L -o ni= -p {started}").split()
         assert set(threads) == {"0"}
         assert not node.file("/run/systemd/system/opensearch.service.d/trivet-begun.conf").exists
-    # The index of the gates' own searches.
+    # The index of the searches that warm an engine.
     indices = nodes[0].check_output(
         f"curl -sf 'http://{lab.nodes[0].address}:9200/_cat/indices?h=index&expand_wildcards=all'"
     )

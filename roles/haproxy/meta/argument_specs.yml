@@ -130,7 +130,8 @@ argument_specs:
         default: 20
       haproxy_silent_node_seconds:
         description:
-          - How long a request waits for a node whose kernel answers nothing, from 2 to 120. Then it goes to another node, or fails where it may not be repeated.
+          - How long a request waits for a node whose kernel answers nothing, from 2 to 120.
+          - Then it goes to another node, or fails where it may not be repeated.
           - Raise it across sites, or with live migration.
         type: int
         default: 3

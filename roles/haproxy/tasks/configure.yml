@@ -40,6 +40,7 @@
       - {src: haproxy-override.conf.j2, dest: /etc/systemd/system/haproxy.service.d/trivet.conf}
     pending: [{reload: haproxy}]
   no_log: true
+  register: __haproxy_files
 
 - name: Reload HAProxy where a changed configuration waits
   trivet.commerce.reload:

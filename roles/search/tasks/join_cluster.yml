@@ -9,6 +9,7 @@
     name: "{{ __search_unit }}"
     state: started
     enabled: true
+    daemon_reload: "{{ 'begun' not in __search_look.stdout_lines or __search_files is defined }}"
 
 - name: Wait until the search engine of this node is in the cluster
   trivet.commerce.command:

@@ -25,4 +25,5 @@
       trivet.commerce.unit:
         name: "{{ __search_unit }}"
         state: started
+        daemon_reload: true
         no_block: true

@@ -8,7 +8,9 @@ from typing import Any
 
 import yaml
 
+from trivet.changes.rotation.turn import BEHIND
 from trivet.node.contracts import former
+from trivet.node.contracts.registry import SETTINGS
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -55,3 +57,12 @@ def test_what_begins_to_stop_is_waited_for() -> None:
     [begun] = roles_of("stop.yml", "stop_async")
     assert set(begun) == with_verb("stop_async")
     assert set(begun) <= {role for task in roles_of("stop.yml", "stop") for role in task}
+
+
+def test_what_starts_behind_the_others_is_waited_for_later() -> None:
+    assert roles_of("join.yml", "start") == [[role] for role in BEHIND]
+
+
+def test_a_role_is_left_out_only_by_a_switch_of_its_own_name() -> None:
+    switches = {name.removesuffix("_enabled") for name in SETTINGS if name.endswith("_enabled")}
+    assert switches & with_verb("start") == {"acme", "cache", "dns", "metrics", "rabbitmq", "solr"}

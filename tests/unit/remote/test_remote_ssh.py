@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import select
 import subprocess
 import sys
 import time
@@ -351,6 +352,35 @@ def test_nobody_waits_for_an_answer_that_is_not_his(ssh: Callable[[str], Path]) 
         assert not waiting.done()
         with pytest.raises(RemoteError):
             waiting.result()
+
+
+def test_after_ctrl_c_no_question_gets_the_answer_of_the_one_before(
+    ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def interrupted(*_arguments: object) -> None:
+        raise KeyboardInterrupt
+
+    ssh(AGENT)
+    node = ENVIRONMENT.nodes[0]
+    with Nodes(ENVIRONMENT) as nodes, nodes.sessions([node]):
+        with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+            patch.setattr(select, "select", interrupted)
+            nodes.agent(node, "release", "extend")
+        assert nodes.agent(node, "proxy", "release") == {"asked": "anew"}
+
+
+def test_ctrl_c_waits_for_no_answer_of_another_thread(ssh: Callable[[str], Path]) -> None:
+    ssh(AGENT.replace("sleep 20", "exec sleep 20"))
+    node = ENVIRONMENT.nodes[0]
+    began = time.monotonic()
+    with Nodes(ENVIRONMENT) as nodes, ThreadPoolExecutor() as pool:
+        with pytest.raises(KeyboardInterrupt), nodes.sessions([node]):
+            waiting = pool.submit(nodes.agent, node, "slow")
+            time.sleep(0.5)
+            raise KeyboardInterrupt
+        with pytest.raises(RemoteError):
+            waiting.result()
+    assert time.monotonic() - began < 15
 
 
 @pytest.mark.parametrize(

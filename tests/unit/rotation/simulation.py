@@ -79,6 +79,7 @@ class World:
     session_mib: int = 1
     table_warnings: tuple[str, ...] = ()
     foreign_agents: tuple[str, ...] = ()
+    without_search: set[str] = field(default_factory=set)
     least_serving: int = 3
 
     def note(self, what: str) -> None:
@@ -277,6 +278,7 @@ class Handle:
                 if machine.powered
             },
             releases={name: machine.release for name, machine in self.world.machines.items() if machine.powered},
+            without_search=frozenset(self.world.without_search),
         )
 
     def steps(self, node: str, change: Change, owner: str, tell: Callable[[str], None]) -> SimulatedSteps:

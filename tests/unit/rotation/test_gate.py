@@ -14,14 +14,14 @@ from trivet.changes.rotation import steps as steps_module
 from trivet.changes.rotation.change import Kind
 from trivet.changes.rotation.steps import BROKEN_SECONDS, GATE_SECONDS, NodeSteps
 from trivet.changes.rotation.turn import DRAIN_EXPIRES_SECONDS
-from trivet.errors import ChangeHalted, RemoteError
+from trivet.errors import ChangeHalted
 from trivet.node.health.findings import Finding, State
 from trivet.node.verdict.assess import Verdict
 
 NODE = "node-2"
 DRAINED = Finding("web", NODE, State.BUSY, "drained by us", by_drain=True)
 BROKEN_THERE = Finding("web", NODE, State.BUSY, "does not answer (drained by us)", softened=True)
-BUSY_THERE = Finding("search", NODE, State.BUSY, "is recovering shards")
+BUSY_THERE = Finding("database", NODE, State.BUSY, "gets a whole copy")
 
 
 class Clock:
@@ -40,21 +40,13 @@ class Clock:
 class FakeNodes:
     """Agents that do all they are told, and when they were told to keep the drain."""
 
-    def __init__(self, clock: Clock, warm: RemoteError | None = None) -> None:
+    def __init__(self, clock: Clock) -> None:
         self.clock = clock
-        self.warm = warm
         self.drained_at: list[float] = []
-        self.searched: list[str] = []
 
     def agent(self, _node: object, *words: str, timeout: float = 30) -> dict[str, Any]:
         if words[0] == "drain":
             self.drained_at.append(self.clock.now)
-        if words[0] == "search":
-            self.searched.append(words[1])
-        if words[:2] == ("search", "warm"):
-            if self.warm:
-                raise self.warm
-            return {"searches": 8, "first_ms": 120.0, "last_ms": 15.0}
         return {}
 
 
@@ -63,18 +55,14 @@ def gate(
     *findings: Finding,
     well_after: float = 10**9,
     looks: list[bool] | None = None,
-    warm: RemoteError | None = None,
-    told: list[str] | None = None,
 ) -> tuple[float, FakeNodes]:
     """Pass the gate while these are found; the seconds that it took.
 
     Args:
         looks: is given, of each look, whether every node was asked everything.
-        warm: why the search engine does not answer its first searches.
-        told: is given the lines of progress.
     """
     clock = Clock()
-    nodes = FakeNodes(clock, warm)
+    nodes = FakeNodes(clock)
     began = clock.now
     monkeypatch.setattr(steps_module, "time", clock)
     monkeypatch.setattr(steps_module, "provider_for", lambda *_args: None)
@@ -87,8 +75,7 @@ def gate(
 
     monkeypatch.setattr(NodeSteps, "_look", look)
     described = environment()
-    tell = [].append if told is None else told.append
-    taken = NodeSteps(described, nodes, None, described.node(NODE), change_of(Kind.RESIZE), "us", tell)  # type: ignore[arg-type]
+    taken = NodeSteps(described, nodes, None, described.node(NODE), change_of(Kind.RESIZE), "us", print)  # type: ignore[arg-type]
     try:
         taken.gate()
     finally:
@@ -128,13 +115,12 @@ def test_a_long_gate_keeps_the_drain_from_expiring(monkeypatch: pytest.MonkeyPat
     assert max(later - earlier for earlier, later in pairwise(looked)) < DRAIN_EXPIRES_SECONDS / 10
 
 
-def test_the_engine_searches_before_customers_can_reach_its_copies(monkeypatch: pytest.MonkeyPatch) -> None:
-    _, nodes = gate(monkeypatch)
-    assert nodes.searched == ["warm", "allocation"]
+def test_the_node_does_not_wait_for_its_search_engine(monkeypatch: pytest.MonkeyPatch) -> None:
+    starting = Finding("search", NODE, State.BUSY, "opensearch is activating")
+    missed = Finding("search", None, State.BUSY, "the cluster should have 3 nodes")
+    assert gate(monkeypatch, starting, missed)[0] == 0.0
 
 
-def test_an_engine_that_does_not_search_is_told_and_judged_by_the_verdict(monkeypatch: pytest.MonkeyPatch) -> None:
-    told: list[str] = []
-    _, nodes = gate(monkeypatch, warm=RemoteError("no copy here"), told=told)
-    assert nodes.searched == ["warm", "allocation"]
-    assert told == ["the first searches will be slow: no copy here"]
+def test_it_waits_for_the_search_engine_of_another_node(monkeypatch: pytest.MonkeyPatch) -> None:
+    starting = Finding("search", "node-1", State.BUSY, "opensearch is activating")
+    assert gate(monkeypatch, starting, well_after=9.0)[0] >= 9.0

@@ -217,6 +217,14 @@ def test_a_node_is_not_stopped_while_another_does_not_serve() -> None:
     assert ("node-2", Step.STOP.value) not in world.steps
 
 
+def test_a_node_is_not_stopped_while_the_search_engine_of_another_is_gone() -> None:
+    world = World(writer="node-3", then={("node-2", Step.GATEWAY): lambda world: world.without_search.add("node-1")})
+    with pytest.raises(ChangeHalted, match="node-1: its search engine is in no cluster"):
+        rotations(world).apply(Change(Kind.RESTART, ("node-2",)))
+    assert world.machines["node-2"].serves
+    assert ("node-2", Step.STOP.value) not in world.steps
+
+
 def test_a_machine_is_not_removed_while_another_node_does_not_serve() -> None:
     def lose(world: World) -> None:
         world.machines["node-1"].powered = False

@@ -16,6 +16,10 @@ from trivet.node.health.findings import Finding, State
 from trivet.node.verdict.assess import Verdict
 
 BUSY = Finding("search", "node-1", State.BUSY, "is recovering shards")
+BEHIND = (
+    Finding("search", "node-2", State.BUSY, "opensearch is activating"),
+    Finding("host", "node-2", State.BUSY, "opensearch was kept from starting with the machine", by_drain=True),
+)
 LOOK = 1.6
 
 
@@ -24,15 +28,18 @@ class Soaked:
 
     Args:
         busy: whether the environment is busy at a time, in seconds from the begin.
+        joining: seconds that the node's search engine takes to join.
     """
 
-    def __init__(self, monkeypatch: pytest.MonkeyPatch, busy: Callable[[float], bool]) -> None:
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, busy: Callable[[float], bool], joining: float = 2.0) -> None:
         self.now = 1000.0
         self.looks: list[tuple[float, bool]] = []
         self._busy = busy
+        self._has_joined = False
         monkeypatch.setattr(steps_module, "time", self)
         monkeypatch.setattr(steps_module, "provider_for", lambda *_args: None)
         monkeypatch.setattr(NodeSteps, "_look", lambda _steps, heal_from=None: self.look(heal_from is None))
+        monkeypatch.setattr(NodeSteps, "_join", lambda _steps: self.join(joining))
         described = environment()
         node = described.nodes[1]
         taken = NodeSteps(described, None, None, node, change_of(Kind.RESIZE), "us", lambda _text: None)  # type: ignore[arg-type]
@@ -44,11 +51,15 @@ class Soaked:
     def sleep(self, seconds: float) -> None:
         self.now += seconds
 
+    def join(self, seconds: float) -> None:
+        self.now += seconds
+        self._has_joined = True
+
     def look(self, whole: bool) -> Verdict:
         asked = self.now - 1000.0
         self.looks.append((asked, whole))
         self.now += LOOK
-        return Verdict("test", NAMES, (), (BUSY,) if self._busy(asked) else ())
+        return Verdict("test", NAMES, (), (BUSY,) * self._busy(asked) + (() if self._has_joined else BEHIND))
 
 
 def test_it_ends_with_a_look_at_everything_once_all_was_healthy_long_enough(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -69,3 +80,13 @@ def test_the_last_look_may_begin_it_anew(monkeypatch: pytest.MonkeyPatch) -> Non
     soaked = Soaked(monkeypatch, busy=lambda at: 5.9 < at < 7.0)
     assert [whole for _, whole in soaked.looks].count(True) == 2
     assert soaked.looks[-1][0] >= 7.0 + SOAK_SECONDS
+
+
+def test_the_time_in_which_the_search_engine_joins_counts(monkeypatch: pytest.MonkeyPatch) -> None:
+    soaked = Soaked(monkeypatch, busy=lambda _at: False, joining=20.0)
+    assert soaked.looks == [(0.0, False), (pytest.approx(LOOK + 20.0), True)]
+
+
+def test_it_joins_whatever_else_is_wrong_and_that_time_does_not_count(monkeypatch: pytest.MonkeyPatch) -> None:
+    soaked = Soaked(monkeypatch, busy=lambda at: at < 1.0, joining=20.0)
+    assert soaked.looks[-1][0] >= 20.0 + SOAK_SECONDS

@@ -24,10 +24,16 @@ class World:
     def __init__(self) -> None:
         self.environment = environment()
         self.told: list[str] = []
+        self.awaited: set[str] = set()
+        self.cold: RemoteError | None = None
 
     def agent(self, node: Node, *words: str, timeout: float = 30) -> dict[str, Any]:
         self.told.append(f"{node.name} {' '.join(words[:2])}")
-        return {"done": True}
+        if words[:2] == ("proxy", "wait"):
+            self.awaited |= {*words[4].split(",")}
+        if words[:2] == ("search", "warm") and self.cold:
+            raise self.cold
+        return {"done": True, "first_ms": 120.0, "last_ms": 15.0}
 
     def at_once(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [question(node) for node in nodes]
@@ -42,6 +48,9 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(steps_module, "provider_for", lambda *_args: made)
     monkeypatch.setattr(GatewayMove, "come_home", lambda _move, home: made.told.append(f"{home.name} address home"))
     monkeypatch.setattr(GatewayMove, "settle", lambda _move, node: made.told.append(f"{node.name} settled"))
+    monkeypatch.setattr(
+        steps_module, "run_playbook", lambda _at, name, variables, **_how: made.told.append(f"{name} {variables}")
+    )
     return made
 
 
@@ -87,3 +96,30 @@ def test_nothing_is_forwarded_from_a_node_that_gets_its_address_back(world: Worl
     steps(world).undo_drain()
     before = ["node-2 settled", "node-2 search allocation", "node-2 gets its cores", "node-2 undrain all"]
     assert world.told[:4] == before
+
+
+def test_the_search_engine_stays_drained_when_the_node_comes_back(world: World) -> None:
+    steps(world).bring_back()
+    undrained = {words.split()[-1] for words in world.told if " undrain " in words}
+    assert undrained >= {"web", "database", "redis"} and not undrained & {"search", "all"}
+    assert world.awaited == {"web", "db_reader"}
+
+
+@pytest.mark.parametrize("cold", [None, RemoteError("no copy here")])
+def test_the_engine_searches_before_customers_reach_it(world: World, cold: RemoteError | None) -> None:
+    world.cold = cold
+    steps(world)._join()
+    assert world.told[1:4] == ["node-2 search warm", "node-2 search allocation", "node-2 undrain all"]
+    assert world.awaited == {"search"}
+
+
+def test_a_run_that_has_not_started_the_engine_configures_it_anew(world: World) -> None:
+    resumed, own = steps(world), steps(world)
+    resumed._join()
+    own.start()
+    own._join()
+    assert [words for words in world.told if words.startswith("rotation/")] == [
+        "rotation/join.yml {'rotation_configured': False}",
+        "rotation/start.yml {'rotation_behind': ['search']}",
+        "rotation/join.yml {'rotation_configured': True}",
+    ]

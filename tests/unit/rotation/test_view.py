@@ -40,3 +40,12 @@ def test_one_late_page_halts_no_change(way: str, page: Page, blocks: bool, monke
     looks = (change(healthy(), f"node-2.web.{way}", page), healthy())
     views = (view_of(environment(), Observation(facts, assess(expectation(), facts))) for facts in looks)
     assert bool(engine.settled(SimpleNamespace(view=lambda _recent: next(views))).blocking()) == blocks
+
+
+@pytest.mark.parametrize(("what", "value"), [("error", "refuses connections"), ("cluster_uuid", "_na_")])
+def test_no_stop_leaves_one_search_engine_alone(what: str, value: str) -> None:
+    facts = change(healthy(), f"node-1.search.{what}", value)
+    view = view_of(environment(), Observation(facts, assess(expectation(), facts)))
+    assert view.against_stop("node-2") == ["node-1: its search engine is in no cluster"]
+    # Its own stop takes none away, and a dead node may be replaced beside it.
+    assert view.against_stop("node-1") == view.not_serving(but="node-2") == []

@@ -92,6 +92,7 @@ def inventory_listing(path: Path) -> dict[str, Any]:
     Raises:
         InputError: when it cannot be read, with the file and the line, or with Ansible's own words.
     """
+    check_readable(path)
     environment = {**os.environ, **ansible_environment(), **QUIET, "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True"}
     kept = KeptListing(path, environment)
     known = kept.read()
@@ -104,7 +105,6 @@ def inventory_listing(path: Path) -> dict[str, Any]:
 
 
 def _listed(path: Path, environment: dict[str, str]) -> str:
-    check_readable(path)
     completed = subprocess.run(
         # -P: the modules beside the program are no modules of the standard library.
         [sys.executable, "-P", str(Path(__file__).with_name("listing.py")), "-i", str(path), "--list"],

@@ -56,16 +56,26 @@ class AgentSession:
         Args:
             timeout: seconds; when it runs out, the node counts as not reached and the session is over.
         """
-        if not self._send(arguments):
+        try:
+            if not self._send(arguments):
+                self.close()
+                return None
+            line = self._line(timeout)
+        except BaseException:
+            # After Ctrl-C the next question would wait for this one, and get its answer.
+            self.cut()
             self.close()
-            return None
-        line = self._line(timeout)
+            raise
         if line is None or "code" not in line:
             # Customers may be held meanwhile: what hangs is not waited for.
-            self._process.kill()
+            self.cut()
             self.close()
             return RemoteResult.unreached(self._node, f"no answer within {timeout:.0f} s, or the session broke off")
         return RemoteResult(self._node, int(line["code"]), json.dumps(line["answer"]), "")
+
+    def cut(self) -> None:
+        """End the connection, also from another thread: whoever waits for an answer gets none."""
+        self._process.kill()
 
     def close(self) -> None:
         """End it. Harmless when it has ended."""
@@ -158,9 +168,12 @@ class KeptSession:
             session = self._listening()
             if session is None:
                 return None
-            answer = session.ask(arguments, timeout)
-            if answer is None or not answer.reached:
-                self._not_before = time.monotonic() + REOPEN_SECONDS
+            answer = None
+            try:
+                answer = session.ask(arguments, timeout)
+            finally:
+                if answer is None or not answer.reached:
+                    self._not_before = time.monotonic() + REOPEN_SECONDS
             return answer
         finally:
             self._lock.release()
@@ -179,6 +192,12 @@ class KeptSession:
             if not wanted and self._session is not None:
                 self._session.close()
                 self._session = None
+
+    def abandon(self) -> None:
+        """Have no session any more, without waiting for an answer that another thread waits for."""
+        self._wanted = False
+        if (session := self._session) is not None:
+            session.cut()
 
     def _listening(self) -> AgentSession | None:
         if self._session is not None and self._session.listens:

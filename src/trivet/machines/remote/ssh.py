@@ -189,9 +189,15 @@ class Nodes:
         self.at_once(open_one, asked)
         try:
             yield
+        except KeyboardInterrupt:
+            # A thread may wait for an answer that takes minutes.
+            for node in added:
+                self._sessions.pop(node.name).abandon()
+            raise
         finally:
             for node in added:
-                self._sessions.pop(node.name).want(False)
+                if session := self._sessions.pop(node.name, None):
+                    session.want(False)
 
     def want_session(self, node: Node, wanted: bool) -> None:
         """Have no session with a node while its agent or its machine may be exchanged. Nothing where none is kept."""

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Ansible is asked for an inventory again whenever its answer could be another one, and only then."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from trivet.errors import InputError
+from trivet.machines.ansible import inventory as inventories
+from trivet.machines.ansible import kept
+from trivet.machines.ansible.secrets import write_vault
+from trivet.machines.ansible.settings import vault_password_file
+from trivet.paths import cache_directory
+
+pytestmark = pytest.mark.slow
+
+HOSTS = "trivet_nodes:\n  hosts:\n    shop-1: {ansible_host: '%s', colour: red}\n"
+
+
+class Inventory:
+    """An inventory with one host, and how often Ansible was asked for it."""
+
+    def __init__(self, home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.folder, self.asked = home / "shop", 0
+        (self.folder / "group_vars" / "all").mkdir(parents=True)
+        self.write("hosts.yml", HOSTS % "192.0.2.11")
+        listed = inventories._listed
+
+        def counted(path: Path, environment: dict[str, str]) -> str:
+            self.asked += 1
+            return listed(path, environment)
+
+        monkeypatch.setattr(inventories, "_listed", counted)
+
+    def write(self, name: str, text: str) -> Path:
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def host(self, source: str = "") -> dict[str, object]:
+        return dict(inventories.inventory_listing(self.folder / source)["_meta"]["hostvars"]["shop-1"])
+
+    def keep(self, source: str = "") -> None:
+        """Have its listing kept. A first run of Ansible may compile what it reads."""
+        for _ in range(3):
+            time.sleep(0.05)
+            before = self.asked
+            self.host(source)
+            if self.asked == before:
+                return
+        raise AssertionError("it is not kept")
+
+
+@pytest.fixture
+def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Inventory:
+    monkeypatch.setenv("HOME", str(tmp_path))
+    for name in ("ANSIBLE_CONFIG", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "TRIVET_VAULT_PASSWORD_FILE"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(kept, "SETTLED_SECONDS", 0.02)
+    return Inventory(tmp_path, monkeypatch)
+
+
+def test_an_edit_of_the_same_size_and_time_is_seen(shop: Inventory) -> None:
+    shop.keep()
+    before = (shop.folder / "hosts.yml").stat()
+    os.utime(shop.write("hosts.yml", HOSTS % "192.0.2.12"), ns=(before.st_atime_ns, before.st_mtime_ns))
+    assert shop.host()["ansible_host"] == "192.0.2.12"
+
+
+@pytest.mark.parametrize("source", ["", "hosts.yml"], ids=["folder", "file"])
+def test_a_new_file_of_variables_is_seen(shop: Inventory, source: str) -> None:
+    shop.keep(source)
+    shop.write("host_vars/shop-1.yml", "colour: blue\n")
+    assert shop.host(source)["colour"] == "blue"
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda home, _patch: (home / "ansible.cfg").write_text("[defaults]\nremote_port = 2222\n"),
+        lambda _home, patch: patch.setenv("ANSIBLE_REMOTE_PORT", "2222"),
+    ],
+    ids=["file", "variable"],
+)
+def test_new_settings_of_ansible_are_seen(
+    shop: Inventory, change: Callable[[Path, pytest.MonkeyPatch], object], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    shop.keep()
+    change(shop.folder.parent, monkeypatch)
+    assert shop.host()["ansible_port"] == 2222
+
+
+def test_what_a_lookup_says_is_never_kept(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
+    shop.write("hosts.yml", HOSTS % '{{ lookup("env", "WHERE") }}')
+    for where in ("one", "one", "other"):
+        time.sleep(0.05)
+        monkeypatch.setenv("WHERE", where)
+        assert shop.host()["ansible_host"] == where
+    assert shop.asked == 3
+
+
+def test_what_a_program_says_is_never_kept(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
+    program = shop.write("../password", "#!/bin/sh\necho word\n")
+    program.chmod(0o755)
+    monkeypatch.setenv("TRIVET_VAULT_PASSWORD_FILE", str(program))
+    with pytest.raises(AssertionError, match="not kept"):
+        shop.keep()
+
+
+def test_a_file_that_was_written_just_now_is_read_again(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(kept, "SETTLED_SECONDS", 600)
+    with pytest.raises(AssertionError, match="not kept"):
+        shop.keep()
+
+
+def test_secrets_are_kept_as_the_vault_keeps_them(shop: Inventory) -> None:
+    write_vault(shop.folder / "group_vars/all/secrets.yml", {"trivet_secrets": {"redis_password": "open-sesame"}})
+    shop.keep()
+    assert "open-sesame" in str(shop.host())
+    (file,) = (cache_directory() / "listings").iterdir()
+    assert file.stat().st_mode & 0o777 == 0o600 and b"sesame" not in file.read_bytes()
+    vault_password_file().write_text("another\n")
+    with pytest.raises(InputError, match="cannot be read"):
+        shop.host()
+
+
+@pytest.mark.parametrize("length", [0, 5, 100])
+def test_a_cache_that_was_cut_short_is_not_believed(shop: Inventory, length: int) -> None:
+    shop.keep()
+    (file,) = (cache_directory() / "listings").iterdir()
+    os.truncate(file, length)
+    assert shop.host()["colour"] == "red"
