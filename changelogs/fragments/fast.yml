@@ -6,4 +6,4 @@ minor_changes:
   - haproxy - ``haproxy_silent_node_seconds`` (3) bounds the wait of a request for a node without power.
 bugfixes:
   - rolling changes - no node is stopped while the search engine of another node is in no cluster.
-  - haproxy - a stop no longer waits for a successor, or for sessions that both ends have closed.
+  - haproxy - a stop waits only for connections that are established.

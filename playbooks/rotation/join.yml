@@ -21,6 +21,7 @@
             name: trivet.commerce.search
             tasks_from: install_and_configure
 
+        # systemctl refuses for a unit that is not loaded, which has nothing to forget.
         - name: Forget the starts that failed, after five of which systemd refuses for an hour
           trivet.commerce.command:
             script: systemctl reset-failed {{ lookup('trivet.commerce.contract', 'search_engine') }}.service || true
