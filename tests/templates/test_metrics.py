@@ -157,7 +157,8 @@ def test_any_page_is_profiled_on_demand_and_not_by_a_customer(
 ) -> None:
     asked = node.get("/quick/2", {"X-Trivet-Profile": "1"}).headers["X-Request-Id"]
     found = reader.profiled(f"https://{DOMAIN}/nap?a=b")
-    assert found["status"] == 200 and 1000 <= sum(found["profile"]["stacks"].values()) < 20_000
+    # The page sleeps for 1100 ms. Samples that a busy machine delivers after its end are lost.
+    assert found["status"] == 200 and 500 <= sum(found["profile"]["stacks"].values()) < 20_000
     assert reader.request(asked, logs=False)["requests"] == []
 
 
