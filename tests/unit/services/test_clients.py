@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 from collections.abc import Collection
 from dataclasses import dataclass, field
+from pathlib import Path
 
 import pytest
 from hypothesis import given
@@ -14,6 +15,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 
 from trivet.node.common import clients
 from trivet.node.common.clients import STAYS_SECONDS, Seen, Watch
+from trivet.node.services.database import ages
 from trivet.node.services.database import clients as database
 from trivet.node.services.database.collect import facts_of
 from trivet.node.services.database.facts import HUGE_ROWS, LONG_SECONDS, Client
@@ -217,6 +219,25 @@ def test_the_facts_tell_of_who_keeps_something_for_long_and_of_huge_transactions
     facts = facts_of({}, {}, "active", None, (long, idle, huge))
     assert facts.lasting == (long,)
     assert facts.huge == (huge,)
+
+
+@pytest.mark.parametrize("left", [None, b"", b"[1]", b'{"7 a:1": null}', b"\xff"])
+def test_a_connection_is_as_old_as_it_is_known(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, left: bytes) -> None:
+    monkeypatch.setattr(ages, "CLIENTS_FILE", tmp_path / "clients.json")
+    if left is not None:
+        ages.CLIENTS_FILE.write_bytes(left)
+
+    def at(now: float, *present: Client) -> list[float]:
+        with monkeypatch.context() as clock:
+            clock.setattr(ages.time, "monotonic", lambda: now)
+            return ages.ages(present)
+
+    worker, sleeper = Client(number=7, host="a:1"), Client(number=8, host="a:2", seconds=40)
+    assert at(100, worker, sleeper) == [0, 40]
+    # The server has started anew, and given a number again.
+    assert at(160, worker, Client(number=8, host="a:3")) == [60, 0]
+    assert at(170) == []
+    assert at(180, worker) == [0]
 
 
 # --- Redis

@@ -28,7 +28,7 @@ class Seen:
         free: whether the server may close it now without a loss.
         singleton: whether it keeps nothing now but the lock that makes it the only one of its kind.
         words: who it is, for an operator.
-        age: seconds since it was made, where the server says so.
+        age: seconds since it was made, at least.
     """
 
     number: int

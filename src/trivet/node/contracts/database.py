@@ -44,6 +44,11 @@ POSITION_FILE = Place(
     default=Path("/run/trivet/galera-position.json"),
     what="MariaDB's position as recovered last, and the files' times by which it is seen that no server has run since",
 )
+CLIENTS_FILE = Place(
+    name="database_clients_file",
+    default=Path("/run/trivet/database-clients.json"),
+    what="when each connection to MariaDB was first seen",
+)
 NEW_CLUSTER_FILE = Place(
     name="galera_new_cluster_file",
     default=Path("/run/mariadb-wsrep-new-cluster"),
@@ -78,7 +83,7 @@ CONTRACT = Contract(
     service="database",
     units=(Unit(name="mariadb"),),
     ports=(PORT, REPLICATION_PORT, IST_PORT, SST_PORT),
-    places=(DATA_DIRECTORY, SOCKET, POSITION_FILE, NEW_CLUSTER_FILE, OTHER_NEW_CLUSTER_FILE),
+    places=(DATA_DIRECTORY, SOCKET, POSITION_FILE, CLIENTS_FILE, NEW_CLUSTER_FILE, OTHER_NEW_CLUSTER_FILE),
     backends=(WRITER, READER),
     drainable=True,
 )

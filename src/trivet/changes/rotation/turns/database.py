@@ -5,9 +5,10 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
+from contextlib import suppress
 
 from trivet.changes.rotation.turn import ClientCommands, OnTurn, Turn, Upgrade
-from trivet.errors import ChangeHalted
+from trivet.errors import ChangeHalted, RemoteError
 from trivet.node.services.proxy.facts import WRITER_BACKEND
 
 # With the time that the proxies wait for what is in flight below the limit of a hold.
@@ -20,11 +21,20 @@ LOOKS, LOOK_SECONDS = 6, 0.2
 
 def hand_over(on: OnTurn) -> None:
     """Have another node be the writer, where this one is; refuse to cut whoever reads from it, too."""
-    if on.every_agent("proxy", "states")[on.node.name]["writer"] == on.node.name:
+    writer = on.every_agent("proxy", "states")[on.node.name]["writer"]
+    if writer == on.node.name:
         on.tell("handing over the database writer")
         _move(on)
     else:
         on.watched(CLIENTS)
+        _note_clients(on, writer)
+
+
+def _note_clients(on: OnTurn, writer: str | None) -> None:
+    """Have the writer note who is connected: in its own turn it need not watch them age. Nothing depends on it."""
+    for node in (other for other in on.others if other.name == writer):
+        with suppress(RemoteError):
+            on.nodes.agent(node, *CLIENTS.watch(0))
 
 
 def _move(on: OnTurn) -> None:

@@ -16,6 +16,7 @@ from typing import Any
 from trivet.node.common.clients import Seen
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
+from trivet.node.services.database.ages import ages
 from trivet.node.services.database.facts import Client
 from trivet.node.services.database.server import ask
 
@@ -138,16 +139,16 @@ def look(node: NodeConfig) -> list[Seen]:
         NoAnswer: the server does not answer, or refuses the question.
     """
     names = {member.address: member.name for member in node.members}
-    clients = read(ask(QUESTION, Deadline(SECONDS)).splitlines())
+    clients = [client for client in read(ask(QUESTION, Deadline(SECONDS)).splitlines()) if comes_by_proxy(client)]
     return [
         Seen(
             number=client.number,
             free=is_free(client),
             singleton=is_resting_singleton(client),
             words=words(client, names),
+            age=age,
         )
-        for client in clients
-        if comes_by_proxy(client)
+        for client, age in zip(clients, ages(clients), strict=True)
     ]
 
 
