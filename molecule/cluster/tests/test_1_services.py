@@ -94,6 +94,19 @@ def test_a_file_written_on_one_node_is_read_on_the_others(nodes: list[Host]) -> 
         nodes[0].check_output(f"rm -f {name}")
 
 
+def test_a_file_that_was_just_replaced_is_read_on_the_others(nodes: list[Host]) -> None:
+    """A rollback replaces env.php between two looks of each node, which are less than a second apart."""
+    name = f"/srv/shared/var/t-{uuid.uuid4().hex}"
+    nodes[0].check_output(f"echo first > {name}")
+    try:
+        for number in range(10):
+            nodes[1].check_output(f"cat {name}")
+            nodes[0].check_output(f"echo {number:05} > {name}.new && mv {name}.new {name}")
+            assert nodes[1].check_output(f"cat {name}") == f"{number:05}"
+    finally:
+        nodes[0].check_output(f"rm -f {name}")
+
+
 def test_a_session_begun_on_one_address_is_continued_on_another(lab: LabState) -> None:
     home = http(f"http://{lab.gateways[0]}/").read().decode()
     sku = home.split("/product/")[1].split('"')[0]

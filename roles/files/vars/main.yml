@@ -56,10 +56,11 @@ __files_base_options:
   performance.open-behind: "off"
   # What a brick tells a client of a file that is being healed there makes the client believe it empty, and customers are
   # served that until it asks again: seen in a rotation, and with 400 files in two trials of two.
-  # PHP looks at the same small files again and again: what a client asked itself it may keep for a second.
   features.cache-invalidation: "off"
   performance.cache-invalidation: "off"
-  performance.md-cache-timeout: 1
+  # The kernel keeps names and attributes for a second, and asks again when a handle is stale. This second cache would repeat the
+  # stale answer: a file that another node has replaced could not be opened for up to a second.
+  performance.md-cache-timeout: 0
   performance.stat-prefetch: "on"
   performance.readdir-ahead: "on"
   performance.quick-read-cache-size: "{{ files_cache_mib }}MB"

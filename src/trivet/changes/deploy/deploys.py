@@ -3,7 +3,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
@@ -24,6 +25,9 @@ from trivet.changes.run.opened import OnNodes
 from trivet.errors import InputError
 from trivet.machines.remote import Nodes
 from trivet.release.build import BuildSettings, Release
+
+ASKED = ("journal", "lease", "proxy", "release")
+"""Commands of the agents that are loaded before requests may wait for one."""
 
 
 class Deploys(OnNodes):
@@ -112,7 +116,7 @@ class Deploys(OnNodes):
             TrivetError: it is refused, stopped or fails. Up to the step *record* it was undone then.
         """
         refuse(plan)
-        with self._opened() as nodes, self._runner(nodes).lease(plan.purpose, patience=False) as lease:
+        with self._attended() as nodes, self._runner(nodes).lease(plan.purpose, patience=False) as lease:
             # Somebody may have deployed, or begun another change, between the plan and the lease.
             listed = self._planner(nodes).listed()
             refusals = (*self._planner(nodes).refusals(), *no_room((release, *composed.beside), listed, plan.nodes))
@@ -128,7 +132,7 @@ class Deploys(OnNodes):
         Raises:
             TrivetError: there is none, or it does not serve.
         """
-        with self._opened() as nodes, self._runner(nodes).lease(ROLLBACK, patience=True) as lease:
+        with self._attended() as nodes, self._runner(nodes).lease(ROLLBACK, patience=True) as lease:
             broken_off = self._runner(nodes).open_journal()
             if broken_off is not None:
                 return self._runner(nodes).take_back(lease, broken_off)
@@ -141,7 +145,7 @@ class Deploys(OnNodes):
         Raises:
             TrivetError: there is none, its runner is alive, or it fails.
         """
-        with self._opened() as nodes, self._runner(nodes).lease("deploy, resumed", patience=True) as lease:
+        with self._attended() as nodes, self._runner(nodes).lease("deploy, resumed", patience=True) as lease:
             return self._runner(nodes).resume(lease, self._broken_off(nodes))
 
     def check_open(self) -> None:
@@ -152,6 +156,15 @@ class Deploys(OnNodes):
         """
         with self._opened() as nodes:
             self._broken_off(nodes)
+
+    @contextmanager
+    def _attended(self) -> Iterator[Nodes]:
+        """The nodes, with a session on each that answers: a deploy asks each some sixty questions."""
+        with self._opened() as nodes:
+            machines = self._environment.machines
+            answers = nodes.run_on(machines, ["true"], timeout=15)
+            with nodes.sessions([node for node, one in zip(machines, answers, strict=True) if one.reached], *ASKED):
+                yield nodes
 
     def _broken_off(self, nodes: Nodes) -> Journal:
         journal = self._runner(nodes).open_journal()

@@ -132,7 +132,8 @@ class DeployRunner:
             except BaseException as error:
                 self._failed(journal, plan, run, error)
                 raise
-            journal.write("snapshot", **view_of(self._environment, observe(self._nodes)).to_line("after"))
+            after = steps.judged or observe(self._nodes)
+            journal.write("snapshot", **view_of(self._environment, after).to_line("after"))
             report = run.report(journal.path)
             journal.write("done", seconds=round(report.seconds, 1), result=report.to_dict())
         if run.problem is not None:

@@ -15,7 +15,7 @@ from typing import Any
 from trivet.changes.deploy.database import Account, accounts_script
 from trivet.changes.deploy.wait import Decision, decision_of, listed
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.machines.remote import Nodes, observe
+from trivet.machines.remote import Nodes, Observation, observe
 from trivet.model import Environment, Node
 from trivet.node.health.findings import State
 from trivet.node.services.application.instance import Instance
@@ -59,6 +59,8 @@ class DeploySteps:
         self._owner = owner
         self._tell = tell
         self._lost: dict[str, str] = {}
+        self.judged: Observation | None = None
+        """What the verdict has seen last."""
 
     @property
     def lost(self) -> dict[str, str]:
@@ -351,9 +353,10 @@ class DeploySteps:
 
     def _wrong(self) -> list[str]:
         """What is wrong, in words. A lost node leaves its marks on every cluster: of the others their pages count."""
+        self.judged = observe(self._nodes)
         counted = [
             item
-            for item in observe(self._nodes).verdict.findings
+            for item in self.judged.verdict.findings
             if item.node not in self._lost and (not self._lost or item.service in SERVING)
         ]
         wrong = [item for item in counted if item.state in (State.BROKEN, State.UNKNOWN)]
