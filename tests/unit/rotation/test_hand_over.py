@@ -63,7 +63,6 @@ class Agents:
         self.consumers = consumers
         self.told: list[str] = []
         self.alone: list[str] = []
-        self.watched: list[tuple[str, str]] = []
 
     def recent(self) -> SimpleNamespace:
         """The last look at the nodes."""
@@ -83,9 +82,6 @@ class Agents:
             }
         said = " ".join(words)
         if words[:2] == ("database", "clients"):
-            self.watched.append((node.name, words[-1]))
-            if self.refused == f"clients of {node.name}":
-                raise RemoteError(f"{node.name}: refused")
             return next(self.clients, NOBODY)
         if words[:2] == ("redis", "clients"):
             return NOBODY
@@ -238,13 +234,6 @@ def test_idle_clients_of_the_writer_are_closed_once_new_ones_wait(monkeypatch: p
         "database applied 5 --wait 3.0",
         "proxy release db_writer --ready node-1,node-3",
     ]
-
-
-@pytest.mark.parametrize("refused", ["", "clients of node-1"])
-def test_the_writer_notes_its_clients_in_the_turns_before(monkeypatch: pytest.MonkeyPatch, refused: str) -> None:
-    agents = Agents(REPLICAS, writer="node-1", refused=refused)
-    hand_over(monkeypatch, agents)
-    assert agents.watched == [("node-2", "30.0"), ("node-1", "0")]
 
 
 def test_consumers_that_hold_a_lock_end_right_before_new_connections_wait(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -39,7 +39,7 @@ class Soaked:
         monkeypatch.setattr(steps_module, "time", self)
         monkeypatch.setattr(steps_module, "provider_for", lambda *_args: None)
         monkeypatch.setattr(NodeSteps, "_look", lambda _steps, heal_from=None: self.look(heal_from is None))
-        monkeypatch.setattr(NodeSteps, "_join", lambda _steps: self.join(joining))
+        monkeypatch.setattr(NodeSteps, "_make_whole", lambda _steps: self.join(joining))
         described = environment()
         node = described.nodes[1]
         taken = NodeSteps(described, None, None, node, change_of(Kind.RESIZE), "us", lambda _text: None)  # type: ignore[arg-type]

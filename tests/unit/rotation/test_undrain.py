@@ -3,7 +3,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+import threading
+import time
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import nullcontext
 from typing import Any
 
 import pytest
@@ -15,6 +18,7 @@ from trivet.changes.rotation.change import Kind
 from trivet.changes.rotation.steps import NodeSteps
 from trivet.changes.rotation.turns.gateway import GatewayMove
 from trivet.errors import ChangeHalted, RemoteError, TrivetError
+from trivet.machines.remote import RemoteResult
 from trivet.model import Node
 
 
@@ -34,6 +38,10 @@ class World:
         if words[:2] == ("search", "warm") and self.cold:
             raise self.cold
         return {"done": True, "first_ms": 120.0, "last_ms": 15.0}
+
+    def asked(self, node: Node, words: Sequence[str], _timeout: float) -> RemoteResult:
+        self.told.append(f"{node.name} {' '.join(words)}")
+        return RemoteResult.unreached(node.name, "no route to host")
 
     def at_once(self, question: Callable[[Node], Any], nodes: Iterable[Node]) -> list[Any]:
         return [question(node) for node in nodes]
@@ -123,3 +131,29 @@ def test_a_run_that_has_not_started_the_engine_configures_it_anew(world: World) 
         "rotation/start.yml {'rotation_behind': ['search']}",
         "rotation/join.yml {'rotation_configured': True}",
     ]
+
+
+def test_the_other_nodes_note_their_clients_once_this_one_runs(world: World) -> None:
+    """Its workers have connected anew by then. That nobody answers here stops nothing."""
+    steps(world).start()
+    assert world.told[1:] == ["node-1 database clients --watch 0", "node-3 database clients --watch 0"]
+
+
+@pytest.mark.parametrize("failing", ["", "address", "engine"])
+def test_the_address_comes_home_while_the_engine_joins_and_both_end(
+    world: World, monkeypatch: pytest.MonkeyPatch, failing: str
+) -> None:
+    both, ended = threading.Barrier(2, timeout=10), set()
+
+    def act(what: str) -> None:
+        both.wait()
+        if what == failing:
+            raise ChangeHalted(f"no {what}")
+        time.sleep(0.1)
+        ended.add(what)
+
+    monkeypatch.setattr(GatewayMove, "come_home", lambda _move, _home: act("address"))
+    monkeypatch.setattr(NodeSteps, "_join", lambda _steps: act("engine"))
+    with pytest.raises(ChangeHalted, match=f"no {failing}") if failing else nullcontext():
+        steps(world)._make_whole()
+    assert ended == {"address", "engine"} - {failing}

@@ -50,8 +50,8 @@ WHAT_HAPPENS: Mapping[Step, str] = {
     Step.REPLACE: "the provider removes the machine and makes a new one, which is set up from nothing",
     Step.START: "services are configured for what the node has, started, and rejoin",
     Step.GATE: "every service of the node but search is healthy in a fresh verdict, or the rotation halts",
-    Step.UNDRAIN: "the proxies use the node again, its gateway address comes home",
-    Step.SOAK: "its search engine joins, and the whole environment is healthy under load before the next node",
+    Step.UNDRAIN: "the proxies use the node again",
+    Step.SOAK: "its gateway address comes home, its search engine joins, and everything is healthy under load",
 }
 
 

@@ -156,6 +156,7 @@ def words_of(balancer: Balancer | None) -> dict[Step, str]:
     return {
         Step.GATEWAY: f"it leaves the balancer: a wait of {notice} s, and until no connection came for {quiet} s",
         Step.UNDRAIN: f"the proxies use the node again; a wait of {notice} s, and until the balancer does too",
+        Step.SOAK: "its search engine joins, and everything is healthy under load",
     }
 
 

@@ -5,12 +5,14 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
+from concurrent.futures import wait
 from functools import cached_property
 from typing import Any
 
 from trivet.changes.rotation.balancer import BalancerTurn
 from trivet.changes.rotation.change import TAKES_OUT, Change, Kind, Step
 from trivet.changes.rotation.looks import Looks
+from trivet.changes.rotation.meanwhile import meanwhile
 from trivet.changes.rotation.priorities import CorePriorities, OwnCores
 from trivet.changes.rotation.turn import (
     BEFORE_STOP,
@@ -20,6 +22,7 @@ from trivet.changes.rotation.turn import (
     DRAIN_EXPIRES_SECONDS,
     HAND_OVER,
     LET_GO,
+    LOOK_AHEAD,
     UNDO,
     USED,
     OnTurn,
@@ -320,6 +323,8 @@ class NodeSteps:
         """Configure the services for what the node now has, and start them."""
         self._playbook("rotation/start.yml", rotation_behind=list(BEHIND))
         self._has_configured = True
+        for turn in self._of(LOOK_AHEAD):
+            turn.look_ahead(self._on)
 
     def gate(self) -> None:
         """Wait until nothing of the node is broken or busy, but for its own drain and for what joins behind.
@@ -366,25 +371,25 @@ class NodeSteps:
         return blocking(verdict, drained=self._node.name)
 
     def bring_back(self) -> None:
-        """Use the node again, and wait until customers come to it."""
-        self.undrain(but=BEHIND)
+        """Use the node again, but for what joins behind, and wait until customers come to it."""
+        self._undrain([name for name in drainable(self._environment.terms) if name not in BEHIND])
+        self._use([service for service in self._turns if service not in BEHIND])
         self._gateway.wait_back(self._node)
 
-    def undrain(self, but: Sequence[str] = ()) -> None:
-        """Use the node again, and bring its gateway address home.
-
-        Args:
-            but: services that stay drained.
-        """
-        # First: what is used must not be the last that gets a core, however this step ends.
-        self._priorities.restore_node_priority(self._node.name)
-        for service in [name for name in drainable(self._environment.terms) if name not in but] if but else ["all"]:
-            self._nodes.agent(self._node, "undrain", service)
+    def undrain(self) -> None:
+        """Use all of the node again, and bring its gateway address home."""
+        self._undrain(["all"])
         try:
             # The proxies learn of it at their next checks, and the node's own HAProxy serves already.
             self._come_home()
         finally:
-            self._use([service for service in self._turns if service not in but])
+            self._use([*self._turns])
+
+    def _undrain(self, services: Sequence[str]) -> None:
+        # First: what is used must not be the last that gets a core, however this step ends.
+        self._priorities.restore_node_priority(self._node.name)
+        for service in services:
+            self._nodes.agent(self._node, "undrain", service)
 
     def _come_home(self) -> None:
         """Bring the node's gateway address home, while every node answers."""
@@ -410,17 +415,28 @@ class NodeSteps:
         self._nodes.agent(self._node, "undrain", "all")
         self._use(BEHIND)
 
+    def _make_whole(self) -> None:
+        """Bring the gateway address home while the rest joins: both mostly wait. Neither is left half-way."""
+        coming = meanwhile(self._come_home)
+        try:
+            self._join()
+        except Exception:
+            wait([coming])
+            raise
+        coming.result()
+
     def soak(self) -> None:
         """Have the whole environment healthy for a while. What starts behind joins meanwhile, and counts at the end.
 
         Raises:
-            TrivetError: when that does not start; when something stays broken, or busy beyond all patience.
+            TrivetError: when that does not start, or the gateway address does not come home; when something stays
+                broken, or busy beyond all patience.
         """
         asked = time.monotonic()
         # Whatever this look finds, the node is made whole first: when another one was lost, it is needed.
         is_healthy = not blocking(apart_from(self._look(self._node), BEHIND, self._node.name), self._node.name)
         since = asked if is_healthy else None
-        self._join()
+        self._make_whole()
         patience = Patience(self._tell)
         while True:
             asked = time.monotonic()

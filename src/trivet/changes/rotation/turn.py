@@ -34,6 +34,8 @@ CATCH_UP = ("files", "rabbitmq")
 """Asked again and again at the gate to catch up now with what was missed."""
 USED = ("database", "rabbitmq")
 """Once every proxy uses the node again."""
+LOOK_AHEAD = ("database",)
+"""For the turns of the other nodes, once the programs of this one run again."""
 UNDO = ("search", "rabbitmq")
 """Taken back on a node that was drained and not touched."""
 
@@ -298,6 +300,7 @@ class Turn:
         catch_up: has it catch up now with what it missed.
         used_in: backends in which every proxy must use the node again.
         used: what follows once they do.
+        look_ahead: shortens the turn of the next node. It changes nothing, and never fails.
         undo: takes ``drain`` back on a node that was not touched.
         judge_upgrade: why its versions of two releases cannot serve beside each other, or in words what an operator
             should know of it. Pure.
@@ -313,5 +316,6 @@ class Turn:
     catch_up: Act = _nothing
     used_in: tuple[str, ...] = ()
     used: Act = _nothing
+    look_ahead: Act = _nothing
     undo: Act = _nothing
     judge_upgrade: Judge = _no_objection

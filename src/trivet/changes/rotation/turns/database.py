@@ -5,15 +5,15 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
-from contextlib import suppress
 
 from trivet.changes.rotation.turn import ClientCommands, OnTurn, Turn, Upgrade
-from trivet.errors import ChangeHalted, RemoteError
+from trivet.errors import ChangeHalted
 from trivet.node.services.proxy.facts import WRITER_BACKEND
 
 # With the time that the proxies wait for what is in flight below the limit of a hold.
 APPLIED_SECONDS = 3.0
 CLIENTS = ClientCommands("database")
+NOTE_SECONDS = 8.0
 MOVES = 3
 LOOKS, LOOK_SECONDS = 6, 0.2
 """How often and for how long the proxies are looked at after a move."""
@@ -21,20 +21,16 @@ LOOKS, LOOK_SECONDS = 6, 0.2
 
 def hand_over(on: OnTurn) -> None:
     """Have another node be the writer, where this one is; refuse to cut whoever reads from it, too."""
-    writer = on.every_agent("proxy", "states")[on.node.name]["writer"]
-    if writer == on.node.name:
+    if on.every_agent("proxy", "states")[on.node.name]["writer"] == on.node.name:
         on.tell("handing over the database writer")
         _move(on)
     else:
         on.watched(CLIENTS)
-        _note_clients(on, writer)
 
 
-def _note_clients(on: OnTurn, writer: str | None) -> None:
-    """Have the writer note who is connected: in its own turn it need not watch them age. Nothing depends on it."""
-    for node in (other for other in on.others if other.name == writer):
-        with suppress(RemoteError):
-            on.nodes.agent(node, *CLIENTS.watch(0))
+def note_clients(on: OnTurn) -> None:
+    """Have the other nodes note who is connected: in their own turn they need not watch them age."""
+    on.nodes.at_once(lambda node: on.nodes.asked(node, CLIENTS.watch(0), NOTE_SECONDS), on.others)
 
 
 def _move(on: OnTurn) -> None:
@@ -103,5 +99,6 @@ TURN = Turn(
     let_go=lambda on: on.let_go(CLIENTS),
     used_in=("db_reader",),
     used=use_everywhere,
+    look_ahead=note_clients,
     judge_upgrade=judge_upgrade,
 )

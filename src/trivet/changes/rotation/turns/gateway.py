@@ -6,13 +6,13 @@ The steps and their reasons are in :mod:`trivet.node.services.gateway.command`, 
 
 from __future__ import annotations
 
-import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 
+from trivet.changes.rotation.meanwhile import meanwhile
 from trivet.changes.rotation.turn import Turn
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes
@@ -138,7 +138,8 @@ class GatewayMove:
             # Whatever happened, everybody must be able to take the address at the next failure.
             moved = time.monotonic()
             self._allow(address, [old, *others])
-        ending = self._later(partial(self._end, old, address, moved + ANNOUNCED_SECONDS))
+        # A forward must not outlast its use, whatever its runner waits for meanwhile.
+        ending = meanwhile(partial(self._end, old, address, moved + ANNOUNCED_SECONDS))
         self._ending.setdefault(old.name, []).append(ending)
 
     def settle(self, node: Node) -> None:
@@ -158,21 +159,6 @@ class GatewayMove:
         """
         time.sleep(max(0.0, due - time.monotonic()))
         self._nodes.agent(node, "gateway", "end", address)
-
-    @staticmethod
-    def _later(act: Callable[[], None]) -> Future[None]:
-        """Do it in a thread of its own: a forward must not outlast its use, whatever its runner waits for meanwhile."""
-        done: Future[None] = Future()
-
-        def run() -> None:
-            try:
-                act()
-                done.set_result(None)
-            except BaseException as error:  # it belongs to whoever asks for the result
-                done.set_exception(error)
-
-        threading.Thread(target=run, name="gateway", daemon=True).start()
-        return done
 
     def _owned(self) -> tuple[str, ...]:
         return ("--owner", self._owner, "--expires", str(FORWARD_SECONDS))
