@@ -3,6 +3,7 @@
 # The input of the role of the edges. Changes nothing.
 
 - name: Check every edge
+  tags: edge
   hosts: trivet_edge
   gather_facts: false
   any_errors_fatal: true

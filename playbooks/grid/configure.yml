@@ -3,6 +3,7 @@
 # The machine that takes pushes, from bare Debian. Run by site.yml after the nodes, which have to take its key.
 
 - name: Bring the grid machine to what the inventory says
+  tags: grid
   hosts: trivet_grid
   become: true
   gather_facts: false

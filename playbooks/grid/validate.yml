@@ -3,6 +3,7 @@
 # The input of the grid machine's role. Changes nothing.
 
 - name: Check the grid machine
+  tags: grid
   hosts: trivet_grid
   become: true
   gather_facts: false

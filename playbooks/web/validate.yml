@@ -3,6 +3,7 @@
 # The input of every role that a web node has. Changes nothing.
 
 - name: Check every web node
+  tags: always
   hosts: trivet_web
   become: true
   gather_facts: false

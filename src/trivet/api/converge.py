@@ -13,6 +13,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible import ensure_secrets, run_playbook
 from trivet.machines.ansible.playbook import Listener, PlaybookResult
 from trivet.machines.ansible.secrets import check_secrets, secrets_file
+from trivet.machines.ansible.tags import tags_of
 from trivet.machines.doctor import examine, refuse
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
@@ -22,6 +23,8 @@ from trivet.node.contracts.registry import lasting, settings_of, terms_on
 from trivet.node.health import formats
 from trivet.node.health.config import NODE_FILE, given_terms
 
+SITE = "site.yml"
+
 
 def converge(
     environment: Environment,
@@ -30,6 +33,7 @@ def converge(
     diff: bool = False,
     verbose: bool = False,
     limit: Sequence[str] = (),
+    tags: Sequence[str] = (),
     listener: Listener = lambda event: None,
 ) -> PlaybookResult:
     """Bring every node to what the inventory says. Secrets are generated on the first run.
@@ -39,19 +43,21 @@ def converge(
         diff: have the events tell line by line what changes.
         verbose: print what Ansible itself says, as it comes.
         limit: names of nodes or edges: the others are left as they are. Only in an environment that is set up.
+        tags: names of roles, such as ``haproxy``: the others do not run, but for ``grid``. Only in an environment that is set up.
 
     Raises:
         TrivetError: when the input is bad, a node is unreachable, another run has the lease, or a task fails.
     """
     edges = {edge.name for edge in environment.edges}
     names = tuple(name if name in edges else environment.node(name).name for name in limit)
+    _check_tags(tags)
     with Nodes(environment) as nodes:
         _check_reachable(nodes)
         _check_identity(nodes)
         has_agents = _have_agents(nodes)
-        if names and not has_agents:
+        if (names or tags) and not has_agents:
             raise InputError(
-                f"{environment.name} is not set up yet: its first converge needs every node",
+                f"{environment.name} is not set up yet: its first converge needs every node and role",
                 f"trivet converge {environment.label}",
             )
         # Where packages are to come, their repositories must answer.
@@ -60,13 +66,20 @@ def converge(
             check_secrets(environment)
         else:
             ensure_secrets(environment)
-        purpose = "converge --check" if check else "converge"
+        purpose = "converge" + " --check" * check + (f" --tags {','.join(tags)}" if tags else "")
+        # A change that the grid machine runs would write the settings of its older inventory back.
+        tags = (*tags, "grid") if tags else ()
         with recorded(nodes, "converge", purpose, leased=has_agents) as run:
             result = run_playbook(
-                environment, "site.yml", limit=names, check=check, diff=diff, verbose=verbose, listener=listener
+                environment, SITE, limit=names, tags=tags, check=check, diff=diff, verbose=verbose, listener=listener
             )
             run.result = {"changed": result.changed}
             return result
+
+
+def _check_tags(tags: Sequence[str]) -> None:
+    if tags and (unknown := [tag for tag in tags if tag not in tags_of(SITE)]):
+        raise InputError(f"there is no tag {unknown[0]!r}; there are {', '.join(sorted(tags_of(SITE)))}")
 
 
 def _check_reachable(nodes: Nodes) -> None:

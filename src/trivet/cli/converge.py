@@ -29,6 +29,10 @@ def converge(
     diff: Annotated[bool, typer.Option("--diff", help="Show line by line what changes, or would.")] = False,
     verbose: Annotated[bool, typer.Option("--verbose", "-v", help="Print all that Ansible says.")] = False,
     json: Json = False,
+    tags: Annotated[
+        list[str] | None,
+        typer.Option("--tags", metavar="ROLE,…", help="Run these roles alone, such as haproxy,nginx. That is quicker."),
+    ] = None,
 ) -> None:
     """Apply the inventory to every node. Installs on bare Debian, repairs drift; running it again changes nothing.
 
@@ -41,7 +45,8 @@ def converge(
     if verbose and json:
         raise InputError("--json prints JSON alone: leave --verbose out")
     environment = load_environment(env)
-    converge_environment(environment, output, check=check, diff=diff, verbose=verbose, limit=tuple(limit or ()))
+    roles = [tag.strip() for given in tags or () for tag in given.split(",")]
+    converge_environment(environment, output, check=check, diff=diff, verbose=verbose, limit=limit or (), tags=roles)
 
 
 def converge_environment(
@@ -52,11 +57,14 @@ def converge_environment(
     diff: bool = False,
     verbose: bool = False,
     limit: Sequence[str] = (),
+    tags: Sequence[str] = (),
 ) -> None:
     """Converge an environment and tell its progress."""
     started = time.monotonic()
     progress = RoleProgress(output, check=check, diff=diff, tasks=not verbose)
-    result = api.converge(environment, check=check, diff=diff, verbose=verbose, limit=limit, listener=progress)
+    result = api.converge(
+        environment, check=check, diff=diff, verbose=verbose, limit=limit, tags=tags, listener=progress
+    )
     seconds = round(time.monotonic() - started, 1)
     output.event(
         "converged",

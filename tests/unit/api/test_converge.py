@@ -52,7 +52,8 @@ class World:
         for number, name in enumerate(NAMES, 1):
             self.identities[name] = json.dumps({**OURS, "id": number, **changed})
 
-    def playbook(self, *_arguments: object, limit: tuple[str, ...], **_options: object) -> PlaybookResult:
+    def playbook(self, *_arguments: object, limit: tuple[str, ...], **options: object) -> PlaybookResult:
+        self.options = options
         self.done.append("playbook")
         self.limits.append(limit)
         return PlaybookResult(changed=3)
@@ -123,6 +124,25 @@ def test_a_part_of_the_nodes_can_be_converged_once_all_are_set_up(world: World) 
     world.agents = 3
     converge(world.environment, limit=["shop-2"])
     assert world.done == ["secrets", "playbook"] and world.limits == [("shop-2",)]
+
+
+def test_a_role_can_be_converged_alone_once_all_is_set_up(world: World) -> None:
+    with pytest.raises(InputError, match="first converge needs every node and role"):
+        converge(world.environment, tags=["haproxy"])
+    world.agents = 3
+    converge(world.environment, tags=["haproxy", "nginx"])
+    assert world.options["tags"] == ("haproxy", "nginx", "grid")
+    assert world.purposes == [("converge", "converge --tags haproxy,nginx", True)]
+    converge(world.environment)
+    assert world.options["tags"] == ()
+
+
+@pytest.mark.parametrize("tag", ["HAProxy", "php-fpm", "", "always", "nginx --check", "nginx,haproxy"])
+def test_a_tag_that_would_run_nothing_is_refused(world: World, tag: str) -> None:
+    world.agents = 3
+    with pytest.raises(InputError, match=f"no tag '{tag}'; there are acme, agent, .* edge, .* grid, .* php_fpm, "):
+        converge(world.environment, tags=["nginx", tag])
+    assert world.done == []
 
 
 @pytest.mark.parametrize(("agents", "leased"), [(1, False), (2, True), (3, True)])

@@ -6,15 +6,17 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 
 ROOT = Path(__file__).resolve().parents[3]
 
 
-def test_each_role_s_part_of_a_converge_has_its_tag() -> None:
-    plays = yaml.safe_load((ROOT / "playbooks" / "site.yml").read_text(encoding="utf-8"))
-    (nodes,) = [play for play in plays if play["name"] == "Bring every node to what the inventory says"]
-    tasks: list[dict[str, Any]] = [*nodes["tasks"], *nodes["post_tasks"]]
+@pytest.mark.parametrize(("playbook", "hosts"), [("site.yml", "trivet_nodes"), ("web/configure.yml", "trivet_web")])
+def test_each_role_s_part_of_a_converge_has_its_tag(playbook: str, hosts: str) -> None:
+    plays = yaml.safe_load((ROOT / "playbooks" / playbook).read_text(encoding="utf-8"))
+    nodes = [play for play in plays if play.get("hosts") == hosts][-1]
+    tasks: list[dict[str, Any]] = [*nodes["tasks"], *nodes.get("post_tasks", ())]
     for task in tasks:
         role = task.get("ansible.builtin.import_role") or task["ansible.builtin.include_role"]
         name = role["name"].rpartition(".")[2]

@@ -77,6 +77,7 @@ def run_playbook(
     *,
     variables: Mapping[str, Any] | None = None,
     limit: Sequence[str] = (),
+    tags: Sequence[str] = (),
     check: bool = False,
     diff: bool = False,
     verbose: bool = False,
@@ -89,6 +90,7 @@ def run_playbook(
     Args:
         playbook: path below playbooks/, such as ``rotation/stop.yml``.
         limit: names of the nodes to run on; all when empty.
+        tags: of the tasks to run; all when empty.
         check: tell what would change, line by line; touch nothing.
         diff: tell line by line what changes.
         verbose: print what Ansible itself says, as it comes.
@@ -103,6 +105,7 @@ def run_playbook(
         str(environment.inventory),
         variables=variables or {},
         limit=limit,
+        tags=tags,
         check=check,
         diff=diff,
         verbose=verbose,
@@ -166,6 +169,7 @@ def _run(
     *,
     variables: Mapping[str, Any],
     limit: Sequence[str] = (),
+    tags: Sequence[str] = (),
     check: bool = False,
     diff: bool = False,
     verbose: bool = False,
@@ -190,6 +194,7 @@ def _run(
             playbook=str(collection_root() / "playbooks" / playbook),
             inventory=inventory,
             limit=",".join(limit) or None,
+            tags=",".join(tags) or None,
             extravars=dict(variables),
             cmdline=" ".join(["--check"] * check + ["--diff"] * (check or diff)) or None,
             envvars=ansible_environment(),

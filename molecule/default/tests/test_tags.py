@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A converge of one role."""
+
+from __future__ import annotations
+
+from testinfra.host import Host
+
+from tests.failures.commands import trivet
+from trivet.machines.lab import LabState
+
+FILES = {"haproxy": "/etc/haproxy/haproxy.cfg", "nginx": "/etc/nginx/nginx.conf"}
+
+
+def test_it_repairs_that_role_and_leaves_the_others(lab: LabState, nodes: list[Host]) -> None:
+    for path in FILES.values():
+        nodes[0].check_output(f"echo '# by hand' >>{path}")
+    for tag, left in (("haproxy", ["nginx"]), ("nginx", [])):
+        trivet("converge", lab.name, "--tags", tag)
+        assert [role for role, path in FILES.items() if nodes[0].file(path).contains("^# by hand")] == left
