@@ -16,12 +16,15 @@ from pathlib import Path
 import pytest
 
 from tests.failures.commands import on
-from tests.push.conftest import cloned
+from tests.push.clones import Clone
+from trivet.api.shop import shop_for
 from trivet.machines.ansible.settings import vault_password_file
 from trivet.machines.lab import LabState
 from trivet.paths import collection_root, labs_directory
 
 NAME = os.environ.get("TRIVET_INSTALLED_LAB", "installed")
+RELEASE = "bookworm"
+"""Of the nodes. The grid machine has Debian 13."""
 CHANGED = re.compile(r"^(\S+) +: ok=\d+ +changed=(\d+) ", re.MULTILINE)
 
 
@@ -57,20 +60,20 @@ def operator(tmp_path_factory: pytest.TempPathFactory) -> Operator:
 
 @pytest.fixture(scope="module")
 def lab(operator: Operator) -> LabState:
-    # Debian 12 on the nodes, and 13 on the grid machine.
-    operator.run("trivet", "lab", "up", NAME, "--like", "production", "--release", "bookworm", "--grid")
+    operator.run("trivet", "lab", "up", NAME, "--like", "production", "--release", RELEASE, "--grid")
     operator.run("trivet", "converge", NAME)
     return LabState.load(NAME)
 
 
 def goes_live(lab: LabState, folder: Path, words: str) -> None:
-    clone = cloned(lab, folder / "shop")
+    clone = Clone(lab, shop_for(RELEASE, folder / "shop"))
+    clone.git("init", "--quiet", "-b", "production")
     (clone.folder / "pub" / "installed.txt").write_text(words)
     clone.commit()
     code, told = clone.push()
     assert code == 0, told
-    for node in lab.nodes:
-        assert on(node.name, "trivet-agent release run current -- cat pub/installed.txt 2>&1 >/dev/null").strip() == words
+    read = "trivet-agent release run current -- cat pub/installed.txt 2>&1 >/dev/null"
+    assert {on(node.name, read).strip() for node in lab.nodes} == {words}
 
 
 def test_what_pip_installed_sets_all_up(operator: Operator, lab: LabState, tmp_path: Path) -> None:
