@@ -43,7 +43,7 @@ def converge(
         diff: have the events tell line by line what changes.
         verbose: print what Ansible itself says, as it comes.
         limit: names of nodes or edges: the others are left as they are. Only in an environment that is set up.
-        tags: names of roles, such as ``haproxy``: the others do not run, but for ``grid``. Only in an environment that is set up.
+        tags: names of roles, such as ``haproxy``: only these and ``grid`` run. Only in an environment that is set up.
 
     Raises:
         TrivetError: when the input is bad, a node is unreachable, another run has the lease, or a task fails.
