@@ -55,6 +55,11 @@ class Session:
         """Whether the journey's goal may be asked for."""
         return False
 
+    @property
+    def steps(self) -> int:
+        """How many steps of the journey are done, where it has several."""
+        return 0
+
     def begin_anew(self) -> None:
         """Leave everything behind, as a new customer."""
         self.cookies = {}

@@ -105,8 +105,8 @@ class VisitorPool:
     def assign(self, operation: str) -> tuple[Visitor, str]:
         """A customer for the operation, and the operation that they take up.
 
-        A journey's goal needs a customer who is ready for it. Where nobody is, a customer takes a step towards it, and
-        a later slot of step or goal makes up for it.
+        A journey's goal needs a customer who is ready for it. Where nobody is, the nearest takes a step towards it,
+        and a later slot of step or goal makes up for it.
         """
         journey = self._journey
         if journey is None or operation not in (journey.step, journey.goal):
@@ -118,6 +118,9 @@ class VisitorPool:
             if visitor is not None:
                 self._goals_due -= 1
                 return visitor, journey.goal
+            most = max((idle.session.steps for idle in self._idle), default=0)
+            if (visitor := self._take_first(lambda session: session.steps == most)) is not None:
+                return visitor, journey.step
         return self._take(), journey.step
 
     def give_back(self, visitor: Visitor) -> None:

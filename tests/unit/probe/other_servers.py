@@ -93,7 +93,7 @@ class MagentoServer(ShopServer):
             case "GET", []:
                 return json_answer(cart)
             case "POST", ["items"] if cart["is_active"]:
-                cart["items"] = [{"sku": body["cartItem"]["sku"], "qty": body["cartItem"]["qty"]}]
+                cart["items"].append({"sku": body["cartItem"]["sku"], "qty": body["cartItem"]["qty"]})
                 return json_answer({**body["cartItem"], "item_id": 1})
             case "POST", ["estimate-shipping-methods"] if cart["items"]:
                 assert body["address"]["region_id"] == 169

@@ -76,6 +76,20 @@ def test_an_order_is_five_calls_in_their_order() -> None:
     assert len({email for _number, email in shop.orders}) == len(shop.orders)
 
 
+def test_the_toolkit_fills_the_carts_that_it_abandons_and_orders_its_share() -> None:
+    report, shop = run_probe(weights=MAGENTO.mixes["toolkit"], rate=300.0, duration=4.0, clients=24)
+    assert report.ok, report.failures
+    calls = {name: figures.requests for name, figures in report.kinds.items()}
+    assert calls.get("cart-read", 0) < calls["cart-item"] / 10
+    assert sum(cart["is_active"] and len(cart["items"]) == 3 for cart in shop.carts.values()) > 25
+    assert 0.04 < calls["order"] / calls["home"] < 0.12
+
+
+def test_an_order_that_is_due_does_not_wait_for_every_guest_to_fill_a_cart() -> None:
+    report, _ = run_probe(weights={"order": 1.0}, rate=20.0, duration=2.0, clients=40)
+    assert report.orders is not None and report.orders.acknowledged >= 4
+
+
 def test_order_numbers_may_be_strings() -> None:
     def strings(shop: MagentoServer) -> None:
         shop.string_numbers = True

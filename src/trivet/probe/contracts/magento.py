@@ -37,6 +37,7 @@ JSON_ONLY = {"Accept": "application/json"}
 JSON_BOTH = {**JSON_ONLY, "Content-Type": "application/json"}
 MAXIMUM_PRODUCTS = 20
 MAXIMUM_CATEGORIES = 10
+ABANDONED_ITEMS = 3
 ORDERS_PER_PAGE = 100
 QUESTIONS_AT_ONCE = 4
 """When a node is asked for many carts."""
@@ -88,10 +89,17 @@ class GuestSession(Session):
     def __init__(self) -> None:
         super().__init__()
         self.cart: str | None = None
-        self.has_item = False
+        self.items = 0
         self.shipping: tuple[str, str] | None = None
         """Carrier and method."""
         self.payment: str | None = None
+        self.abandoned: GuestSession | None = None
+        """Another cart, which is filled and never ordered."""
+
+    @property
+    def steps(self) -> int:
+        """How many of the five calls are done."""
+        return sum(map(bool, (self.cart, self.items, self.shipping, self.payment)))
 
     @property
     def ready(self) -> bool:
@@ -101,7 +109,7 @@ class GuestSession(Session):
     def begin_anew(self) -> None:
         """Leave the cart and the cookies behind, as a new guest."""
         super().begin_anew()
-        self.cart, self.has_item, self.shipping, self.payment = None, False, None, None
+        self.cart, self.items, self.shipping, self.payment = None, 0, None, None
 
 
 class Shop:
@@ -149,6 +157,8 @@ class Shop:
                 return self._order(session, note_order)
             case "cart":
                 return self._cart_step(session)
+            case "abandoned-cart":
+                return self._abandoned_cart_step(session)
             case _:
                 product = self._random.choice(self._catalogue.products)
                 return _page("product", product.page, product.name)
@@ -198,13 +208,18 @@ class Shop:
         """The next of the four calls before the order; a guest who is ready looks at the cart once more."""
         if session.cart is None:
             return _make_cart(session)
-        if not session.has_item:
+        if not session.items:
             return self._add_item(session)
         if session.shipping is None:
             return self._ask_shipping(session)
         if session.payment is None:
             return self._set_shipping(session)
         return _read_cart(session)
+
+    def _abandoned_cart_step(self, session: GuestSession) -> Exchange:
+        if session.abandoned is None or session.abandoned.items == ABANDONED_ITEMS:
+            session.abandoned = GuestSession()
+        return self._add_item(session.abandoned) if session.abandoned.cart else _make_cart(session.abandoned)
 
     def _add_item(self, session: GuestSession) -> Exchange:
         product = self._random.choice(self._catalogue.products)
@@ -213,7 +228,7 @@ class Shop:
         def accept(response: Response) -> None:
             if (got := json_of(_cart_answer(response, session), dict).get("sku")) != product.sku:
                 raise RequestFailed(FailureKind.BAD_BODY, f"put {product.sku} into the cart, got {got}")
-            session.has_item = True
+            session.items += 1
 
         return _call(session, "cart-item", "items", item, accept)
 
@@ -470,7 +485,16 @@ async def _get(endpoint: Endpoint, target: str, headers: dict[str, str]) -> Resp
 
 
 TOOLKIT = MappingProxyType(
-    {"home": 100.0, "category": 70.0, "search": 30.0, "product": 300.0, "login": 6.0, "cart": 144.0, "order": 8.0}
+    {
+        "home": 100.0,
+        "category": 70.0,
+        "search": 30.0,
+        "product": 300.0,
+        "login": 6.0,
+        "abandoned-cart": 112.0,
+        "cart": 32.0,
+        "order": 8.0,
+    }
 )
 """The requests of 100 visits, by the shares of Magento's performance toolkit: 30 browse, 30 search, 28 leave a cart,
 8 order, 4 wish or compare; 6 of them log in. Here each sees the home page, a list and three products, and a cart is
@@ -494,6 +518,7 @@ MAGENTO = Contract(
             "login": 4.0,
             "cart": 30.0,
             "order": 7.0,
+            "abandoned-cart": 0.0,
         }
     ),
     find=find,
