@@ -55,6 +55,17 @@ def test_the_shop_answers_on_the_gateway_address(lab: LabState, path: str) -> No
         assert answer.status == 200
 
 
+def test_the_search_engine_runs_with_the_options_that_are_kept(nodes: list[Host]) -> None:
+    kept = {
+        question: nodes[0].file(f"/var/cache/opensearch/trivet-{question}").content_string.splitlines()[1:]
+        for question in ("version", "check", "keystore", "options")
+    }
+    assert [lines[0] for lines in kept.values()] == ["0", "0", "1", "0"]
+    heap = nodes[0].check_output("grep ^-Xmx /etc/opensearch/jvm.options.d/trivet.options")
+    running = nodes[0].check_output("xargs -0 </proc/$(systemctl show --value -p MainPID opensearch)/cmdline")
+    assert heap in kept["options"][1].split() and kept["options"][1] in running
+
+
 def test_secrets_are_for_root_alone(nodes: list[Host]) -> None:
     node_file = nodes[0].file("/etc/trivet/node.json")
     assert (node_file.user, node_file.mode) == ("root", 0o600)

@@ -8,7 +8,10 @@
   trivet.commerce.files:
     directories:
       - {path: "{{ __search_drop_in | dirname }}"}
+      - {path: "{{ __search_java }}"}
+      - {path: "{{ __search_java }}/bin"}
     files:
+      - {src: java.j2, dest: "{{ __search_java }}/bin/java", mode: "0755"}
       - {src: engine.yml.j2, dest: "{{ __search_folder }}/{{ search_engine }}.yml", group: "{{ search_engine }}", mode: "0640"}
       - {src: jvm.options.j2, dest: "{{ __search_folder }}/jvm.options.d/trivet.options", group: "{{ search_engine }}", mode: "0640"}
       - {src: trivet.conf.j2, dest: "{{ __search_drop_in }}"}

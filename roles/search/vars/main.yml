@@ -3,6 +3,8 @@
 __search_unit: "{{ search_engine }}.service"
 __search_folder: "/etc/{{ search_engine }}"
 __search_drop_in: "/etc/systemd/system/{{ __search_unit }}.d/trivet.conf"
+# JAVA_HOME of OpenSearch's start script: templates/java.j2.
+__search_java: /usr/local/lib/trivet-search
 __search_marker: /etc/trivet/pending-restart/search
 # The agent's mark of tasks/disable.yml: to be enabled again, by whom it says.
 __search_disabled: "/var/lib/trivet/disabled-units/{{ search_engine }}"
