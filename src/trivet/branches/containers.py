@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import math
 import re
 import subprocess
 import time
@@ -12,6 +13,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from typing import Any
 
 from trivet.branches.state import BranchEnvironment, bridge
 from trivet.containers import id_maps
@@ -34,6 +36,8 @@ PROCESSES = 1024
 IMAGE_MIB = 1536
 """Of a container's disk: what its image takes, with room for logs."""
 FREEZE_SECONDS = 10.0
+POLL_SECONDS = 0.1
+REPEAT = f'until "$@" >/dev/null 2>&1; do sleep {POLL_SECONDS}; done'
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,8 +122,12 @@ class Containers:
         """Incus' word for the state of each container, such as Running, by its name; empty when there are none."""
         if attempt([*self._client, "project", "show", self._project]).returncode != 0:
             return {}
-        rows = json.loads(run([*self._client, "list", "--project", self._project, "--format", "json"]))
-        return {str(row["name"]): str(row["status"]) for row in rows}
+        return {str(row["name"]): str(row["status"]) for row in self._listed()}
+
+    def _listed(self) -> list[dict[str, Any]]:
+        """Configuration and status of each container. Further columns would have Incus look into each."""
+        rows: list[dict[str, Any]] = json.loads(run(self._incus("list", "--format", "json", "--columns", "ns")))
+        return rows
 
     def copy_template(self, template: str, name: str, number: int, limits: Limits, init: str) -> None:
         """Make a container from a template, stopped, at the address of its number."""
@@ -132,7 +140,6 @@ class Containers:
 
         On the parent's machine that takes no time; to another one all data go.
         """
-        self._remove_left_over(name)
         network = {"network": self._environment.bridge, "ipv4.address": self._environment.address(number)}
         config = {"raw.lxc": self._lxc(number, init)}
         self._copied(f"{name}/{BASE}", name, parent.incus_project, parent.member, config, network)
@@ -154,10 +161,6 @@ class Containers:
         projects = ["--project", project, "--target-project", self._project]
         id_maps.make(["incus", "copy", *names, *projects, *options, *mode(member, target)], target)
 
-    def _remove_left_over(self, name: str) -> None:
-        if name in self.states():
-            run(self._incus("delete", "--force", name))
-
     def _lxc(self, number: int, init: str) -> str:
         lines = [
             f"lxc.net.0.ipv4.address = {self._environment.address(number)}/24",
@@ -176,8 +179,7 @@ class Containers:
 
     def limit_disks(self, wanted: Mapping[str, int]) -> None:
         """Have each container write no more than it may, in MiB beside what its image has. Harmless when it is so."""
-        rows = json.loads(run([*self._client, "list", "--project", self._project, "--format", "json"]))
-        sizes = {str(row["name"]): row["devices"].get("root", {}).get("size") for row in rows}
+        sizes = {str(row["name"]): row["devices"].get("root", {}).get("size") for row in self._listed()}
         for name, mebibytes in wanted.items():
             if sizes.get(name) != (size := f"{IMAGE_MIB + mebibytes}MiB"):
                 run(self._incus("config", "device", "set", name, "root", f"size={size}"))
@@ -195,8 +197,12 @@ class Containers:
     def start(self) -> list[str]:
         """Start those that do not run; their names."""
         asleep = [name for name, state in self.states().items() if state != "Running"]
-        self.each(asleep, lambda name: run(self._incus("start", name), timeout=120))
+        self.each(asleep, self.start_one)
         return asleep
+
+    def start_one(self, name: str) -> None:
+        """Start one that is stopped."""
+        run(self._incus("start", name), timeout=120)
 
     def stop(self) -> None:
         """Stop those that run, and give each its time to end."""
@@ -316,6 +322,20 @@ class Containers:
     def tried(self, name: str, command: Sequence[str], *, seconds: float = 30.0) -> bool:
         """Whether a command of a container's root succeeds."""
         return attempt(self._exec(name, command), timeout=seconds).returncode == 0
+
+    def until(self, name: str, command: Sequence[str], seconds: float) -> bool:
+        """Repeat a command of a container's root; whether it succeeds within so many seconds.
+
+        The container repeats it: each ``incus exec`` takes more processor time than a pause lasts.
+        """
+        end = time.monotonic() + seconds
+        while (left := end - time.monotonic()) > 0:
+            repeated = ["timeout", str(math.ceil(left)), "sh", "-c", REPEAT, "sh", *command]
+            if self.tried(name, repeated, seconds=left + 30):
+                return True
+            # It does not run yet, or not any more.
+            time.sleep(POLL_SECONDS)
+        return False
 
     def follow(
         self, name: str, command: Sequence[str], tell: Callable[[str], None], *, stdin: str = ""

@@ -39,6 +39,8 @@ Progress = Callable[[str], None]
 SERVE = "/usr/local/sbin/serve"
 """What a container of a service runs, as its process 1 but one."""
 REDIS_SETTINGS = "/etc/redis/environment.conf"
+SEARCH_JAVA = "/usr/local/lib/trivet-search"
+"""Has ``bin/java`` of the role ``search``. A copy inherits the answers that it keeps."""
 TOOLS = ("iproute2", "netbase", "procps", "tini")
 USER = "app"
 
@@ -128,7 +130,8 @@ SEARCH = ServiceImage(
     packages=lambda release: (f"openjdk-{release.java}-jre-headless", "adduser"),
     script=lambda release: (
         f"""#!/bin/sh
-export JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1
+export JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1 JAVA_HOME={SEARCH_JAVA} OPENSEARCH_TMPDIR=/var/cache/{ENGINE.default}
+install -d -o {ENGINE.default} -g {ENGINE.default} $OPENSEARCH_TMPDIR
 exec setpriv --reuid {ENGINE.default} --regid {ENGINE.default} --init-groups \\
   /usr/share/{ENGINE.default}/bin/{ENGINE.default}
 """
@@ -194,7 +197,9 @@ def _with_package(image: ServiceImage, release: Release, progress: Progress) -> 
     java = (
         "-Xms256m\\n-Xmx256m\\n-XX:MaxDirectMemorySize=96m\\n8-13:-XX:-UseConcMarkSweepGC\\n-XX:-UseG1GC\\n"
         "-XX:+UseParallelGC\\n-XX:ParallelGCThreads=1\\n-XX:TieredStopAtLevel=1\\n-XX:ReservedCodeCacheSize=64m\\n"
+        "-XX:MetaspaceSize=192m\\n"
     )
+    stand_in = (collection_root() / "roles" / "search" / "templates" / "java.j2").read_text(encoding="utf-8")
     commands = (
         f"cp {file} $1/tmp/engine.deb",
         "chroot $1 dpkg -i /tmp/engine.deb",
@@ -202,6 +207,9 @@ def _with_package(image: ServiceImage, release: Release, progress: Progress) -> 
         f"printf '%b' '{settings}' >$1{etc}/{image.package}.yml",
         f"mkdir -p $1{etc}/jvm.options.d",
         f"printf '%b' '{java}' >$1{etc}/jvm.options.d/environment.options",
+        f"install -d -m 755 $1{SEARCH_JAVA} $1{SEARCH_JAVA}/bin",
+        f"printf '%s' {_quoted(stand_in)} >$1{SEARCH_JAVA}/bin/java",
+        f"chmod 755 $1{SEARCH_JAVA}/bin/java",
     )
     return replace(plain, commands=(*commands, *plain.commands))
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import json
 import re
-import time
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
 from dataclasses import replace
@@ -45,7 +44,6 @@ HOOK_SECONDS = 3600.0
 READY_SECONDS = 120.0
 DISK_MIB = 1024
 """Of a container whose files name no ``disk``."""
-POLL_SECONDS = 0.1
 UNITS = ("trivet-shared.service", "trivet-release.service", "nginx.service")
 """Of the application's container: the second has it serve the release that it served last."""
 SERVICES_FILE = "/etc/trivet/services"
@@ -167,15 +165,17 @@ def services_file(branch: BranchEnvironment) -> str:
 
 
 def name_names(containers: Containers, branch: BranchEnvironment, *, outbound: bool) -> None:
-    """Have every container know the names of the others, and whom to ask for those of the world if it may go there."""
+    """Have every container know the names of the others."""
+    containers.each((APPLICATION, *branch.services), lambda name: write_names(containers, branch, name, outbound))
 
-    def write(name: str) -> None:
-        containers.write(name, "/etc/hosts", hosts_file(branch))
-        # Without a server the library asks this very container, where nobody listens: the answer is no, at once.
-        containers.write(name, "/etc/resolv.conf", f"nameserver {branch.gateway}\n" if outbound else "")
 
-    containers.each((APPLICATION, *branch.services), write)
-    containers.write(APPLICATION, SERVICES_FILE, services_file(branch))
+def write_names(containers: Containers, branch: BranchEnvironment, name: str, outbound: bool) -> None:
+    """Have a container know the names of the others, and whom to ask for those of the world if it may go there."""
+    containers.write(name, "/etc/hosts", hosts_file(branch))
+    # Without a server the library asks this very container, where nobody listens: the answer is no, at once.
+    containers.write(name, "/etc/resolv.conf", f"nameserver {branch.gateway}\n" if outbound else "")
+    if name == APPLICATION:
+        containers.write(name, SERVICES_FILE, services_file(branch))
 
 
 def redis_settings(branch: BranchEnvironment, *, lasting: bool) -> str:
@@ -203,13 +203,8 @@ def wait_for_services(containers: Containers, branch: BranchEnvironment) -> None
         ChangeHalted: one does not within two minutes.
     """
     for name, kind in branch.services.items():
-        end = time.monotonic() + READY_SECONDS
-        while not containers.tried(name, KINDS[kind].ready(branch.debian_release)):
-            if time.monotonic() > end:
-                raise ChangeHalted(
-                    f"{branch.branch}: {name} does not answer", f"trivet environment info {branch.branch}"
-                )
-            time.sleep(POLL_SECONDS)
+        if not containers.until(name, KINDS[kind].ready(branch.debian_release), READY_SECONDS):
+            raise ChangeHalted(f"{branch.branch}: {name} does not answer", f"trivet environment info {branch.branch}")
 
 
 def wait_for_system(containers: Containers, branch: BranchEnvironment) -> None:
@@ -219,11 +214,8 @@ def wait_for_system(containers: Containers, branch: BranchEnvironment) -> None:
         ChangeHalted: it does not within two minutes.
     """
     up = "; ".join(f"systemctl is-active --quiet {unit}" for unit in UNITS)
-    end = time.monotonic() + READY_SECONDS
-    while not containers.tried(APPLICATION, ["sh", "-ec", up]):
-        if time.monotonic() > end:
-            raise ChangeHalted(f"{branch.branch}: the container of the application does not come up")
-        time.sleep(POLL_SECONDS)
+    if not containers.until(APPLICATION, ["sh", "-ec", up], READY_SECONDS):
+        raise ChangeHalted(f"{branch.branch}: the container of the application does not come up")
 
 
 def _answer(said: str) -> dict[str, Any]:
@@ -279,15 +271,15 @@ class Live:
         containers, described = self._containers, json.dumps(made.instance.to_dict())
         self._say("Preparing deployment")
         update_agent(containers, self._say)
+        code = self._code.unpacked(release, made.instance, self._branch.member)
+        containers.show_folder(APPLICATION, f"{CODE}{release.name}", str(code), str(RELEASES.default / release.name))
+        self._asked("mounts", stdin=described)
         wait_for_services(containers, self._branch)
         database = next((name for name, kind in self._branch.services.items() if KINDS[kind] is DATABASE), None)
         if made.accounts and database is not None:
             containers.ask(database, ["mariadb", "--batch", "--delimiter=//"], stdin=accounts_script(made.accounts))
         for name, cores in made.cores.items():
             solr.configure(containers, name, cores)
-        code = self._code.unpacked(release, made.instance, self._branch.member)
-        containers.show_folder(APPLICATION, f"{CODE}{release.name}", str(code), str(RELEASES.default / release.name))
-        self._asked("mounts", stdin=described)
         self._need_pages(self._asked("prepare", stdin=described), health_page=None)
 
     def _hook(self, instance: Instance, hook: str) -> None:

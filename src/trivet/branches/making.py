@@ -25,6 +25,7 @@ from trivet.branches.live import (
     redis_settings,
     releases_seen,
     wait_for_system,
+    write_names,
 )
 from trivet.branches.members import Members
 from trivet.branches.settings import Settings
@@ -160,26 +161,40 @@ class Making:
         """Make and start copies of the containers of another environment."""
         source, target = Containers(origin), Containers(made)
         self._members.ready(made)
-        target.ensure_project(outbound=self._settings.outbound)
         made.services, made.release, made.application = dict(origin.services), origin.release, origin.application
         made.debian = origin.debian
         self._registry.save(made)
         say(f"Copying the data of {origin.branch}")
         if made.member != origin.member:
             self._code.bring(releases_seen(source), made.member)
-        seconds = source.snapshot()
-        try:
-            say(f"  {origin.branch} stood still for {seconds:.1f} s")
-            numbers = {name: number for number, name in enumerate((APPLICATION, *made.services), APPLICATION_NUMBER)}
-            target.each(
-                numbers,
-                lambda name: target.copy_of(origin, name, numbers[name], "" if name == APPLICATION else images.SERVE),
-            )
-        finally:
-            source.drop_snapshot()
-        name_names(target, made, outbound=self._settings.outbound)
-        target.start()
+        numbers = {name: number for number, name in enumerate((APPLICATION, *made.services), APPLICATION_NUMBER)}
+        with ThreadPoolExecutor(max_workers=1) as beside:
+            room = beside.submit(self._make_room, target)
+            seconds = source.snapshot()
+            try:
+                say(f"  {origin.branch} stood still for {seconds:.1f} s")
+                room.result()
+                target.each(
+                    numbers,
+                    lambda name: target.copy_of(
+                        origin, name, numbers[name], "" if name == APPLICATION else images.SERVE
+                    ),
+                )
+            finally:
+                dropped = beside.submit(source.drop_snapshot)
+            target.each(numbers, partial(self._start_copy, made))
+            dropped.result()
         wait_for_system(target, made)
+
+    def _make_room(self, target: Containers) -> None:
+        """Have project and network, without containers that a killed command left."""
+        target.ensure_project(outbound=self._settings.outbound)
+        target.remove_containers()
+
+    def _start_copy(self, made: BranchEnvironment, name: str) -> None:
+        containers = Containers(made)
+        write_names(containers, made, name, self._settings.outbound)
+        containers.start_one(name)
 
     def redeploy(self, made: BranchEnvironment, say: Say) -> None:
         """Bring the release that an environment has live again."""
