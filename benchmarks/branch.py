@@ -5,14 +5,15 @@
     .venv/bin/python benchmarks/branch.py
 
 On this machine, as root. The parent is the demo shop with all its services, a database of 400 MiB and 5,000 files
-beside it. Then as many are made as may be active, all are put to sleep, and one is woken. Everything is removed at the
-end. Prints JSON.
+beside it. Then as many are made as may be active, all are put to sleep, and one is woken. At last the parent gets
+twenty times the data, and one more branch: that needs 12 GiB of disk. Everything is removed at the end. Prints JSON.
 """
 
 from __future__ import annotations
 
 import http.client
 import json
+import shutil
 import tempfile
 import threading
 import time
@@ -21,6 +22,7 @@ from pathlib import Path
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.images import SERVE
 from trivet.branches.life import Integration
+from trivet.branches.live import wait_for_services
 from trivet.branches.settings import MOST_ACTIVE, Settings
 from trivet.changes.deploy.source import Source
 from trivet.containers.shell import run
@@ -33,8 +35,9 @@ ROWS = 1_000_000
 """Of some 400 bytes."""
 FILES = 5_000
 PATIENCE_SECONDS = 120.0
+LARGE = 20
 FILL = (
-    f"CREATE TABLE ballast (id INT PRIMARY KEY, text CHAR(255) NOT NULL, more CHAR(96) NOT NULL) AS SELECT seq AS id,"
+    "(id INT PRIMARY KEY, text CHAR(255) NOT NULL, more CHAR(96) NOT NULL) AS SELECT seq AS id,"
     f" REPEAT(MD5(seq), 7) AS text, REPEAT(MD5(-seq), 3) AS more FROM seq_1_to_{ROWS}"
 )
 
@@ -49,6 +52,7 @@ class Grid:
 
     def __init__(self, folder: Path) -> None:
         self.integration = Integration(folder, Settings(domain="bench.test", outbound=False))
+        self._shop = folder / "shop"
 
     def answers(self, branch: str) -> bool:
         """Whether an environment answers its first page."""
@@ -73,13 +77,18 @@ class Grid:
 
     def main(self) -> None:
         """Make the parent, with its data."""
-        made = self.integration.push(PROJECT, MAIN, Source(shop_directory()), lambda line: None)
-        containers = Containers(made)
-        containers.ask(DATABASE, ["mariadb", "store", "--execute", FILL], seconds=600)
-        script = (
-            f"mkdir -p /srv/shared/store/pub/media/ballast && cd /srv/shared/store/pub/media/ballast"
-            f" && for n in $(seq {FILES}); do head -c 8192 /dev/urandom >$n.bin; done"
-        )
+        shutil.copytree(shop_directory(), self._shop, dirs_exist_ok=True)
+        for file in (self._shop / ".magento.app.yaml", self._shop / ".magento" / "services.yaml"):
+            file.write_text(file.read_text(encoding="utf-8").replace("disk: 2048", "disk: 16384"), encoding="utf-8")
+        self.integration.push(PROJECT, MAIN, Source(self._shop), lambda line: None)
+        self.fill(0)
+
+    def fill(self, number: int) -> None:
+        """Give the parent one more table and one more folder."""
+        containers = Containers(self.integration.registry.get(PROJECT, MAIN))
+        containers.ask(DATABASE, ["mariadb", "store", "--execute", f"CREATE TABLE ballast{number} {FILL}"], seconds=600)
+        folder = f"/srv/shared/store/pub/media/ballast{number}"
+        script = f"mkdir -p {folder}; head -c {FILES * 8192} /dev/urandom | split -a 3 -b 8192 - {folder}/"
         containers.ask(APPLICATION, ["bash", "-ec", script], seconds=600)
 
     def branch(self, name: str) -> tuple[float, float]:
@@ -141,7 +150,7 @@ def main() -> None:
             first, live = grid.branch("one")
             for number in range(2, MOST_ACTIVE):
                 say(f"branch {number}")
-                grid.branch(f"more-{number}")
+                last_first, last_live = grid.branch(f"more-{number}")
             time.sleep(30)
             assert all(grid.answers(item.branch) for item in grid.integration.registry.list(PROJECT))
             active = grid.memory_mib()
@@ -152,12 +161,24 @@ def main() -> None:
             began = time.monotonic()
             grid.integration.sleeping.wake(PROJECT, "one")
             wake = grid.first_page("one", began)
+            say(f"{LARGE} times the data")
+            grid.integration.delete(PROJECT, "one")
+            grid.integration.sleeping.wake(PROJECT, MAIN)
+            wait_for_services(Containers(parent := grid.integration.registry.get(PROJECT, MAIN)), parent)
+            for number in range(1, LARGE):
+                grid.fill(number)
+            time.sleep(30)
+            large_first, large_live = grid.branch("large")
         finally:
             grid.remove()
     figures = {
         "first_page_seconds": round(first, 2),
         "bare_seconds": round(bare, 2),
         "live_seconds": round(live, 2),
+        "eighth_first_page_seconds": round(last_first, 2),
+        "eighth_live_seconds": round(last_live, 2),
+        "large_first_page_seconds": round(large_first, 2),
+        "large_live_seconds": round(large_live, 2),
         "wake_seconds": round(wake, 2),
         "eight_active_mib": round(active),
         "asleep_mib": round(asleep),

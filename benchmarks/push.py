@@ -5,7 +5,7 @@
     .venv/bin/python benchmarks/push.py [LAB]
 
 LAB is a converged lab with a grid machine (`trivet lab up LAB --grid`), by default ``bench-push``, which is made when
-missing and left standing. Pushes the demo shop. Prints JSON.
+missing and left standing. Pushes the demo shop, at last beside the probe. Prints JSON.
 """
 
 from __future__ import annotations
@@ -23,13 +23,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from trivet.api import converge
+from trivet.api import converge, measured
 from trivet.machines.ansible import ensure_secrets, load_environment
 from trivet.machines.lab import Lab, LabState
 from trivet.paths import collection_root
 from trivet.results import ResultKind, leave, machine
 
 RUNS = 5
+RATE = 20
 MARK = "pub/assets/push.txt"
 STREAK = 5
 """So many answers of an address one after the other have to be new: its proxy may ask any node."""
@@ -128,7 +129,8 @@ def ready(name: str) -> Iterator[tuple[LabState, str, Shop]]:
 def main() -> None:
     """Measure and print."""
     changed, whole, unchanged = [], [], []
-    with ready(sys.argv[1] if len(sys.argv) > 1 else "bench-push") as (lab, domain, shop):
+    name = sys.argv[1] if len(sys.argv) > 1 else "bench-push"
+    with ready(name) as (lab, domain, shop):
         for number in range(RUNS):
             text = f"{number} at {time.time()}"
             shop.change(text)
@@ -142,6 +144,9 @@ def main() -> None:
             began = time.monotonic()
             must_end(shop.push())
             unchanged.append(time.monotonic() - began)
+        shop.change("beside customers")
+        report, _ = measured(load_environment(name), RATE, lambda _heard: must_end(shop.push()))
+    before, during = (report.phases[phase].latency_ms.p99 for phase in ("before", "during"))
     figures = {
         "runs": RUNS,
         "one_file_live_seconds": round(statistics.median(changed), 1),
@@ -149,6 +154,10 @@ def main() -> None:
         "one_file_push_seconds": round(statistics.median(whole), 1),
         "unchanged_push_seconds": round(statistics.median(unchanged), 1),
         "unchanged_push_worst_seconds": round(max(unchanged), 1),
+        "p99_ratio": round(during / before, 2),
+        "p99_before_ms": before,
+        "requests": report.total.requests,
+        "failed": report.total.failures,
         "load_average": os.getloadavg(),
     }
     leave(ResultKind.PUSH, figures)
