@@ -9,6 +9,7 @@ import os
 import tarfile
 import tempfile
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from io import BytesIO
@@ -144,8 +145,10 @@ def _remove_old(known: Mapping[str, dict[str, Any]]) -> None:
         if is_old(image["uploaded_at"]):
             attempt(["incus", "image", "delete", alias])
     for file in (CACHE_DIRECTORY / "images").glob(f"{PREFIX}*.tar"):
-        if _is_old_file(file):
-            file.unlink(missing_ok=True)
+        # Whoever builds another image renames and removes files here too.
+        with suppress(FileNotFoundError):
+            if _is_old_file(file):
+                file.unlink()
 
 
 def _is_old_file(file: Path) -> bool:

@@ -90,10 +90,13 @@ def container(
     """
     with locked(MACHINE_LOCK, lambda: progress("waiting for another program that prepares this machine")):
         machine.prepare(progress, packages)
-        alias = ensure_image(progress, recipe)
         _remove_left_over(kind)
         if with_network:
             way_out.ensure_network()
+    # An image takes a minute: only those who need this one wait for it.
+    image_lock = MACHINE_LOCK.with_name(f"{recipe.alias}.lock")
+    with locked(image_lock, lambda: progress(f"waiting for another program that builds the image {recipe.name}")):
+        alias = ensure_image(progress, recipe)
     with ended_by_signals(), _place(kind, progress) as place:
         name = kind.instance(place)
         try:

@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Who waits for an image that is being built."""
+
+import threading
+
+import pytest
+
+from trivet.containers import throwaway
+from trivet.containers.image import Recipe
+from trivet.errors import GridError
+
+KIND = throwaway.Kind("trivet-test", "user.test", 100, "tests")
+
+
+@pytest.mark.parametrize(("image", "waits"), [("proof", True), ("builder", False)])
+def test_only_who_needs_the_same_image_waits_for_it(tmp_path, monkeypatch, image, waits):
+    building, done, said = threading.Event(), threading.Event(), []
+
+    def build(progress, recipe):
+        if not building.is_set():
+            building.set()
+            done.wait(30)
+        raise GridError("far enough")
+
+    def make(name, progress):
+        options = {"label": "", "folders": {}, "with_network": False, "memory_mib": 1, "progress": progress}
+        with pytest.raises(GridError, match="far enough"), throwaway.container(KIND, Recipe(name, (), ()), **options):
+            pass
+
+    monkeypatch.setattr(throwaway, "MACHINE_LOCK", tmp_path / "machine.lock")
+    monkeypatch.setattr(throwaway.machine, "prepare", lambda *_: None)
+    monkeypatch.setattr(throwaway, "_remove_left_over", lambda kind: None)
+    monkeypatch.setattr(throwaway, "ensure_image", build)
+    first = threading.Thread(target=make, args=("proof", print))
+    first.start()
+    assert building.wait(30)
+    make(image, lambda line: (said.append(line), done.set()))
+    done.set()
+    first.join()
+    assert said == ["waiting for another program that builds the image proof"] * waits
