@@ -6,16 +6,16 @@
 
 - name: Write the configuration of the search engine
   trivet.commerce.files:
-    directories:
-      - {path: "{{ __search_drop_in | dirname }}"}
-      - {path: "{{ __search_java }}"}
-      - {path: "{{ __search_java }}/bin"}
-    files:
-      - {src: java.j2, dest: "{{ __search_java }}/bin/java", mode: "0755"}
+    directories: "{{ [{'path': __search_drop_in | dirname}] + (__search_java_folders if search_engine == 'opensearch' else []) }}"
+    files: "{{ (__search_java_files if search_engine == 'opensearch' else []) + __search_own_files }}"
+    pending: [{restart: search}]
+  vars:
+    __search_java_folders: [{path: "{{ __search_java }}"}, {path: "{{ __search_java }}/bin"}]
+    __search_java_files: [{src: java.j2, dest: "{{ __search_java }}/bin/java", mode: "0755"}]
+    __search_own_files:
       - {src: engine.yml.j2, dest: "{{ __search_folder }}/{{ search_engine }}.yml", group: "{{ search_engine }}", mode: "0640"}
       - {src: jvm.options.j2, dest: "{{ __search_folder }}/jvm.options.d/trivet.options", group: "{{ search_engine }}", mode: "0640"}
       - {src: trivet.conf.j2, dest: "{{ __search_drop_in }}"}
-    pending: [{restart: search}]
   register: __search_files
 
 - name: Mark the search engine whose version is an older one as waiting for a restart
