@@ -356,3 +356,14 @@ def test_a_build_has_the_variables_of_builds_and_the_application_has_not(note: N
         line.partition("=")[0] for line in note.ask("main", "trivet-agent application shell -- printenv").splitlines()
     ]
     assert "MAGENTO_CLOUD_BRANCH" in names and "COLOUR" not in names
+
+
+def test_a_wait_in_a_container_ends_with_the_success_or_the_time(main: BranchEnvironment) -> None:
+    containers = Containers(main)
+    third = 'echo >>"$1"; test "$(wc -l <"$1")" -ge 3'
+    assert containers.until("app", ["sh", "-c", third, "sh", "/run/a name; with $blanks"], 30)
+    assert containers.ask("app", ["cat", "/run/a name; with $blanks"]) == "\n" * 3
+    for name, command in (("app", ["false"]), ("app", ["sleep", "60"]), ("missing", ["true"])):
+        began = time.monotonic()
+        assert not containers.until(name, command, 1)
+        assert 1 <= time.monotonic() - began < 15
