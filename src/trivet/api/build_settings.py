@@ -6,6 +6,7 @@ from __future__ import annotations
 from trivet.machines.ansible import has_inventory, load_environment
 from trivet.machines.ansible.variables import PLAIN, SENSITIVE, given
 from trivet.model import Environment
+from trivet.model.package_sources import php_source
 from trivet.push.settings import FILE, read_settings
 from trivet.release.build import BuildSettings
 from trivet.release.project.variables import for_builds
@@ -24,6 +25,8 @@ def build_settings(environment: Environment, project: str = "") -> BuildSettings
         project=project or environment.name,
         variables=for_builds(given(environment, PLAIN)),
         secrets=for_builds(given(environment, SENSITIVE)),
+        php_source=php_source(environment.variables, environment.inventory),
+        nodejs_mirror=str(environment.variables.get("nodejs_mirror") or ""),
     )
 
 

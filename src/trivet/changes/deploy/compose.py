@@ -14,16 +14,15 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from trivet.changes.deploy.compatibility import check_runtime
 from trivet.changes.deploy.database import Account, password, user_name
 from trivet.changes.deploy.plan import Data
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.node.contracts import application as contract
-from trivet.node.contracts import rabbitmq, solr
+from trivet.node.contracts import rabbitmq
 from trivet.node.contracts.cache import ENABLED as CACHE_ENABLED
-from trivet.node.contracts.debian import release_where
 from trivet.node.contracts.files import MOUNT
-from trivet.node.contracts.web import PHP_VERSION
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.schedule import Cron
 from trivet.release.build import Release
@@ -36,7 +35,6 @@ from trivet.release.runtime.access import Login, Reach, database_name, rights_of
 from trivet.release.runtime.generated import runs_magento, with_own_folders
 from trivet.release.runtime.mail import smtp_host
 from trivet.release.runtime.places import Places
-from trivet.release.runtime.versions import check_versions
 
 MASTER_FILE, POOL_FILE = "/etc/trivet/php-fpm/master.conf", "/etc/trivet/php-fpm/pool.conf"
 """Written by the role ``php_fpm``: what a master and its pool get of their node."""
@@ -127,50 +125,6 @@ def _named(given: _Given, application: Application, release: Release, beside: tu
     return _instance(given, application, release, f"{release.name}-{made}", beside)
 
 
-def check_runtime(
-    environment: Environment, project: Project, application: Application, *, proxied: bool = True
-) -> None:
-    """Refuse an application that the nodes cannot run.
-
-    Args:
-        proxied: whether it is the one whose health page every HAProxy asks for.
-
-    Raises:
-        InputError: naming file and key.
-    """
-    if application.runtime != "php":
-        raise InputError(
-            f"{application.file}: type is {application.runtime}:{application.version}; "
-            f"applications of Staging and Production run on PHP"
-        )
-    if (here := environment.terms[PHP_VERSION]) != application.version:
-        other = release_where(lambda release: release.php == application.version)
-        raise InputError(
-            f"{application.file}: type is php:{application.version}, and {environment.name} has php:{here}"
-            + (f"; PHP {application.version} is that of Debian {other.version}" if other else ""),
-            f"set php_fpm_version in the inventory, or write `type: php:{here}`",
-        )
-    related = {item.service for item in application.relationships}
-    check_versions((one for one in project.services if one.id in related), environment.terms, environment.name)
-    if not environment.terms[rabbitmq.ENABLED] and (queue := _relates_to(project, application, "rabbitmq")):
-        raise InputError(
-            f"{application.file}: the relationship {queue} is a RabbitMQ, and {environment.name} has none",
-            f"set rabbitmq_enabled: true in the inventory, and run trivet converge {environment.label}",
-        )
-    if not environment.terms[solr.ENABLED] and (search := _relates_to(project, application, "solr")):
-        raise InputError(
-            f"{application.file}: the relationship {search} is a Solr, and {environment.name} has none",
-            f"set solr_enabled: true in the inventory, and run trivet converge {environment.label}",
-        )
-    asked = environment.application.health_page if environment.application and proxied else None
-    if asked is not None and asked != (own := project.own(application.name).health_page):
-        raise InputError(
-            f".trivet.yaml: health_page of {application.name} is {own}, and every HAProxy of {environment.name} asks "
-            f"for {asked}",
-            f"set trivet_application.health_page to {own} and run trivet converge {environment.label}",
-        )
-
-
 def _check_cores(environment: Environment, project: Project) -> None:
     """Nodes have one Solr for all such services; a branch environment has one for each."""
     seen: dict[str, str] = {}
@@ -181,12 +135,6 @@ def _check_cores(environment: Environment, project: Project) -> None:
                     f"{core.key}: {first} has a core {name} too, and {environment.name} has one Solr for both",
                     "give each core a name of its own under `cores`",
                 )
-
-
-def _relates_to(project: Project, application: Application, kind: str) -> str | None:
-    """The first relationship to a kind of service."""
-    kinds = {service.id: service.type for service in project.services}
-    return next((item.name for item in application.relationships if kinds.get(item.service) == kind), None)
 
 
 def _instance(

@@ -8,7 +8,8 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
-from trivet.changes.deploy.compose import Composed, check_runtime, compose
+from trivet.changes.deploy.compatibility import check_runtime
+from trivet.changes.deploy.compose import Composed, compose
 from trivet.changes.deploy.plan import (
     ROLLBACK,
     DeployPlan,

@@ -5,8 +5,20 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.node.contracts.contract import Backend, Contract, Listen, Peer, Place, Port, Unit
+from trivet.node.contracts.contract import Backend, Contract, Listen, NameBy, Peer, Place, Port, Unit
+from trivet.node.contracts.debian import DEFAULT, by_release
+from trivet.node.contracts.host import DEBIAN_RELEASE
 
+SERIES = NameBy(
+    name="database_series",
+    default=DEFAULT.mariadb,
+    what="MariaDB series; one that Debian lacks needs `database_source`",
+    setting=True,
+    pattern=r"\d+\.\d+",
+    takes='a series such as "10.11"',
+    other=DEBIAN_RELEASE,
+    defaults=by_release(lambda release: release.mariadb),
+)
 PORT = Port(
     name="database_port",
     default=3307,
@@ -84,6 +96,7 @@ CONTRACT = Contract(
     units=(Unit(name="mariadb"),),
     ports=(PORT, REPLICATION_PORT, IST_PORT, SST_PORT),
     places=(DATA_DIRECTORY, SOCKET, POSITION_FILE, CLIENTS_FILE, NEW_CLUSTER_FILE, OTHER_NEW_CLUSTER_FILE),
+    names=(SERIES,),
     backends=(WRITER, READER),
     drainable=True,
 )

@@ -10,31 +10,9 @@ from pathlib import Path
 
 from trivet.containers.machine import CACHE_DIRECTORY
 from trivet.errors import InputError
-from trivet.node.contracts import debian
+from trivet.model.package_sources import PackageSource as PackageSource
 
 MIB = 2**20
-
-
-@dataclass(frozen=True)
-class PackageSource:
-    """A source of Debian packages that has another PHP than Debian's own.
-
-    Attributes:
-        address: Of the repository.
-        key: File with its public key, on this machine.
-        suite: Name of the Debian release that its packages are for; a build that uses it has that one.
-        component: Of the repository.
-    """
-
-    address: str
-    key: Path
-    suite: str = debian.DEFAULT.name
-    component: str = "main"
-
-    @property
-    def line(self) -> str:
-        """As apt's sources say it."""
-        return f"deb [signed-by={self.key.resolve()}] {self.address} {self.suite} {self.component}"
 
 
 @dataclass(frozen=True)
@@ -51,6 +29,8 @@ class BuildSettings:
         secrets: The same, for values that no log and no file of a release may have.
         network: Whether commands of the build reach the network, for composer and npm.
         php_source: Where PHP comes from when the application wants another one than Debian's.
+        unlisted_database: A MariaDB series that the build adds to Magento's list of supported databases.
+        nodejs_mirror: URL of the Node.js archives; empty for the official one.
         rebuild: Build again although a release of this tree is there.
         cache: Folder with the caches of packages, which survive builds. Root's alone.
         memory_mib: What the builder may use.
@@ -73,6 +53,8 @@ class BuildSettings:
     hook_seconds: float = 3600.0
     largest_bytes: int = 8192 * MIB
     largest_file_bytes: int = 1024 * MIB - 1
+    unlisted_database: str = ""
+    nodejs_mirror: str = ""
 
     def __post_init__(self) -> None:
         if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]*", self.project):

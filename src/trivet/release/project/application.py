@@ -95,6 +95,8 @@ class Application:
     environment: dict[str, str]
     ini: dict[str, str]
     timezone: str = ""
+    nodejs: str = ""
+    """The Node.js versions that its build accepts, as an npm range or a line of ``.nvmrc``; empty for any."""
 
     @cached_property
     def mounts_by_path(self) -> dict[str, Mount]:

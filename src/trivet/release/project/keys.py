@@ -243,6 +243,10 @@ OWN_APPLICATION = (
     Key("health_page", "path that a node must answer with 200; `/health_check.php`", refused="one without a slash"),
     Key("warm_up", 'pages that are asked before traffic; `["/"]`', refused="one without a slash"),
     Key("hold", "whether requests wait: `auto` (default), `always`, `never`, or a command (exit 0: no, 2: yes)"),
+    Key("nodejs", "Node.js version of the build; overrides `.nvmrc` and `engines.node`"),
+    Key("static", "built-in recipe: `auto` (default), or `deploy` to generate static content with the database"),
+    Key("stores", "built-in recipe: store view code by host name; `website:CODE` for a website"),
+    Key("env", "built-in recipe: values that are merged into `env.php` last"),
 )
 
 CLEANING = (
