@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Downloads a pinned Node.js archive, verifies and caches it, and installs it in a builder."""
+
+from __future__ import annotations
+
+import platform
+import time
+from collections.abc import Callable
+from http.client import HTTPException
+from pathlib import Path
+from urllib.request import urlopen
+
+from trivet.containers.locks import locked
+from trivet.containers.shell import run
+from trivet.errors import BuildError
+from trivet.release.build.archive import sha256_of
+from trivet.release.build.settings import MIB, BuildSettings
+from trivet.release.build.work import Work
+from trivet.release.project.nodejs import Archive
+
+OFFICIAL_MIRROR = "https://nodejs.org/dist"
+ARCHITECTURES = {"x86_64": "x64", "aarch64": "arm64"}
+"""Node.js's name of an architecture by the kernel's."""
+CACHE_FOLDER = ".nodejs"
+"""Beside the caches of the projects, whose names cannot begin with a dot. No builder mounts it."""
+PREFIX = "/usr/local"
+"""On the build's ``PATH`` before Debian's programs, and after the tools that ``dependencies`` installs."""
+IDLE_SECONDS = 30
+DOWNLOAD_SECONDS = 900
+LARGEST_BYTES = 256 * MIB
+REMEDY = "set nodejs_mirror in the inventory to a mirror of the Node.js downloads that this machine can reach"
+
+
+def install_nodejs(work: Work, archive: Archive) -> None:
+    """Make an archive the Node.js of a build.
+
+    Raises:
+        BuildError: It cannot be downloaded, or its checksum is wrong.
+    """
+    path = cached_archive(archive, work.settings, work.log.step)
+    work.log.step(f"Installing Node.js {archive.version}.")
+    copy = f"/var/tmp/{path.name}"
+    run(["incus", "file", "push", "-q", str(path), f"{work.builder.name}{copy}"], own_session=True)
+    options = [f"--file={copy}", f"--directory={PREFIX}", "--strip-components=1", "--no-same-owner"]
+    work.builder.ask(["tar", "--extract", "--gzip", *options], user=0)
+
+
+def cached_archive(archive: Archive, settings: BuildSettings, progress: Callable[[str], None]) -> Path:
+    """The verified file for this machine's architecture. It is downloaded unless the cache has an intact copy.
+
+    Raises:
+        BuildError: It cannot be downloaded, or its checksum is wrong.
+    """
+    architecture = ARCHITECTURES.get(platform.machine())
+    if architecture is None:
+        raise BuildError(
+            f"there is no Node.js {archive.version} for {platform.machine()}",
+            "set `nodejs: system` in .trivet.yaml to build with Debian's Node.js",
+        )
+    expected = archive.sha256[architecture]
+    path = settings.cache / CACHE_FOLDER / f"node-v{archive.version}-linux-{architecture}.tar.gz"
+    with locked(path.with_suffix(".lock")):
+        if path.is_file() and sha256_of(path) == expected:
+            return path
+        url = f"{mirror_of(settings)}/v{archive.version}/{path.name}"
+        progress(f"Downloading {url}")
+        partial = path.with_suffix(".partial")
+        try:
+            _download(url, partial)
+            if (actual := sha256_of(partial)) != expected:
+                raise BuildError(f"{url} has the SHA-256 checksum {actual}, expected {expected}", REMEDY)
+            partial.replace(path)
+        finally:
+            partial.unlink(missing_ok=True)
+    return path
+
+
+def mirror_of(settings: BuildSettings) -> str:
+    """The URL of the folder that has one subfolder for each version.
+
+    Raises:
+        BuildError: The setting is not such a URL. The message does not repeat it, since it may have a password.
+    """
+    mirror = (settings.nodejs_mirror or OFFICIAL_MIRROR).rstrip("/")
+    scheme, _, rest = mirror.partition("://")
+    if scheme not in ("https", "http", "file") or "@" in rest:
+        raise BuildError("nodejs_mirror must be an https://, http:// or file:// URL without credentials", REMEDY)
+    return mirror
+
+
+def _download(url: str, target: Path) -> None:
+    deadline = time.monotonic() + DOWNLOAD_SECONDS
+    try:
+        with urlopen(url, timeout=IDLE_SECONDS) as response, target.open("wb") as file:
+            while chunk := response.read1(MIB):
+                file.write(chunk)
+                if file.tell() > LARGEST_BYTES:
+                    raise BuildError(f"{url} is larger than {LARGEST_BYTES // MIB} MiB", REMEDY)
+                if time.monotonic() > deadline:
+                    raise BuildError(f"the download of {url} took more than {DOWNLOAD_SECONDS} s", REMEDY)
+    except (OSError, HTTPException, ValueError) as error:
+        raise BuildError(f"cannot download {url}: {error}", REMEDY) from error

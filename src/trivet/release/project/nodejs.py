@@ -1,0 +1,190 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Selects the Node.js of a build: Debian's package, or an official archive with a pinned checksum. Pure.
+
+A requirement is an npm range (node-semver, ``range.bnf``) or a line of ``.nvmrc``.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from trivet.node.contracts import debian
+from trivet.release.project.application import Application
+
+Version = tuple[int, ...]
+Interval = tuple[Version, Version]
+"""The lowest version that matches, and the lowest one above it that does not."""
+
+
+@dataclass(frozen=True)
+class Archive:
+    """An official build of Node.js for Linux.
+
+    Attributes:
+        codename: of its LTS line, as in ``lts/iron``.
+        sha256: of the ``.tar.gz`` file, by the architecture in its name.
+    """
+
+    version: str
+    codename: str
+    sha256: Mapping[str, str]
+
+
+ARCHIVES = (
+    Archive(
+        "18.20.8",
+        "hydrogen",
+        {
+            "x64": "27a9f3f14d5e99ad05a07ed3524ba3ee92f8ff8b6db5ff80b00f9feb5ec8097a",
+            "arm64": "2e3dfc51154e6fea9fc86a90c4ea8f3ecb8b60acaf7367c4b76691da192571c1",
+        },
+    ),
+    Archive(
+        "20.20.2",
+        "iron",
+        {
+            "x64": "19e56f0825510207dd904f087fe52faa0a4eb6b2aab5f0ea7a33830d04888b8b",
+            "arm64": "47ef73d543ecf6eb19435f6c03a0ac4809b3bf0dd6b26c7c571efc2a6572a74d",
+        },
+    ),
+    Archive(
+        "22.23.3",
+        "jod",
+        {
+            "x64": "1084aa36196bba4c3a5e69a1ee388a6e4ff729dad09445fbcd434b28fe3c24af",
+            "arm64": "5ced2d48d1d7198739b7f86804de0171aefb6823b684b12341d3321afc3cb0b2",
+        },
+    ),
+    Archive(
+        "24.21.0",
+        "krypton",
+        {
+            "x64": "6e1db87ef58b8819e5d5402eff1536491b18edd8eb7bee5ef7897876e88dc5ff",
+            "arm64": "724282c3b43aec998aa9527380465b45d229e021b58035f5f4f63095eabfe5d5",
+        },
+    ),
+    Archive(
+        "26.7.0",
+        "lithium",
+        {
+            "x64": "bd6b6c31e377bad9ad579bed72e5bc11f4c879ac9452ad51d30e646ea3d828df",
+            "arm64": "925aa6157dd37542d0d7f2e28b7bf61e7b39284411210b0498bc3788db4aef68",
+        },
+    ),
+)
+"""One for each LTS line, the oldest first. The checksums are those of the release's ``SHASUMS256.txt``."""
+DEBIAN_VERSIONS = {"18": "18.20.4", "20": "20.19.2"}
+"""The full version of Debian's package, by its major version. Security updates do not lower it."""
+
+_LOWEST, _HIGHEST = (0, 0, 0), (10**9, 0, 0)
+_NEWEST = ("node", "stable", "latest", "current", "lts", "lts/*")
+_PART = r"(\d{1,8}|[x*])"
+_COMPARATOR = re.compile(rf"(<=|>=|<|>|=|\^|~>?|)v?{_PART}(?:\.{_PART}(?:\.{_PART}(?:[-+][\w.+-]+)?)?)?", re.ASCII)
+_USES_NODEJS = re.compile(r"^[^#\n]*\b(npm|npx|node|yarn|corepack)\b", re.MULTILINE)
+
+
+@dataclass(frozen=True)
+class Selection:
+    """The Node.js that a build gets.
+
+    Attributes:
+        archive: None for Debian's package.
+        warning: why ``version`` does not satisfy the requirement; empty when it does.
+        supported: False when the requirement is invalid or allows no available major version. Debian's package is
+            selected then.
+    """
+
+    version: str
+    archive: Archive | None = None
+    warning: str = ""
+    supported: bool = True
+
+
+def uses_nodejs(application: Application) -> bool:
+    """Whether the build of an application needs Node.js."""
+    declared = application.runtime == "nodejs" or application.nodejs or application.dependencies.get("nodejs")
+    return bool(declared or _USES_NODEJS.search(application.hooks.get("build", "")))
+
+
+def select(requirement: str, release: debian.Release) -> Selection:
+    """Debian's Node.js if it satisfies the requirement, otherwise the oldest archive that does.
+
+    If none does, the first one whose major version the requirement allows is selected, with a warning.
+
+    Args:
+        requirement: an npm range or a line of ``.nvmrc``; empty for any version.
+        release: of the builder.
+    """
+    packaged = DEBIAN_VERSIONS[release.nodejs]
+    candidates: list[tuple[str, Archive | None]] = [(packaged, None), *((item.version, item) for item in ARCHIVES)]
+    intervals = _intervals(_without_alias(requirement.strip().lower()))
+    for version, archive in candidates:
+        if any(low <= _numbers(version) < high for low, high in intervals or ()):
+            return Selection(version, archive)
+    for version, archive in candidates:
+        major = _numbers(version)[0]
+        if any(max(low, (major, 0, 0)) < min(high, (major + 1, 0, 0)) for low, high in intervals or ()):
+            warning = f"Node.js `{requirement}` is not available, so the build uses {version}; write `{major}`"
+            return Selection(version, archive, warning)
+    reason = "is not an npm range or a known alias" if intervals is None else "is not available"
+    majors = ", ".join(str(_numbers(item.version)[0]) for item in ARCHIVES)
+    return Selection(packaged, None, f"Node.js `{requirement}` {reason}; write one of {majors}", supported=False)
+
+
+def _without_alias(requirement: str) -> str:
+    """The range that an alias of nvm stands for; any other text unchanged."""
+    majors = [str(_numbers(item.version)[0]) for item in ARCHIVES]
+    aliases = {
+        "system": "*",
+        **dict.fromkeys(_NEWEST, majors[-1]),
+        **{f"lts/{item.codename}": major for item, major in zip(ARCHIVES, majors, strict=True)},
+        **{f"lts/-{back}": major for back, major in enumerate(reversed(majors))},
+    }
+    return aliases.get(requirement, requirement)
+
+
+def _intervals(text: str) -> list[Interval] | None:
+    """One interval for each alternative of a range; None when the text is not a range."""
+    intervals = []
+    for alternative in text.split("||"):
+        words = re.sub(r"(?<=[<>=^~]) ", "", " ".join(alternative.split())).split()
+        if len(words) == 3 and words[1] == "-":
+            words = [f">={words[0]}", f"<={words[2]}"]
+        low: Version = _LOWEST
+        high: Version = _HIGHEST
+        for word in words:
+            if (match := _COMPARATOR.fullmatch(word)) is None:
+                return None
+            start, end = _interval(match)
+            low, high = max(low, start), min(high, end)
+        intervals.append((low, high))
+    return intervals
+
+
+def _interval(comparator: re.Match[str]) -> Interval:
+    operator, *parts = comparator.groups()
+    given: list[int] = []
+    for part in parts:
+        if part is None or not part.isdecimal():
+            break
+        given.append(int(part))
+    first, after = (*given, 0, 0, 0)[:3], _after(given)
+    return {
+        "<": (_LOWEST, first),
+        "<=": (_LOWEST, after),
+        ">": (after, _HIGHEST),
+        ">=": (first, _HIGHEST),
+        "^": (first, _after(given[:1])),
+        **dict.fromkeys(("~", "~>"), (first, _after(given[:2]))),
+    }.get(operator, (first, after))
+
+
+def _after(prefix: list[int]) -> Version:
+    """The lowest version above all that begin with these numbers."""
+    return (*prefix[:-1], prefix[-1] + 1, 0, 0)[:3] if prefix else _HIGHEST
+
+
+def _numbers(version: str) -> Version:
+    return tuple(map(int, version.split(".")))
