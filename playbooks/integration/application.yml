@@ -28,6 +28,9 @@
     php_fpm_process_manager: dynamic
     php_fpm_max_children: 8
     php_fpm_opcache_mib: 96
+    # A branch has the extensions of its release only, and no profiler.
+    php_fpm_extensions: []
+    php_fpm_profiler_packages: []
     agent_heal: false
   tasks:
     - name: Look at what the container has

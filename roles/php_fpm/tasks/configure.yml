@@ -15,6 +15,8 @@
       - {src: fpm.ini.j2, dest: "{{ __php_fpm_etc }}/fpm/conf.d/99-trivet.ini"}
       - {src: master.conf.j2, dest: "{{ __php_fpm_pool_file | dirname }}/master.conf"}
       - {src: pool.conf.j2, dest: "{{ __php_fpm_pool_file }}"}
+      # The agent applies it to the PHP version of each release.
+      - {src: inventory.json.j2, dest: "{{ __php_fpm_pool_file | dirname }}/inventory.json"}
       - src: php-fpm.conf.j2
         dest: "{{ __php_fpm_etc }}/fpm/php-fpm.conf"
         # The variables of the application may be secrets; the master that reads it is root's.
@@ -32,6 +34,8 @@
     links: "{{ __php_fpm_links }}"
     absent:
       - "{{ __php_fpm_etc }}/fpm/pool.d/www.conf"
+      # The agent masks the pool of a version that it installs for a release.
+      - /etc/systemd/system/{{ __php_fpm_service }}.service
     pending:
       - {reload: php-fpm}
       - {reload: application, path: "{{ __php_fpm_instance_settings }}"}

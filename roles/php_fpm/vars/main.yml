@@ -8,6 +8,8 @@ __php_fpm_pool_file: /etc/trivet/php-fpm/pool.conf
 # It stays when metrics are turned off: a pool that is not reloaded yet still runs it.
 __php_fpm_measure_file: /etc/trivet/php-fpm/measure.php
 __php_fpm_all_packages: "{{ php_fpm_packages + (php_fpm_profiler_packages if __php_fpm_contract.metrics_enabled else []) }}"
+# Without it, a package's name applies to every version of PHP.
+__php_fpm_prefix: ^php[0-9.]*-
 # What an instance of a release reads of these files.
 __php_fpm_instance_settings: "^({{ __php_fpm_pool_file | dirname }}/.*|{{ __php_fpm_etc }}/fpm/conf.d/.*)$"
 

@@ -65,7 +65,7 @@ def test_a_hook_that_uses_node_has_it(tmp_path: Path, line: str, wanted: bool) -
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("name: a\ntype: php:8.1\n", "write `type: php:8.2` or `type: php:8.4`, or name a source"),
+        ("name: a\ntype: php:8.1\n", "write `type: php:8.2` or `type: php:8.4`, or set a `php_source`"),
         ("name: a\ntype: nodejs:22\n", "type: found `nodejs:22`"),
         ("name: a\ntype: php:8.2\nruntime: {extensions: [nonsense]}\n", "runtime.extensions: found `nonsense`"),
     ],

@@ -54,6 +54,8 @@ class World:
 
     def _do(self, name: str) -> Any:
         self.done.append(name)
+        if name == "runtime":
+            return []
         if name == "prepare":
             self.prepared = True
         elif name == "ask":

@@ -23,9 +23,11 @@ from trivet.node.contracts import application as contract
 from trivet.node.contracts import rabbitmq
 from trivet.node.contracts.cache import ENABLED as CACHE_ENABLED
 from trivet.node.contracts.files import MOUNT
+from trivet.node.contracts.php import canonical
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.schedule import Cron
 from trivet.release.build import Release
+from trivet.release.build.recipe import extensions_of
 from trivet.release.project import Project, cron
 from trivet.release.project.application import Application
 from trivet.release.project.services import Service
@@ -218,6 +220,9 @@ def _instance(
         sites=sites.sites(project.routes, given.served, name) if is_first else {},
         address=addresses[application.name],
         beside=beside,
+        php=application.version,
+        extensions=extensions_of(application),
+        disabled_extensions=tuple(map(canonical, application.disabled_extensions)),
         hooks={hook: application.hooks[hook] for hook in contract.HOOKS if hook in application.hooks},
     )
     return replace(made, nginx=cache.server(made.nginx, name), sites=cache.sites(made.sites)) if cached else made

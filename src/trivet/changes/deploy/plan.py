@@ -20,6 +20,7 @@ class DeployStep(StrEnum):
     """The steps of a deploy, in their order."""
 
     SHIP = "ship"
+    RUNTIME = "runtime"
     PREPARE = "prepare"
     ASK = "ask"
     STATIC = "static"
@@ -40,6 +41,7 @@ class DeployStep(StrEnum):
 
 WHAT_HAPPENS: Mapping[DeployStep, str] = {
     DeployStep.SHIP: "the archive goes to the shared volume once; every node unpacks it at a low priority",
+    DeployStep.RUNTIME: "every node installs the PHP version and extensions of the release that it lacks",
     DeployStep.PREPARE: (
         "databases and folders are made; the new instance starts beside the old one and answers real pages"
     ),
@@ -63,8 +65,8 @@ WHAT_HAPPENS: Mapping[DeployStep, str] = {
 }
 DEPLOY_STEPS = tuple(DeployStep)
 ROLLBACK_STEPS = (
-    *(DeployStep.PREPARE, DeployStep.REST, DeployStep.TAKE, DeployStep.WARM, DeployStep.RECORD, DeployStep.SWITCH),
-    *(DeployStep.WORK, DeployStep.RETIRE, DeployStep.VERDICT),
+    *(DeployStep.RUNTIME, DeployStep.PREPARE, DeployStep.REST, DeployStep.TAKE, DeployStep.WARM, DeployStep.RECORD),
+    *(DeployStep.SWITCH, DeployStep.WORK, DeployStep.RETIRE, DeployStep.VERDICT),
 )
 UNDONE_UNTIL = DeployStep.RECORD
 """The first step after which a failure is not undone by itself."""
@@ -201,7 +203,9 @@ class Standing:
         Before hold and hook the release is asked again: only the database knows how much was added to it.
         """
         again = () if self.begun & {DeployStep.HOLD, DeployStep.HOOK} else (DeployStep.ASK, DeployStep.EXTEND)
-        left = [step for step in steps if step not in self.ended or step in again]
+        # The journal of an earlier version has no step runtime.
+        ended = self.ended | ({DeployStep.RUNTIME} if DeployStep.PREPARE in self.ended else set())
+        left = [step for step in steps if step not in ended or step in again]
         if self.held and DeployStep.RELEASE in left and DeployStep.HOLD not in left:
             left.insert(0, DeployStep.HOLD)
         return left

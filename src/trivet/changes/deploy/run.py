@@ -129,6 +129,7 @@ class DeployRun:
         instance = self._plan.instance
         return {
             DeployStep.SHIP: self._ship,
+            DeployStep.RUNTIME: self._runtime,
             DeployStep.PREPARE: self._prepare,
             DeployStep.ASK: self._ask,
             DeployStep.STATIC: self._static,
@@ -153,6 +154,12 @@ class DeployRun:
         assert self._work.release is not None and self._work.composed is not None
         for release in (self._work.release, *self._work.composed.beside):
             self._steps.ship(release.name, release.archive, release.sha256)
+
+    def _runtime(self) -> None:
+        composed = self._work.composed
+        for warning in self._steps.runtime(composed.instance if composed else self._plan.instance):
+            self._under_way.journal.write("note", text=warning)
+            self._under_way.listener(Noted(f"W: {warning}"))
 
     def _prepare(self) -> None:
         if self._work.composed is None:

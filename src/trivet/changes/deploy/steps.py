@@ -22,6 +22,7 @@ from trivet.node.services.application.instance import Instance
 
 SHIP_SECONDS = 1800.0
 UNPACK_SECONDS = 900.0
+RUNTIME_SECONDS = 1800.0
 PREPARE_SECONDS = 300.0
 SWITCH_SECONDS = 180.0
 ASK_SECONDS = 300.0
@@ -78,6 +79,20 @@ class DeploySteps:
         command = ["trivet-agent", "release", "receive", release, "--sha256", sha256]
         self._on_one(lambda node: self._nodes.send(node, command, archive, SHIP_SECONDS), command)
         self._everywhere("release", "unpack", release, "--sha256", sha256, timeout=UNPACK_SECONDS)
+
+    def runtime(self, instance: Instance | str) -> list[str]:
+        """Install the PHP of a new instance, or of a named one that served before, on every node. Return warnings."""
+        if isinstance(instance, str):
+            answers = self._everywhere("release", "runtime", instance, timeout=RUNTIME_SECONDS)
+        else:
+            command, description = ["trivet-agent", "release", "runtime"], json.dumps(instance.to_dict())
+            answers = self._each(
+                self.present, lambda node: self._nodes.send(node, command, description, RUNTIME_SECONDS), command[1:]
+            )
+        for name, answer in answers.items():
+            if answer["installed"]:
+                self._tell(name, f"installed {', '.join(answer['installed'])}")
+        return list(dict.fromkeys(warning for answer in answers.values() for warning in answer["warnings"]))
 
     def prepare(self, instance: Instance, accounts: Sequence[Account]) -> None:
         """Make what the instance needs, and start it beside the other one on every node."""

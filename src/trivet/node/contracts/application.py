@@ -36,7 +36,7 @@ BUILT = "init"
 """Folder of a release in which ece-tools keeps what the build made below a mount. ``pub/static`` is made of absolute
 links into it (``Filesystem/DirectoryCopier/SubSymlinkStrategy``)."""
 HOOKS = ("deploy", "post_deploy")
-STEPS = 3
+STEPS = 4
 """Number of the steps that a deploy asks of a node's agent. It grows with each that an earlier agent does not know."""
 
 CONTRACT = Contract(

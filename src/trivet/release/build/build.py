@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import BuildError, TrivetError
+from trivet.node.contracts.php import loaded_extensions
 from trivet.release.build import verbatim
 from trivet.release.build.archive import Packed, Rules, pack, sha256_of
 from trivet.release.build.builder import INSIDE, builder
@@ -21,8 +22,9 @@ from trivet.release.build.credentials import check_credentials
 from trivet.release.build.dependencies import install_dependencies, install_packages
 from trivet.release.build.lfs import pointers, refuse_pointers, warn_of_pointers
 from trivet.release.build.log import Log
+from trivet.release.build.nodejs import install_nodejs
 from trivet.release.build.preflight import check_result
-from trivet.release.build.recipe import Needs, needs_of
+from trivet.release.build.recipe import Needs, extensions_of, needs_of
 from trivet.release.build.secrets import Secrets
 from trivet.release.build.settings import BuildSettings
 from trivet.release.build.splice import Unfit, splice
@@ -56,6 +58,7 @@ def release_name(tree_id: str, application: Application, settings: BuildSettings
         needs.image.digest,
         dict(sorted(settings.variables.items())),
         _slow_digest(settings.secrets),
+        *([needs.nodejs_archive.version] if needs.nodejs_archive else []),
     ]
     digest = hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
     return f"{application.name}-{digest[:ID_DIGITS]}"
@@ -211,6 +214,8 @@ def _built(order: _Order, cache: Path) -> dict[str, Any]:
         made.bring(work.folder, contents.files)
         environment = _configure(work)
         check_credentials(work, environment)
+        if needs.nodejs_archive:
+            install_nodejs(work, needs.nodejs_archive)
         install_dependencies(work)
         install_packages(work)
         _run_hook(work)
@@ -226,7 +231,7 @@ def _built(order: _Order, cache: Path) -> dict[str, Any]:
 
 def _manifest(order: _Order, packed: Packed, built_with: Mapping[str, Any]) -> dict[str, Any]:
     application, contents, archive = order.application, order.contents, order.folder / ARCHIVE
-    digest = sha256_of(archive)
+    digest, is_php = sha256_of(archive), application.runtime == "php"
     return {
         "format": FORMAT,
         "release": order.store.name_for(order.name, digest),
@@ -235,6 +240,8 @@ def _manifest(order: _Order, packed: Packed, built_with: Mapping[str, Any]) -> d
         "commit": None if contents.uncommitted else order.tree.commit,
         "created": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
         "runtime": f"{application.runtime}:{application.version}",
+        "php": application.version if is_php else None,
+        "extensions": list(extensions_of(application)) if is_php else [],
         "built_with": built_with,
         "files": packed.files,
         "bytes": packed.size_bytes,
@@ -261,8 +268,9 @@ def _configure(work: Work) -> dict[str, str]:
         folder = f"/etc/php/{work.needs.php}/cli/conf.d"
         work.builder.write(f"{folder}/98-application.ini", work.text_of("php.ini"))
         work.builder.write(f"{folder}/99-build.ini", ini_of(work.application, work.settings))
-        for name in work.application.disabled_extensions:
-            work.builder.ask(["phpdismod", "-v", work.needs.php, "-s", "cli", name], user=0)
+        installed = loaded_extensions(work.needs.php, work.application.extensions)
+        if disabled := sorted({*installed} - {*extensions_of(work.application)}):
+            work.builder.ask(["phpdismod", "-v", work.needs.php, "-s", "cli", *disabled], user=0)
     return environment
 
 
@@ -302,4 +310,5 @@ def _versions(debian: str, needs: Needs) -> dict[str, str]:
     """Versions of the packages that a release depends on most."""
     told = ("composer", "nodejs", "npm", f"php{needs.php}-cli")
     rows = (line.split() for line in debian.splitlines())
-    return {name: version for name, version, _architecture in rows if name in told}
+    versions = {name: version for name, version, _architecture in rows if name in told}
+    return versions | ({"nodejs": needs.nodejs_archive.version} if needs.nodejs_archive else {})

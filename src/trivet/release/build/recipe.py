@@ -9,8 +9,14 @@ from dataclasses import dataclass
 
 from trivet.containers.image import Recipe
 from trivet.errors import BuildError
+from trivet.model.package_sources import php_versions
 from trivet.node.contracts import debian
+from trivet.node.contracts import php as table
+from trivet.node.contracts.php import BY_KEY as BY_KEY
+from trivet.node.contracts.php import MAGENTO_EXTENSIONS as MAGENTO_EXTENSIONS
+from trivet.node.contracts.php import Availability
 from trivet.release.build.settings import BuildSettings, PackageSource
+from trivet.release.project import nodejs
 from trivet.release.project.application import Application
 
 USER = "app"
@@ -20,40 +26,8 @@ TOOLS = (
     *("bzip2", "ca-certificates", "curl", "git", "iproute2", "netbase", "openssh-client", "patch", "procps", "rsync"),
     *("tini", "unzip", "xz-utils"),
 )
-MAGENTO_EXTENSIONS = (*("bcmath", "curl", "gd", "intl", "mbstring", "mysql", "opcache", "redis", "soap", "xml", "zip"),)
-"""Packages with the extensions that Magento asks for; php-cli itself brings sodium and what every PHP has."""
-COMPILED_IN = frozenset(
-    {
-        *("calendar", "core", "ctype", "date", "exif", "ffi", "fileinfo", "filter", "ftp", "gettext", "hash"),
-        *("iconv", "json", "libxml", "openssl", "pcntl", "pcre", "phar", "posix", "random", "readline", "reflection"),
-        *("session", "shmop", "simplexml", "sockets", "sodium", "spl", "standard", "sysvmsg", "sysvsem", "sysvshm"),
-        *("tokenizer", "zlib"),
-    }
-)
-IN_PACKAGES = {
-    **dict.fromkeys(("dom", "xmlreader", "xmlwriter", "xsl"), "xml"),
-    **dict.fromkeys(("mysqli", "mysqlnd", "pdo_mysql"), "mysql"),
-    **dict.fromkeys(("pdo_pgsql",), "pgsql"),
-    **dict.fromkeys(("pdo_sqlite", "sqlite"), "sqlite3"),
-    "pdo": "common",
-}
-PACKAGED = frozenset(
-    {
-        *("amqp", "apcu", "ast", "bcmath", "bz2", "curl", "dba", "ds", "enchant", "gd", "gearman", "gmagick", "gmp"),
-        *("gnupg", "igbinary", "imagick", "imap", "intl", "ldap", "mailparse", "maxminddb", "mbstring", "mcrypt"),
-        *("memcache", "memcached", "mongodb", "msgpack", "mysql", "oauth", "odbc", "opcache", "pcov", "pgsql"),
-        *("pspell", "raphf", "redis", "snmp", "soap", "sqlite3", "ssh2", "tideways", "tidy", "uploadprogress"),
-        *("uuid", "xdebug", "xml", "xmlrpc", "yaml", "zip"),
-    }
-)
-BY_KEY = {"blackfire": "php_fpm_blackfire_server_token", "newrelic": "php_fpm_newrelic_license"}
-"""Extensions that an environment has when it sets a variable. A build is for any environment, and needs none."""
-UNSERVED = {
-    "ioncube": "a closed loader of its vendor",
-    "sourceguardian": "a closed loader of its vendor",
-}
 USES_COMPOSER = re.compile(r"^[^#\n]*\bcomposer\b.*\b(install|update|require|create-project)\b", re.MULTILINE)
-USES_NODE = re.compile(r"^[^#\n]*\b(npm|npx|node|yarn|corepack)\b", re.MULTILINE)
+USES_RECIPE = re.compile(r"^[^#\n]*\btrivet-magento\b", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -64,17 +38,29 @@ class Needs:
         image: Its recipe.
         php: Version of PHP, empty when there is none.
         warnings: What the application asks for and does not get, in words.
+        nodejs_archive: Installed in the builder in place of Debian's Node.js.
     """
 
     image: Recipe
     php: str
     warnings: tuple[str, ...]
+    nodejs_archive: nodejs.Archive | None = None
 
 
 def uses_composer(application: Application) -> bool:
     """Whether the build installs packages by composer: by its flavor or in its hook."""
     by_flavor = application.runtime == "php" and application.flavor in ("composer", "default")
-    return by_flavor or USES_COMPOSER.search(application.hooks.get("build", "")) is not None
+    return by_flavor or uses_recipe(application) or USES_COMPOSER.search(application.hooks.get("build", "")) is not None
+
+
+def uses_recipe(application: Application) -> bool:
+    """Whether the build hook calls ``trivet-magento``."""
+    return USES_RECIPE.search(application.hooks.get("build", "")) is not None
+
+
+def extensions_of(application: Application) -> tuple[str, ...]:
+    """The PHP extensions that an application loads, in its build and wherever it runs."""
+    return table.loaded_extensions(application.version, application.extensions, application.disabled_extensions)
 
 
 def needs_of(application: Application, settings: BuildSettings) -> Needs:
@@ -87,21 +73,35 @@ def needs_of(application: Application, settings: BuildSettings) -> Needs:
     warnings: list[str] = []
     php = ""
     release = _release_of(application, settings)
+    sources: tuple[str, ...] = ()
     if application.runtime == "php":
         php = application.version
-        packages += ["composer", f"php{php}-cli", *(f"php{php}-{name}" for name in MAGENTO_EXTENSIONS)]
-        packages += [f"php{php}-{name}" for name in _more_extensions(application, release, warnings)]
-    if _needs_node(application):
-        packages += ["nodejs", "npm"]
-    sources = (settings.php_source.line,) if php and settings.php_source is not None else ()
+        source = _source_for(application, release, settings.php_source)
+        sources = (source.line,) if source else ()
+        warnings += _check_extensions(application, release, from_source=source is not None)
+        # The base list is installed even where it is disabled: Debian's Composer depends on some of it.
+        extensions = (*table.loaded_extensions(php, ()), *extensions_of(application))
+        packages += ["composer", f"php{php}-cli", *table.packages_of(php, extensions)]
+    if uses_recipe(application):
+        packages.append("python3")
+    archive = None
+    if nodejs.uses_nodejs(application):
+        # The type of a Node.js application names its version.
+        selection = nodejs.select("" if application.runtime == "nodejs" else application.nodejs, release)
+        archive = selection.archive
+        warnings += [selection.warning] if selection.warning else []
+        # The official builds link to libatomic from version 25 on.
+        packages += ["libatomic1"] if archive else ["nodejs", "npm"]
     commands = (
         f"chroot $1 useradd --uid {USER_ID} --create-home --shell /bin/bash {USER}",
         f"chroot $1 install -d -o {USER} -g {USER} /app",
         ": > $1/etc/machine-id",
+        # Composer runs on plain php, and its dependencies may bring Debian's version as well.
+        *([f"chroot $1 update-alternatives --set php /usr/bin/php{php}"] if sources else []),
     )
     parts = ["builder", release.name, *([f"php{php}"] if php else []), *(["nodejs"] if "npm" in packages else [])]
     image = Recipe("-".join(parts), tuple(sorted(set(packages))), commands, sources, release.name)
-    return Needs(image, php, tuple(warnings))
+    return Needs(image, php, tuple(warnings), archive)
 
 
 def _release_of(application: Application, settings: BuildSettings) -> debian.Release:
@@ -112,11 +112,11 @@ def _release_of(application: Application, settings: BuildSettings) -> debian.Rel
     """
     version, source = application.version, settings.php_source
     if application.runtime == "php":
-        if source is not None:
-            return _release_of_source(source)
+        if source is not None and version in php_versions(supplied := _release_of_source(source), source):
+            return supplied
         found = debian.release_where(lambda release: release.php == version)
         choice = _choice("php", lambda release: release.php)
-        more = ", or name a source of packages that has it in the build's setting `php_source`"
+        more = ", or set a `php_source` that has it in the inventory"
     elif application.runtime == "nodejs":
         found = debian.release_where(lambda release: release.nodejs == version.split(".")[0])
         choice, more = _choice("nodejs", lambda release: release.nodejs), ""
@@ -136,40 +136,49 @@ def _choice(runtime: str, version: Callable[[debian.Release], str]) -> str:
 
 
 def _release_of_source(source: PackageSource) -> debian.Release:
-    if not source.key.is_file():
-        raise BuildError(
-            f"php_source: there is no key {source.key}, with which the packages of {source.address} are signed"
-        )
     if source.suite not in debian.RELEASES:
         raise BuildError(f"php_source: suite is {source.suite!r}; it takes {' or '.join(debian.RELEASES)}")
     return debian.RELEASES[source.suite]
 
 
-def _needs_node(application: Application) -> bool:
-    if application.runtime == "nodejs":
-        return True
-    by_dependencies = bool(application.dependencies.get("nodejs"))
-    return by_dependencies or USES_NODE.search(application.hooks.get("build", "")) is not None
+def _source_for(
+    application: Application, release: debian.Release, source: PackageSource | None
+) -> PackageSource | None:
+    """The source, if the application needs a PHP version or an extension that Debian lacks and the source has."""
+    version = application.version
+    if source is None or version not in source.versions:
+        return None
+    in_debian = (table.availability(name, version, from_source=False) for name in extensions_of(application))
+    if version == release.php and Availability.UNAVAILABLE not in in_debian:
+        return None
+    if not source.key.is_file():
+        raise BuildError(
+            f"php_source: there is no key {source.key}, with which the packages of {source.address} are signed"
+        )
+    return source
 
 
-def _more_extensions(application: Application, release: debian.Release, warnings: list[str]) -> list[str]:
-    """Packages with the extensions that the application names and the builder would not have."""
-    packages = []
-    for name in application.extensions:
-        plain = name.lower().replace("-", "_")
-        package = IN_PACKAGES.get(plain, plain)
-        if plain in COMPILED_IN or plain in BY_KEY or package == "common" or package in MAGENTO_EXTENSIONS:
-            continue
-        if plain in UNSERVED:
+def _check_extensions(application: Application, release: debian.Release, *, from_source: bool) -> list[str]:
+    """Return a warning for each extension that the application does not get, or cannot disable.
+
+    Raises:
+        BuildError: An extension has no package.
+    """
+    version, warnings = application.version, []
+    disabled = set(map(table.canonical, application.disabled_extensions))
+    for name in (name for name in application.extensions if table.canonical(name) not in disabled):
+        availability = table.availability(name, version, from_source=from_source)
+        if availability is Availability.UNSERVED:
             warnings.append(
-                f"{application.file}: runtime.extensions: `{name}` is not to be had here ({UNSERVED[plain]});"
-                " the application is built and runs without it"
+                f"{application.file}: runtime.extensions: `{name}` is not to be had here"
+                f" ({table.UNSERVED[table.canonical(name)]}); the application is built and runs without it"
             )
-        elif package in PACKAGED:
-            packages.append(package)
-        else:
+        elif availability is Availability.UNAVAILABLE:
+            in_source = table.availability(name, version, from_source=True) is Availability.PACKAGED
             raise BuildError(
                 f"{application.file}: runtime.extensions: found `{name}`, for which Debian {release.name} has no"
-                " package; take it out, or give the build a source of packages that has it (`php_source`)"
+                f" package; take it out{', or set a `php_source` that has it in the inventory' if in_source else ''}"
             )
-    return packages
+    for name, reason in table.not_disabled(version, application.extensions, application.disabled_extensions).items():
+        warnings.append(f"{application.file}: runtime.disabled_extensions: `{name}` stays enabled: {reason}")
+    return warnings

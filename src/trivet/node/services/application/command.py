@@ -9,11 +9,13 @@ import json
 import sys
 import time
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import HOOKS, STEPS
+from trivet.node.contracts.web import PHP_VERSION
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import (
     ahead,
@@ -23,11 +25,14 @@ from trivet.node.services.application import (
     generated,
     hooks,
     instance,
+    php,
+    php_packages,
     releases,
     web,
     workers,
 )
 from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.php import InventoryPhp
 from trivet.node.services.application.releases import Store
 from trivet.node.services.web.reload import reload_php
 
@@ -49,6 +54,11 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     unpack.add_argument("release")
     unpack.add_argument("--sha256", required=True)
     unpack.set_defaults(run=run_unpack)
+    runtime = commands.add_parser("runtime", help="install the PHP version and extensions that an instance needs")
+    runtime.add_argument("instance", nargs="?", help="one that served before; by default described on standard input")
+    runtime.add_argument("--check", action="store_true", help="only list the missing packages")
+    runtime.add_argument("--packages", type=Path, metavar="FOLDER", help="install the files in it, without a network")
+    runtime.set_defaults(run=run_runtime)
     mounts = commands.add_parser("mounts", help="make the folders of the shared mounts, from standard input")
     mounts.set_defaults(run=run_mounts)
     prepare = commands.add_parser("prepare", help="start an instance, described on standard input, beside the other")
@@ -106,14 +116,17 @@ def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
     """What this node has."""
     found = [instance.load(name) for name in instance.known()]
     beside = {one.name for item in found for one in item.beside}
+    node = NodeConfig.from_mapping(config)
+    serving = next((item for item in found if item.name == instance.current()), None)
     said: dict[str, Any] = {
         "steps": STEPS,
         "releases": releases.present(),
         "instances": {item.name: instance.is_active(item.unit) for item in found if item.name not in beside},
         "current": instance.current(),
+        "php": (serving.php or node.terms[PHP_VERSION]) if serving else None,
     }
     try:
-        return {**said, **releases.facts_of_store(Store(NodeConfig.from_mapping(config)))}
+        return {**said, **releases.facts_of_store(Store(node))}
     except AgentError as problem:
         return {**said, "recorded": None, "error": str(problem)}
 
@@ -130,6 +143,19 @@ def run_unpack(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
     return {"release": args.release, "changed": changed}
 
 
+def run_runtime(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+    """Install the PHP packages of an instance."""
+    node = NodeConfig.from_mapping(config)
+    inventory = InventoryPhp.read(node)
+    wanted = [Store(node).described(args.instance) if args.instance else Instance.from_dict(json.load(sys.stdin))]
+    if args.check:
+        return {"missing": php_packages.missing(wanted, inventory)}
+    files = sorted(map(str, args.packages.resolve().glob("*.deb"))) if args.packages else []
+    installed = php_packages.install(wanted, inventory, files)
+    warnings = php_packages.add_monitoring(wanted, inventory, profiler=bool(installed) and not files)
+    return {"installed": installed, "warnings": warnings}
+
+
 def run_mounts(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Make what an instance needs on the shared volume."""
     store = Store(NodeConfig.from_mapping(config))
@@ -143,7 +169,7 @@ def run_mounts(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 def run_prepare(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Start an instance that no customer gets, and ask it for pages."""
     found = Instance.from_dict(json.load(sys.stdin))
-    _start(found, Store(NodeConfig.from_mapping(config)))
+    _start(found, NodeConfig.from_mapping(config))
     web.offer(found)
     # It has no static content yet: a real page would only leave an error in the application's log.
     return {"instance": found.name, "warmed": [page.to_dict() for page in web.warm(found, redirects=0)]}
@@ -151,28 +177,31 @@ def run_prepare(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[st
 
 def run_restore(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Start an instance again that served before. A node that is newer than it takes it from the shared volume."""
-    store = Store(NodeConfig.from_mapping(config))
+    node = NodeConfig.from_mapping(config)
+    store = Store(node)
     found = store.described(args.instance)
     for one in found.together:
         releases.unpack(store, one.release, one.archive_sha256)
-    _start(found, store)
+    _start(found, node)
     web.offer(found)
     return {"instance": found.name, "warmed": [page.to_dict() for page in web.warm(found)]}
 
 
-def _start(found: Instance, store: Store) -> None:
+def _start(found: Instance, node: NodeConfig) -> None:
     """Have an instance and those beside it run on this node.
 
     One beside it that did not change may serve already: its files are left as they are.
     """
-    _start_one(found, store)
+    store, inventory = Store(node), InventoryPhp.read(node)
+    php_packages.install([found], inventory)
+    _start_one(found, store, inventory)
     known = instance.known()
     for one in found.beside:
         if one.name not in known or not instance.is_active(one.unit) or instance.load(one.name) != one:
-            _start_one(one, store)
+            _start_one(one, store, inventory)
 
 
-def _start_one(found: Instance, store: Store) -> None:
+def _start_one(found: Instance, store: Store, inventory: InventoryPhp) -> None:
     """Have one run.
 
     Raises:
@@ -185,6 +214,7 @@ def _start_one(found: Instance, store: Store) -> None:
     instance.make_mounts(found, account, shared=False)
     generated.fetch(found, store)
     instance.write(found, account[1])
+    php.link_settings(found, inventory)
     with contextlib.suppress(AgentError):
         run_command(["systemctl", "reset-failed", found.unit], 30.0)
     try:
@@ -319,19 +349,46 @@ def run_sync(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
             if time.monotonic() > end:
                 raise
             time.sleep(POLL_SECONDS)
+    inventory = InventoryPhp.read(node)
+    repointed = php_packages.follow_inventory(inventory)
     if wanted is None:
-        return {"deployed": False, "changed": False}
+        return {"deployed": False, "changed": repointed}
+    installed, warnings = _install_kept(wanted, store, node, inventory)
     changed = False
     for one in wanted.together:
         changed |= releases.unpack(store, one.release, one.archive_sha256)
         changed |= not instance.is_active(one.unit)
     if changed or not {one.name for one in wanted.together} <= set(instance.known()):
-        _start(wanted, store)
+        _start(wanted, node)
     if instance.current() != wanted.name or not web.serves(wanted, node):
         web.serve(wanted, node)
         changed = True
     changed |= bool([worker for one in wanted.together for worker in workers.start(one)])
-    return {"deployed": True, "changed": changed, "instance": wanted.name}
+    changed |= repointed or bool(installed)
+    return {"deployed": True, "changed": changed, "instance": wanted.name, "installed": installed, "warnings": warnings}
+
+
+def _install_kept(
+    wanted: Instance, store: Store, node: NodeConfig, inventory: InventoryPhp
+) -> tuple[list[str], list[str]]:
+    """Install the PHP of every kept release. Return the installed packages, and warnings.
+
+    Raises:
+        AgentError: The PHP of the instance that is to serve cannot be installed.
+    """
+    installed = php_packages.install([wanted], inventory)
+    warnings = php_packages.add_monitoring([wanted], inventory, profiler=bool(installed))
+    if installed:
+        _reload_serving(node, inventory)
+    kept = store.kept()
+    try:
+        if for_rollback := php_packages.install(kept, inventory):
+            installed += for_rollback
+            warnings += php_packages.add_monitoring(kept, inventory, profiler=True)
+    except AgentError as error:
+        # An unreachable repository must not keep a node out of service that can run the active release.
+        warnings.append(f"a rollback may fail on this node: {error}")
+    return installed, warnings
 
 
 def run_rest(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
@@ -358,11 +415,25 @@ def _serving() -> tuple[Instance, ...]:
 
 def run_reload(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
     """Have PHP-FPM read its settings anew. Nothing where no instance serves."""
-    units = [one.unit for one in _serving() if instance.is_active(one.unit)]
-    if not units:
+    node = NodeConfig.from_mapping(config)
+    inventory = InventoryPhp.read(node)
+    running = [one for one in _serving() if instance.is_active(one.unit)]
+    if not running:
         return {"reloaded": None}
-    reload_php(units, NodeConfig.from_mapping(config))
-    return {"reloaded": instance.current()}
+    php_packages.follow_inventory(inventory)
+    php_packages.install(running, inventory)
+    warnings = php_packages.add_monitoring(running, inventory, profiler=True)
+    _reload_serving(node, inventory)
+    return {"reloaded": instance.current(), "warnings": warnings}
+
+
+def _reload_serving(node: NodeConfig, inventory: InventoryPhp) -> None:
+    """Reload the running instances that serve, with the node's current settings and extensions."""
+    running = [one for one in _serving() if instance.is_active(one.unit)]
+    for one in running:
+        php.link_settings(one, inventory)
+    if running:
+        reload_php([one.unit for one in running], node)
 
 
 def run_stop(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:

@@ -73,7 +73,7 @@ def ask_php(instance: Instance, program: str, seconds: float, *properties: str) 
     failed = "set_exception_handler(function ($error) { echo PHP_EOL, $error->getMessage(); exit(1); });"
     told = f"echo {json.dumps(ANSWER)}, json_encode((object) $answer, JSON_THROW_ON_ERROR), PHP_EOL;"
     unit = f"trivet-run-{time.time_ns()}.service"
-    words = within(instance, unit, seconds, ["php", "-r", f"{failed}{program}{told}"], *properties)
+    words = within(instance, unit, seconds, [str(instance.php_program), "-r", f"{failed}{program}{told}"], *properties)
     done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, check=False)
     other, mark, answer = done.stdout.partition(ANSWER.encode())
     if done.returncode != 0 or not mark:

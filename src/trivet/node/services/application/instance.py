@@ -15,6 +15,7 @@ from typing import Any
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import BUILT, HOME, INSTANCES, RELEASES, UNIT
+from trivet.node.contracts.host import AGENT_PROGRAM
 from trivet.node.health import formats
 from trivet.node.services.application.schedule import Cron
 
@@ -24,6 +25,12 @@ CURRENT = "current"
 DESCRIPTION = "instance.json"
 PHP_SETTINGS = "php"
 """Folder of an instance that its account may read as well: PHP on the command line runs as that one."""
+SCAN_FOLDERS = {"cli": "cli.d", "fpm": "fpm.d"}
+"""Folders of an instance with links to its extensions and to the node's PHP settings, by PHP's interface."""
+BIN = "bin"
+"""Folder of an instance that leads ``PATH`` for all of its processes."""
+DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+PROGRAMS = Path("/usr/bin")
 UNITS = Path("/etc/systemd/system")
 STOP_SECONDS = 120.0
 
@@ -61,6 +68,9 @@ class Instance:
         warm_up: paths that are asked for before customers come.
         hooks: scripts by ``deploy`` and ``post_deploy``.
         workers: commands that run all the time on every node, by their names.
+        php: its PHP version. Empty if an earlier version of Trivet stored it: it then runs on the inventory's PHP.
+        extensions: the PHP extensions that its release loads.
+        disabled_extensions: those that it does not load even if the inventory adds them.
     """
 
     name: str
@@ -81,6 +91,14 @@ class Instance:
     sites: Mapping[str, str] = field(default_factory=dict)
     address: str = "127.0.0.2"
     beside: tuple[Instance, ...] = ()
+    php: str = ""
+    extensions: tuple[str, ...] = ()
+    disabled_extensions: tuple[str, ...] = ()
+
+    @property
+    def php_program(self) -> Path:
+        """Its command-line PHP."""
+        return PROGRAMS / f"php{self.php}"
 
     @property
     def together(self) -> tuple[Instance, ...]:
@@ -137,6 +155,8 @@ class Instance:
                     "warm_up": tuple(data["warm_up"]),
                     "crons": crons,
                     "beside": beside,
+                    "extensions": tuple(data.get("extensions", ())),
+                    "disabled_extensions": tuple(data.get("disabled_extensions", ())),
                 }
             )
         except formats.LaterFormat as problem:
@@ -160,6 +180,8 @@ class Instance:
         names = (*self.workers, *(cron.name for cron in self.crons))
         if bad := [name for name in names if not re.fullmatch(r"[A-Za-z0-9_-]{1,64}", name)]:
             raise AgentError(f"{bad[0]!r} is no name of a cron or worker")
+        if not re.fullmatch(r"([0-9]+\.[0-9]+)?", self.php):
+            raise AgentError(f"{self.php!r} is not a valid PHP version")
         if not re.fullmatch(r"127(\.\d{1,3}){3}", self.address):
             raise AgentError(f"{self.address} is no address of this node alone")
         for mount in self.mounts:
@@ -212,9 +234,10 @@ def write(instance: Instance, group: int) -> None:
     shutil.rmtree(staged, ignore_errors=True)
     # What lies in it is root's alone, but for the settings of PHP.
     staged.mkdir(mode=0o711)
+    search_path = f"{instance.directory}/{BIN}:{instance.environment.get('PATH', DEFAULT_PATH)}"
     texts = {
         **instance.files,
-        "environment": environment_file(instance.environment),
+        "environment": environment_file({**instance.environment, "PATH": search_path}),
         **{f"hooks/{name}": script for name, script in instance.hooks.items()},
         DESCRIPTION: json.dumps(instance.to_dict()),
     }
@@ -226,6 +249,10 @@ def write(instance: Instance, group: int) -> None:
         if path.parent.name == PHP_SETTINGS:
             os.chown(path, -1, group)
             path.chmod(0o640)
+    (staged / BIN).mkdir()
+    (staged / BIN).chmod(0o755)
+    (staged / BIN / "php").symlink_to(instance.php_program)
+    (staged / BIN / "trivet-magento").symlink_to(AGENT_PROGRAM.default)
     shutil.rmtree(instance.directory, ignore_errors=True)
     staged.rename(instance.directory)
     _write_drop_in(instance)
@@ -234,11 +261,23 @@ def write(instance: Instance, group: int) -> None:
 def _write_drop_in(instance: Instance) -> None:
     folder = UNITS / f"{instance.unit}.d"
     folder.mkdir(exist_ok=True)
-    text = "\n".join(["[Service]", *unit_lines(namespace(instance)), ""])
+    text = "\n".join(["[Service]", *unit_lines([*namespace(instance), *_php_fpm(instance)]), ""])
     path = folder / "mounts.conf"
     if not path.exists() or path.read_text(encoding="utf-8") != text:
         path.write_text(text, encoding="utf-8")
         run_command(["systemctl", "daemon-reload"], 60.0)
+
+
+def _php_fpm(instance: Instance) -> list[str]:
+    """The unit settings that replace the inventory's PHP-FPM by the instance's own."""
+    if not instance.php:
+        return []
+    folder = instance.directory
+    return [
+        f"Environment=PHP_INI_SCAN_DIR={folder}/{SCAN_FOLDERS['fpm']}:{folder}/{PHP_SETTINGS}",
+        "ExecStart=",
+        f"ExecStart=/usr/sbin/php-fpm{instance.php} --nodaemonize --fpm-config {folder}/php-fpm.conf",
+    ]
 
 
 def unit_lines(settings: Iterable[str]) -> list[str]:
@@ -267,9 +306,10 @@ def path_word(path: str) -> str:
 def command_line(instance: Instance) -> list[str]:
     """What a unit needs so that PHP on its command line has the application's settings; settings of systemd.
 
-    The empty first part stands for the folder that each kind of PHP was made with (PHP manual, *Scan directories*).
+    An empty first part stands for the folder that each kind of PHP was made with (PHP manual, *Scan directories*).
     """
-    return [f"Environment=PHP_INI_SCAN_DIR=:{instance.directory}/{PHP_SETTINGS}"]
+    extensions = f"{instance.directory}/{SCAN_FOLDERS['cli']}" if instance.php else ""
+    return [f"Environment=PHP_INI_SCAN_DIR={extensions}:{instance.directory}/{PHP_SETTINGS}"]
 
 
 def built(instance: Instance, path: str) -> str:

@@ -137,6 +137,14 @@ class Store:
             raise AgentError(f"the shared volume has no instance {name}")
         return Instance.from_dict(json.loads(path.read_text(encoding="utf-8")))
 
+    def kept(self) -> list[Instance]:
+        """The instances that a rollback can return to. One that cannot be read is not among them."""
+        instances = []
+        for path in sorted((self.directory / "instances").glob("*.json")):
+            with suppress(AgentError, OSError, ValueError):
+                instances.append(self.described(path.stem))
+        return instances
+
     def prune(self) -> list[str]:
         """Remove the oldest archives, with the instances of their releases; names of the releases.
 

@@ -56,4 +56,4 @@ def settle(found: Instance, serving: Instance | None, *, keep_key: bool = False)
     before = folder_of(serving) if serving else None
     words = [str(folder / magento.SETTINGS), str((before or folder) / magento.SETTINGS), "key" if keep_key else ""]
     prefix = f"t{time.time_ns() // 10**6:x}_"
-    run_command(hooks.as_user(found.user, "php", "-r", magento.SETTLE, "--", *words, prefix), SECONDS)
+    run_command(hooks.as_user(found.user, str(found.php_program), "-r", magento.SETTLE, "--", *words, prefix), SECONDS)

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Selects the PHP settings and extensions of an instance, as folders of links that PHP scans at its start."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from trivet.node.common.errors import AgentError
+from trivet.node.contracts import php as table
+from trivet.node.contracts.web import PHP_VERSION
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.application.instance import SCAN_FOLDERS, Instance
+
+ETC = Path("/etc/php")
+INVENTORY_FILE = Path("/etc/trivet/php-fpm/inventory.json")
+"""Written by the role ``php_fpm``."""
+ROLE_SETTINGS = "99-trivet*.ini"
+"""The role writes these for the inventory's version only. They apply to every version."""
+DEFAULT_PRIORITY = "20"
+
+
+@dataclass(frozen=True)
+class InventoryPhp:
+    """What the inventory sets for every PHP on this node.
+
+    Attributes:
+        version: The version of plain ``php`` and of the inventory's pool.
+        extensions: Packages that every instance gets, without ``phpX.Y-``.
+        profiler: The profiler's packages, named in the same way.
+        vendors: The command that adds a vendor's extension to every installed PHP, by extension.
+    """
+
+    version: str
+    extensions: tuple[str, ...] = ()
+    profiler: tuple[str, ...] = ()
+    vendors: Mapping[str, str] = field(default_factory=dict)
+
+    @classmethod
+    def read(cls, config: NodeConfig) -> InventoryPhp:
+        """Read it. A branch environment that an earlier version created has no such file."""
+        data = json.loads(INVENTORY_FILE.read_text(encoding="utf-8")) if INVENTORY_FILE.is_file() else {}
+        return cls(
+            config.terms[PHP_VERSION],
+            tuple(data.get("extensions", ())),
+            tuple(data.get("profiler", ())),
+            data.get("vendors", {}),
+        )
+
+
+def extensions_of(instance: Instance, inventory: InventoryPhp) -> tuple[str, ...]:
+    """The extensions of the table that an instance loads: its release's and the inventory's."""
+    wanted = (*instance.extensions, *inventory.extensions)
+    return table.loaded_extensions(instance.php, wanted, instance.disabled_extensions)
+
+
+def extension_of(path: Path) -> str:
+    """The extension that a file such as ``20-gmp.ini`` loads."""
+    return re.sub(r"^(\d+|z+)-", "", path.stem)
+
+
+def link_settings(instance: Instance, inventory: InventoryPhp) -> None:
+    """Bring an instance's scan folders up to date. One that an earlier version stored uses the node's own folders.
+
+    Raises:
+        AgentError: One of its extensions is not installed.
+    """
+    if not instance.php:
+        return
+    extensions = dict(_extension_link(instance.php, name) for name in extensions_of(instance, inventory))
+    excluded = {*table.PACKAGE_OF, *instance.disabled_extensions}
+    for interface, name in SCAN_FOLDERS.items():
+        # The profiler, the vendors' extensions, and whatever else the table does not know.
+        others = (ETC / instance.php / interface / "conf.d").glob("*.ini")
+        settings = (ETC / inventory.version / interface / "conf.d").glob(ROLE_SETTINGS)
+        links = {
+            **{
+                path.name: path
+                for path in others
+                if extension_of(path) not in excluded and not path.match(ROLE_SETTINGS)
+            },
+            **{path.name: path for path in settings},
+            **extensions,
+        }
+        _replace_links(instance.directory / name, links)
+
+
+def _extension_link(version: str, extension: str) -> tuple[str, Path]:
+    """The name that ``phpenmod`` would give the link, which decides the order of loading, and its target."""
+    path = ETC / version / "mods-available" / f"{extension}.ini"
+    if not path.is_file():
+        package = f"php{version}-{table.PACKAGE_OF[extension]}"
+        raise AgentError(f"{path} is missing; run apt-get purge {package}, then trivet-agent release sync")
+    priority = re.search(r"^;\s*priority=(\d+)", path.read_text(encoding="utf-8"), re.MULTILINE)
+    return f"{priority[1] if priority else DEFAULT_PRIORITY}-{extension}.ini", path
+
+
+def _replace_links(folder: Path, links: Mapping[str, Path]) -> None:
+    """Change only the links that differ: a cron may start PHP at any time."""
+    folder.mkdir(exist_ok=True)
+    folder.chmod(0o755)
+    for name, target in links.items():
+        link = folder / name
+        if not link.is_symlink() or link.readlink() != target:
+            staged = folder / f"{name}.new"
+            staged.unlink(missing_ok=True)
+            staged.symlink_to(target)
+            staged.replace(link)
+    for link in folder.iterdir():
+        if link.name not in links:
+            link.unlink()
