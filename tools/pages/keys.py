@@ -10,16 +10,13 @@ from trivet.release.project.cleaning import METHODS
 from trivet.release.project.keys import FILES, Use
 from trivet.release.project.stages import VARIABLES
 
-NOT_SERVED = {Use.ACCEPTED: "Accepted, without an effect or a warning:", Use.IGNORED: "Ignored, with a warning:"}
-
 
 def project_keys(file: str) -> str:
-    """Every key of a file: a table of those that are served, and lists of the others."""
+    """Every key of a file: a table of those that are served, and a list of the others."""
     parts = [table(("key", "what it is for", "an error"), _alike(file, Use.SERVED))]
-    for use, heading in NOT_SERVED.items():
-        if rows := _alike(file, use):
-            lines = (f"- {keys}: {what}{f'. An error: {refused}' if refused else ''}\n" for keys, what, refused in rows)
-            parts += [f"{heading}\n", "".join(lines)]
+    if rows := _alike(file, Use.IGNORED):
+        lines = (f"- {keys}: {what}{f'. An error: {refused}' if refused else ''}\n" for keys, what, refused in rows)
+        parts += ["Ignored, with a warning:\n", "".join(lines)]
     return "\n".join(parts)
 
 
@@ -30,7 +27,8 @@ def _alike(file: str, use: Use) -> list[tuple[str, str, str]]:
         for key in group.keys:
             if key.use is use:
                 path = ".".join(filter(None, (group.path, key.name)))
-                found.setdefault((key.what, key.refused), []).append(f"`{path}`")
+                what = "; ".join(filter(None, (key.what, key.instead)))
+                found.setdefault((what, key.refused), []).append(f"`{path}`")
     return [(", ".join(keys), *said) for said, keys in found.items()]
 
 

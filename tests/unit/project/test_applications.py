@@ -36,7 +36,7 @@ def project(folder: Path, text: str, **more: str) -> Project:
 @pytest.mark.parametrize("text", [MAPPING, LISTING])
 def test_several_applications_in_one_file(tmp_path: Path, text: str) -> None:
     found = project(tmp_path, text)
-    assert (found.errors, found.warnings) == ((), ())
+    assert found.errors == () and ["can be built but not deployed" in item.message for item in found.warnings] == [True]
     assert [(item.name, item.runtime, item.root) for item in found.applications] == [
         ("shop", "php", "/"),
         ("front", "nodejs", "front"),

@@ -24,7 +24,7 @@ def told(findings: object) -> list[tuple[str, int, str]]:
 @pytest.mark.parametrize(
     ("name", "warnings"),
     [
-        ("01-shop-2.4", []),
+        ("01-shop-2.4", [(".magento/services.yaml", 12, "opensearch.configuration.plugins")]),
         (
             "02-shop-2.1-relic",
             [
@@ -36,9 +36,25 @@ def told(findings: object) -> list[tuple[str, int, str]]:
             ],
         ),
         ("03-stores-by-alias", [(".magento.app.yaml", 41, "web.locations./outlet.passthru")]),
-        ("04-platform-names", [(".platform.app.yaml", 41, "mounts..config")]),
-        ("05-shop-and-storefront", []),
-        ("06-windows-editor", [(".magento/routes.yaml", 0, "")]),
+        (
+            "04-platform-names",
+            [
+                (".platform.app.yaml", 5, "runtime.sizing_hints"),
+                (".platform.app.yaml", 41, "mounts..config"),
+                (".platform/services.yaml", 16, "store.configuration.properties"),
+                (".platform/services.yaml", 22, "cache.configuration.maxmemory_policy"),
+            ],
+        ),
+        (
+            "05-shop-and-storefront",
+            [
+                ("storefront/.magento.app.yaml", 2, "type"),
+                ("storefront/.magento.app.yaml", 3, "size"),
+                ("storefront/.magento.app.yaml", 16, "web.commands"),
+                ("storefront/.magento.app.yaml", 19, "web.upstream"),
+            ],
+        ),
+        ("06-windows-editor", [(".magento.app.yaml", 3, "type"), (".magento/routes.yaml", 0, "")]),
         ("07-env-merge-and-constants", []),
         ("08-redirects-and-cache", [(".magento/routes.yaml", 24, "https://{default}.redirects.paths./sale")]),
     ],

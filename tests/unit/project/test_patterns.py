@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.release.project.patterns import filled, pattern, references, unknown
+from trivet.release.project.patterns import filled, pattern, problem, references, unknown
 
 
 @pytest.mark.parametrize(
@@ -27,3 +27,27 @@ def test_a_text_takes_groups_by_name_and_number() -> None:
     assert filled("/$a-$1/${a}x$2z", variables) == "/${t_a}-${t_a}/${t_a}x${t_2}z"
     assert references("$1a$b_c") == ("1", "b_c")
     assert unknown("/$a$3$", "(?<a>x)") == ("3", "$") and unknown("/$a", None) == ("a",)
+
+
+@pytest.mark.parametrize(
+    "written",
+    [
+        r"\.(css|js)$",
+        r"[(|*]",
+        r"[]]\(",
+        r"[^]]+",
+        r"[[:^alpha:](]",
+        r"\Q(*[\E",
+        r"a(?#[)b",
+        r"(*UTF)a",
+        r"\|*",
+        r"a\\",
+    ],
+)
+def test_a_valid_pattern_has_no_problem(written: str) -> None:
+    assert problem(written) is None
+
+
+@pytest.mark.parametrize("written", ["*.css", "a|+b", "(a", "a)(", "[a-z", "a\\"])
+def test_a_common_mistake_is_a_problem(written: str) -> None:
+    assert "is not a valid regular expression" in str(problem(written))

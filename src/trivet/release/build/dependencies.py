@@ -50,6 +50,8 @@ def install_packages(work: Work) -> None:
         if "composer.json" in work.contents.files:
             work.log.step("Found a `composer.json`, installing dependencies.")
             _install(work, list(COMPOSER_INSTALL), "The installation of composer's packages")
+        elif application.flavor == "composer":
+            work.log.warning("build.flavor has no effect: the application has no composer.json")
     elif application.runtime == "nodejs" and application.flavor == "default" and "package.json" in work.contents.files:
         work.log.step("Found a `package.json`, installing dependencies.")
         _install(work, ["npm", "install", "--no-audit", "--no-fund"], "The installation of npm's packages")
@@ -57,7 +59,7 @@ def install_packages(work: Work) -> None:
 
 def _versions(tools: Any) -> dict[str, str]:
     """Versions by name. ``php`` may have them under ``require``, beside repositories."""
-    table = tools.get("require", tools) if isinstance(tools, dict) else {}
+    table = (tools.get("require", tools) if isinstance(tools, dict) else None) or {}
     return {str(name): str(version) for name, version in table.items()}
 
 

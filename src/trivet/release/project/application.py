@@ -10,21 +10,30 @@ from dataclasses import asdict, dataclass
 from functools import cached_property
 from typing import Any
 
-from trivet.release.project import cron, keys, patterns
+from trivet.release.project import cron, keys
 from trivet.release.project.findings import Report, near
+from trivet.release.project.locations import inside, read_locations
 from trivet.release.project.reader import Leaf, Table, plain
-from trivet.release.project.section import TRUTHS, Section, as_text, as_written
+from trivet.release.project.section import Section, as_text, as_written
 from trivet.release.project.services import disk, older
-from trivet.release.project.sizes import SIZE, misread_by_php, size_instead
+from trivet.release.project.sizes import misread_by_php
 from trivet.user_input import called, unseen
 
 RUNTIMES = ("php", "nodejs")
 UNSERVED_RUNTIMES = ("dotnet", "elixir", "golang", "java", "lisp", "python", "ruby", "rust")
-OLDEST_PHP = (7, 4)
+OLDEST_PHP = (8, 1)
 FLAVORS = ("none", "composer", "default")
 SOURCES = ("shared", "local", "service", "tmp", "storage", "instance")
 LONGEST_CRON_SECONDS = 86400
-EXPIRES = re.compile(r"-1|\d+(ms|[smhdwMy])?")
+CRON_SHUTDOWN_SECONDS = 10
+LONGEST_NAME = 64
+"""Of an application, a cron or a worker: they are part of the names of systemd units."""
+LARGEST_VARIABLE_BYTES = 128 * 1024
+"""Of one environment variable with its name (``MAX_ARG_STRLEN``)."""
+RESERVED_VARIABLE = re.compile(
+    r"TRIVET_NODES|(MAGENTO_CLOUD|PLATFORM)_(APP_DIR|APPLICATION|APPLICATION_NAME|BRANCH|DOCUMENT_ROOT|ENVIRONMENT"
+    r"|LOCKS_DIR|PROJECT|PROJECT_ENTROPY|RELATIONSHIPS|ROUTES|SMTP_HOST|TREE_ID|VARIABLES)"
+)
 
 
 @dataclass(frozen=True)
@@ -137,7 +146,7 @@ def read_application(
     runtime_section.only(keys.RUNTIME)
     source = top.section("source")
     source.only(keys.SOURCE)
-    if _inside(source.text("root")) is None:
+    if inside(source.text("root")) is None:
         source.error("root", "the path leads out of the project")
     web = top.section("web")
     web.only(keys.WEB)
@@ -147,8 +156,8 @@ def read_application(
         name=name,
         runtime=runtime,
         version=version,
-        flavor=_flavor(top),
-        dependencies=_dependencies(top.section("dependencies")),
+        flavor=_flavor(top, runtime),
+        dependencies=_dependencies(top.section("dependencies"), runtime),
         extensions=_extensions(runtime_section),
         disabled_extensions=runtime_section.texts("disabled_extensions"),
         relationships=_relationships(top.section("relationships")),
@@ -157,12 +166,15 @@ def read_application(
         hooks=_hooks(top.section("hooks")),
         crons=_crons(top.section("crons")),
         workers=_workers(top.section("workers")),
-        locations=_locations(web.section("locations")),
-        environment=_variables(variables.section("env")),
+        locations=read_locations(web.section("locations")),
+        environment=_environment(variables.section("env")),
         ini=_ini(variables.section("php")),
         timezone=_timezone(top),
     )
     _note_port(application, variables.section("env"))
+    _check_served_mounts(application, top)
+    if application.timezone and not application.crons:
+        top.no_effect(["timezone"], "without `crons`; for PHP, set `date.timezone` in `variables.php`")
     return application if name else None
 
 
@@ -173,6 +185,8 @@ def _name(top: Section, key: str) -> str:
     elif not re.fullmatch(r"[a-z0-9]+(?:[-_][a-z0-9]+)*", name):
         top.error("name", f"`{name}` is no name: use lower-case letters and digits")
         return ""
+    elif len(name) > LONGEST_NAME:
+        top.error("name", f"has more than {LONGEST_NAME} characters; shorten it")
     return name
 
 
@@ -193,14 +207,26 @@ def _type(top: Section) -> tuple[str, str]:
         top.error("type", f"there is no runtime `{match['name']}`{near(match['name'], RUNTIMES)}")
     elif match["name"] == "php" and older(match["version"], OLDEST_PHP):
         wanted = ".".join(str(part) for part in OLDEST_PHP)
-        top.warning("type", f"`{text}` is past its end of life; php:{wanted} or later is offered instead")
+        top.warning("type", f"`{text}` is past its end of life; upgrade Magento to a version for PHP {wanted} or later")
+    elif match["name"] == "nodejs":
+        top.warning("type", "a Node.js application can be built but not deployed: environments run only PHP")
     return match["name"], match["version"]
 
 
-def _dependencies(section: Section) -> dict[str, Any]:
+def _dependencies(section: Section, runtime: str) -> dict[str, Any]:
     for pair in section:
-        # Tells what is no mapping.
-        section.section(pair.key)
+        packages = section.section(pair.key)
+        if pair.key not in RUNTIMES:
+            section.no_effect([pair.key], f"because builds install only {' and '.join(RUNTIMES)} packages")
+            continue
+        if pair.key == "php" and runtime == "nodejs" and list(packages):
+            section.error(pair.key, "the build of a Node.js application has no PHP; remove this key")
+        if packages.has("require"):
+            packages.only(keys.PHP_DEPENDENCIES)
+            packages = packages.section("require")
+        for package in packages:
+            if not isinstance(package.value, Leaf) or package.value.value is None:
+                packages.error(package.key, "must be a package with a version; write `'*'` for any version")
     return {pair.key: as_written(pair.value) for pair in section if isinstance(pair.value, Table)}
 
 
@@ -212,12 +238,14 @@ def _timezone(top: Section) -> str:
     return name
 
 
-def _flavor(top: Section) -> str:
+def _flavor(top: Section, runtime: str) -> str:
     build = top.section("build")
     build.only(keys.BUILD)
     flavor = build.text("flavor", "none")
     if flavor not in FLAVORS:
         build.error("flavor", f"`{flavor}` is no flavor; one of {', '.join(FLAVORS)}{near(flavor, FLAVORS)}")
+    elif flavor == "composer" and runtime == "nodejs":
+        build.no_effect(["flavor"], "for a Node.js application; `default` runs `npm install`")
     return flavor
 
 
@@ -227,10 +255,11 @@ def _extensions(runtime: Section) -> tuple[str, ...]:
     if pair is None or not hasattr(pair.value, "items"):
         return runtime.texts("extensions")
     names = []
-    for item in pair.value.items:
+    for number, item in enumerate(pair.value.items):
         if isinstance(item, Leaf):
             names.append(as_text(item))
         elif isinstance(item, Table) and item.get("name") is not None:
+            Section(item, runtime.file, (*runtime.path, "extensions", str(number)), runtime.report).only(keys.EXTENSION)
             names.append(str(plain(item)["name"]))
         else:
             runtime.error("extensions", "an extension is a name, or a mapping with `name`")
@@ -260,6 +289,7 @@ def _mounts(section: Section) -> tuple[Mount, ...]:
             continue
         mount = _mount(section, pair.key)
         if mount is not None:
+            section.single_line(pair.key, mount.path, mount.source_path)
             mounts.append(mount)
     _check_nested(section, mounts)
     return tuple(sorted(mounts, key=lambda mount: mount.path))
@@ -283,6 +313,16 @@ def _check_nested(section: Section, mounts: list[Mount]) -> None:
                 section.report.error(section.file, inner.line, section.name(inner.path), message)
 
 
+def _check_served_mounts(application: Application, top: Section) -> None:
+    """Refuse a `$` in a mount that nginx sends files from."""
+    roots = [inside(str(item["root"])) for item in application.locations.values() if item.get("root") is not None]
+    for mount in application.mounts:
+        shared_parents = ((root, posixpath.commonpath((root, mount.path)) or ".") for root in roots if root)
+        if "$" in mount.path + mount.source_path and any(at in (root, mount.path) for root, at in shared_parents):
+            message = "is served by nginx, which takes its `$` for a variable; remove the `$`"
+            top.report.error(top.file, mount.line, top.name("mounts", mount.path), message)
+
+
 def _mount(section: Section, key: str) -> Mount | None:
     path = posixpath.normpath(key.strip("/") or ".")
     if path == "." or path.split("/")[0] == "..":
@@ -301,7 +341,7 @@ def _mount(section: Section, key: str) -> Mount | None:
         if source not in SOURCES:
             section.error(key, _no_source(source))
             return None
-        source_path = _inside(re.sub(r"^files(/|$)", "", inner.strip("/")) or path)
+        source_path = inside(re.sub(r"^files(/|$)", "", inner.strip("/")) or path)
         if source_path is None:
             section.error(key, "the path leads out of the source")
             return None
@@ -317,7 +357,7 @@ def _mount(section: Section, key: str) -> Mount | None:
         return None
     if source == "service" and not mount.has("service"):
         mount.error("source", "`source: service` needs the key `service` with the id of a service")
-    source_path = _inside(mount.text("source_path", path))
+    source_path = inside(mount.text("source_path", path))
     if source_path is None:
         mount.error("source_path", "the path leads out of the source")
         return None
@@ -326,12 +366,6 @@ def _mount(section: Section, key: str) -> Mount | None:
 
 def _no_source(source: str) -> str:
     return f"`{source}` is no source; one of {', '.join(SOURCES)}{near(source, SOURCES)}"
-
-
-def _inside(path: str) -> str | None:
-    """The path without slashes at its ends and without detours; None when it leads out."""
-    path = posixpath.normpath(path.strip("/") or ".")
-    return None if path.split("/")[0] == ".." else path
 
 
 def _hooks(section: Section) -> dict[str, str]:
@@ -353,21 +387,38 @@ def _crons(section: Section) -> tuple[Cron, ...]:
     for pair in section:
         entry = section.section(pair.key)
         entry.only(keys.CRON)
+        _check_job_name(section, pair.key)
         spec = entry.text("spec")
         commands = entry.section("commands")
         commands.only(keys.CRON_COMMANDS)
         command = entry.command("cmd") or commands.command("start")
+        if entry.text("cmd"):
+            commands.no_effect(["start"], "beside `cmd`; remove one of them")
         if not spec:
             section.error(pair.key, "`spec` is missing; write for instance `spec: '*/5 * * * *'`")
         elif (wrong := cron.problem(spec)) is not None:
             entry.error("spec", wrong)
+        elif (warning := cron.warning(spec)) is not None:
+            entry.warning("spec", warning)
         if not command:
             section.error(pair.key, "`cmd` (or `commands.start`) is missing")
-        timeout = entry.number("timeout", LONGEST_CRON_SECONDS) or LONGEST_CRON_SECONDS
+        timeout = _seconds(entry, "timeout", LONGEST_CRON_SECONDS)
         if timeout > LONGEST_CRON_SECONDS:
             entry.error("timeout", f"{timeout} is above {LONGEST_CRON_SECONDS} seconds")
-        crons.append(Cron(pair.key, spec, command, entry.number("shutdown_timeout", 10) or 0, timeout))
+        crons.append(Cron(pair.key, spec, command, _seconds(entry, "shutdown_timeout", CRON_SHUTDOWN_SECONDS), timeout))
     return tuple(crons)
+
+
+def _seconds(section: Section, key: str, default: int) -> int:
+    seconds = section.number(key)
+    if seconds is not None and seconds < 1:
+        section.no_effect([key], f"below 1; the default of {default} seconds applies")
+    return seconds if seconds is not None and seconds > 0 else default
+
+
+def _check_job_name(section: Section, name: str) -> None:
+    if not re.fullmatch(rf"[A-Za-z0-9_-]{{1,{LONGEST_NAME}}}", name):
+        section.error(name, f"is not a valid name; use at most {LONGEST_NAME} letters, digits, `_` and `-`")
 
 
 def _workers(section: Section) -> dict[str, str]:
@@ -375,80 +426,13 @@ def _workers(section: Section) -> dict[str, str]:
     for pair in section:
         worker = section.section(pair.key)
         worker.only(keys.WORKER)
+        _check_job_name(section, pair.key)
         commands = worker.section("commands")
         commands.only(keys.WORKER_COMMANDS)
         workers[pair.key] = commands.command("start")
         if not workers[pair.key]:
             section.error(pair.key, "`commands.start` is missing: a worker is a command that runs all the time")
     return workers
-
-
-def _locations(section: Section) -> dict[str, dict[str, Any]]:
-    locations = {}
-    for pair in section:
-        if not pair.key.startswith("/"):
-            section.error(pair.key, "a location begins with a slash")
-            continue
-        location = section.section(pair.key)
-        location.only(keys.LOCATION)
-        if _inside(location.text("root")) is None:
-            location.error("root", "the path leads out of the application")
-        locations[pair.key] = _answers(location, None)
-        rules = location.section("rules")
-        for rule in rules.table:
-            rules.section(rule.key).only(keys.ANSWERS)
-        locations[pair.key]["rules"] = {rule.key: _answers(rules.section(rule.key), rule.key) for rule in rules.table}
-    return locations
-
-
-def _answers(section: Section, rule: str | None) -> dict[str, Any]:
-    """The keys that a location and a rule share, those that are given; ``rule`` is the rule's pattern."""
-    answers: dict[str, Any] = {
-        pair.key: plain(pair.value) for pair in section if pair.key in keys.names(keys.LOCATION) and pair.key != "rules"
-    }
-    if "index" in answers:
-        answers["index"] = list(section.texts("index"))
-    passthru = answers.get("passthru")
-    if isinstance(passthru, str) and passthru.lower() in TRUTHS:
-        passthru = answers["passthru"] = section.truth("passthru", False)
-    if isinstance(passthru, str) and not passthru.startswith("/"):
-        answers["passthru"] = f"/{passthru}"
-        section.warning("passthru", f"has no leading slash; it is read as `/{passthru}`")
-    elif passthru is not None and not isinstance(passthru, str | bool):
-        section.error("passthru", "must be true, false or a path")
-    for name in patterns.unknown(passthru, rule) if isinstance(passthru, str) else ():
-        section.error("passthru", f"`${name.removeprefix('$')}` is no group of the rule's expression")
-    if section.has("headers"):
-        answers["headers"] = _headers(section.section("headers"))
-    if section.has("request_buffering"):
-        answers["request_buffering"] = _request_buffering(section.section("request_buffering"))
-    for key in ("scripts", "allow"):
-        if key in answers:
-            answers[key] = section.truth(key, True)
-    expires = answers.get("expires")
-    if expires is not None and not EXPIRES.fullmatch(str(expires)):
-        section.error("expires", f"`{expires}` is no duration; write -1, or a number with ms, s, m, h, d, w, M or y")
-    return answers
-
-
-def _headers(section: Section) -> dict[str, str]:
-    headers = {pair.key: section.text(pair.key) for pair in section}
-    for name, value in headers.items():
-        if "$" in name + value:
-            section.error(name, "a header may not have a `$`, which nginx takes for a variable")
-    return headers
-
-
-def _request_buffering(section: Section) -> dict[str, Any]:
-    section.only(keys.REQUEST_BUFFERING)
-    found: dict[str, Any] = {}
-    if section.has("enabled"):
-        found["enabled"] = section.truth("enabled", True)
-    if size := section.text("max_request_size"):
-        found["max_request_size"] = size
-        if not SIZE.fullmatch(size):
-            section.error("max_request_size", f"`{size}` is no size{size_instead(size)}")
-    return found
 
 
 def _variables(section: Section) -> dict[str, str]:
@@ -459,9 +443,30 @@ def _variables(section: Section) -> dict[str, str]:
     return {pair.key: section.text(pair.key) for pair in section}
 
 
+def _environment(section: Section) -> dict[str, str]:
+    variables = _variables(section)
+    for name, value in variables.items():
+        if not re.fullmatch(r"[A-Za-z_]\w*", name, re.ASCII):
+            section.error(name, "is not a valid variable name; use letters, digits and `_`, and no digit first")
+        elif RESERVED_VARIABLE.fullmatch(name):
+            section.no_effect([name], "outside of the build: Trivet sets this variable")
+        elif "\0" in value:
+            section.error(name, "must not have a null byte; remove it")
+        elif len(f"{name}={value}\0".encode()) > LARGEST_VARIABLE_BYTES:
+            section.error(name, f"has more than {LARGEST_VARIABLE_BYTES} bytes; put the value into a file")
+    return variables
+
+
 def _ini(section: Section) -> dict[str, str]:
     settings = _variables(section)
     for name, value in settings.items():
+        if not re.fullmatch(r"[A-Za-z_][\w.-]*", name):
+            section.error(name, "is not a valid name of a PHP setting; use letters, digits, `_`, `.` and `-`")
+        section.single_line(name, value)
+        if "${" in value:
+            section.error(name, "must not have `${`; put this setting into php.ini")
+        if name == "variables_order" and value != "EGPCS":
+            section.no_effect([name], "for Magento, which always runs with `EGPCS`")
         if message := misread_by_php(value):
             section.warning(name, message)
     return settings

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import calendar
 import re
 import zlib
 
@@ -25,6 +26,7 @@ SHORT = {
     "@hourly": "0 * * * *",
 }
 """What crontab(5) has short words for."""
+LEAP_YEAR = 2000
 _PART = re.compile(r"^(?P<first>\*|h(?:\(\d+-\d+\))?|\w+)(?:-(?P<last>\w+))?(?:/(?P<step>\d+))?$")
 
 
@@ -44,14 +46,29 @@ def problem(spec: str) -> str | None:
     return None
 
 
+def warning(spec: str) -> str | None:
+    """Why a valid specification does not run as written; None when it does."""
+    for text, (name, low, high) in zip(spec.lower().split(), FIELDS, strict=True):
+        for first in (part.partition("/")[0] for part in text.split(",")):
+            bounds = re.fullmatch(r"h\((\d+)-(\d+)\)", first)
+            valid = low <= int(bounds[1]) <= int(bounds[2]) <= high if bounds else first == "h"
+            if first.startswith("h") and not valid:
+                return f"`{first}` is not a valid {name}; write `H`, or a range within `H({low}-{high})`"
+    # `H` may be any day or month.
+    _, _, days, months, _ = times(re.sub(r"h(\(.*?\))?(/\d+)?(?=[\s,])", "*", spec.lower()), "")
+    if not any_day(spec) and days[0] > max(calendar.monthrange(LEAP_YEAR, month)[1] for month in months):
+        return f"never runs: none of its months has a day {days[0]}"
+    return None
+
+
 def _fits(part: str, low: int, high: int) -> bool:
     match = _PART.match(part)
-    if match is None or match["step"] == "0":
+    if match is None or int(match["step"] or 1) == 0:
         return False
     if match["first"].startswith(("*", "h")):
         return match["last"] is None
     names = MONTHS if high == 12 else DAYS if high == 7 else {}
-    ends = [names.get(word, int(word) if word.isdigit() else -1) for word in (match["first"], match["last"]) if word]
+    ends = [names.get(word, int(word) if word.isdecimal() else -1) for word in (match["first"], match["last"]) if word]
     return all(low <= end <= high for end in ends) and ends == sorted(ends)
 
 
@@ -90,7 +107,7 @@ def _drawn(first: str, step: str | None, low: int, high: int, seed: str) -> set[
     """What ``H``, ``H(2-9)`` and ``H/5`` stand for."""
     bounds = re.fullmatch(r"h\((\d+)-(\d+)\)", first)
     begin, end = (int(bounds[1]), int(bounds[2])) if bounds else (low, high)
-    room = end - begin + 1
+    room = end - begin + 1 or 1
     drawn = begin + zlib.crc32(seed.encode()) % (min(int(step), room) if step else room)
     return set(range(drawn, end + 1, int(step))) if step else {drawn}
 

@@ -15,7 +15,6 @@ class Use(StrEnum):
     """What becomes of a key."""
 
     SERVED = "served"
-    ACCEPTED = "accepted; nothing acts on it"
     IGNORED = "ignored, with a warning"
 
 
@@ -28,12 +27,14 @@ class Key:
         what: for a reader, without a full stop.
         use: what becomes of it.
         refused: what is an error; empty when only a wrong type is.
+        instead: for an ignored key, what applies in its place; part of the warning.
     """
 
     name: str
     what: str
     use: Use = Use.SERVED
     refused: str = ""
+    instead: str = ""
 
 
 @dataclass(frozen=True)
@@ -53,22 +54,30 @@ def names(keys: Iterable[Key]) -> tuple[str, ...]:
     return tuple(key.name for key in keys)
 
 
+def _ignored(name: str, what: str, instead: str = "", refused: str = "") -> Key:
+    return Key(name, what, Use.IGNORED, refused, instead)
+
+
+_JOB_NAME = "a name that is not 1 to 64 letters, digits, `_` and `-`"
+_NODE_SIZE = "the size of the environment decides"
+_QUOTA = "quota of its container in a branch environment, in megabytes; nodes have none"
+
 APPLICATION = (
-    Key("name", "the application's name, which routes refer to", refused="a missing one, one that another has"),
+    Key("name", "the application's name, which routes refer to", refused="a missing one, a duplicate, one too long"),
     Key("type", "`<runtime>:<version>`", refused="a missing one, a runtime that is not served"),
     Key("build", "how it is built"),
-    Key("dependencies", "global packages of the build, by language"),
+    Key("dependencies", "global packages of the build, under `php` and `nodejs`", refused="one without a version"),
     Key("runtime", "extensions of PHP"),
     Key("relationships", "names of the endpoints that it uses", refused="one that leads nowhere"),
-    Key("disk", "megabytes of its mounts", Use.ACCEPTED, "less than 128"),
+    Key("disk", _QUOTA, refused="less than 128"),
     Key("mounts", "folders that stay writable", refused="one that leads out, one inside of another kind"),
     Key("hooks", "commands of build and deploy"),
-    Key("crons", "commands that run at times"),
-    Key("workers", "commands that run all the time"),
+    Key("crons", "commands that run at times", refused=_JOB_NAME),
+    Key("workers", "commands that run all the time", refused=_JOB_NAME),
     Key("variables", "environment variables and settings of PHP"),
     Key("web", "what is sent and what runs"),
-    Key("access", "who may log in", Use.ACCEPTED),
-    Key("size", "how large its container is", Use.ACCEPTED),
+    _ignored("access", "who may log in", "the inventory grants access"),
+    _ignored("size", "how large its container is", _NODE_SIZE),
     Key("timezone", "by which its crons are due; UTC without it", refused="what is no time zone"),
     Key("source", "the folder that it is built from"),
     Key("additional_hosts", "names for addresses", Use.IGNORED),
@@ -81,7 +90,12 @@ BUILD = (Key("flavor", "`none`, or `composer`, which installs before the hook", 
 RUNTIME = (
     Key("extensions", "of PHP, that are added"),
     Key("disabled_extensions", "of PHP, that are taken away"),
-    Key("sizing_hints", "memory of a request; the node's size decides", Use.ACCEPTED),
+    _ignored("sizing_hints", "memory of a request", _NODE_SIZE),
+)
+EXTENSION = (Key("name", "an extension, in the long form"), _ignored("configuration", "of it", "use `variables.php`"))
+PHP_DEPENDENCIES = (
+    Key("require", "the packages, in the long form"),
+    _ignored("repositories", "where they come from", "require the package in `composer.json`"),
 )
 RELATIONSHIP = (
     Key("service", "id of a service, or another application"),
@@ -90,7 +104,7 @@ RELATIONSHIP = (
 MOUNT = (
     Key("source", "`shared` for all nodes; `local`, `instance`, `storage`, `tmp`, `service`", refused="another"),
     Key("source_path", "folder within the source", refused="one that leads out"),
-    Key("service", "id of a network storage; the shared volume takes its place"),
+    _ignored("service", "id of a network storage", "`source: service` uses the shared volume"),
 )
 HOOKS = (
     Key("build", "after the dependencies, without services; the code is writable"),
@@ -129,21 +143,24 @@ WORKER_COMMANDS = (
     Key("start", "what runs"),
     *(Key(name, "what runs beside that", Use.IGNORED) for name in ("pre_start", "post_start")),
 )
-VARIABLES = (Key("env", "environment variables"), Key("php", "settings of PHP"))
+VARIABLES = (
+    Key("env", "environment variables", refused="an invalid name, a value above 128 KiB"),
+    Key("php", "settings of PHP", refused="an invalid name, a value with a control character or `${`"),
+)
 WEB = (
     Key("locations", "what answers for which paths", refused="one that begins without a slash"),
-    Key("commands", "the program of an application that is no PHP", Use.ACCEPTED),
-    Key("upstream", "how that program is reached", Use.ACCEPTED),
+    _ignored("commands", "the program that serves requests", "PHP-FPM serves them"),
+    _ignored("upstream", "how that program is reached", "nginx uses a socket of PHP-FPM"),
     Key("document_root", "older spelling of a location's root", Use.IGNORED),
     Key("passthru", "older spelling of a location's passthru", Use.IGNORED),
 )
 ANSWERS = (
     Key("passthru", "what answers for a missing or refused file", refused="a group that its rule does not have"),
-    Key("index", "files that answer for a folder"),
+    Key("index", "files that answer for a folder", refused="a `$`, a control character"),
     Key("expires", "how long a static answer may be kept; -1 for no header", refused="what is no duration"),
     Key("scripts", "whether PHP files run"),
     Key("allow", "whether files are sent"),
-    Key("headers", "of static answers", refused="a `$`"),
+    Key("headers", "of static answers", refused="a `$`, a control character"),
     Key("request_buffering", "whether a request is read to its end first, and how large it may be"),
 )
 REQUEST_BUFFERING = (
@@ -162,9 +179,9 @@ SOURCE = (
 
 SERVICE = (
     Key("type", "`<family>:<version>`", refused="an unknown family; at a deploy also a newer version than there is"),
-    Key("disk", "megabytes", Use.ACCEPTED, "less than 128"),
+    Key("disk", _QUOTA, refused="less than 128"),
     Key("configuration", "what is in it, and who may enter"),
-    Key("relationships", "of a service to another", Use.ACCEPTED),
+    Key("relationships", "of a Varnish: the application that its routes lead to"),
     Key("size", "how large its container is", Use.IGNORED),
     Key("resources", "how large its container is", Use.IGNORED),
 )
@@ -172,9 +189,14 @@ SERVICE = (
 CONFIGURATION = (
     Key("schemas", "databases of a MySQL; `main` without it"),
     Key("endpoints", "ways into it, by name"),
-    Key("properties", "settings of a MySQL"),
-    Key("plugins", "of a search engine; the inventory says which there are", Use.ACCEPTED),
-    Key("maxmemory_policy", "of a Redis; the inventory says which", Use.ACCEPTED),
+    _ignored(
+        "properties",
+        "settings of a MySQL",
+        "set `database_max_allowed_packet_mib` or `database_extra_settings` in the inventory",
+    ),
+    _ignored("plugins", "of a search engine", "it has only the modules of its package"),
+    _ignored("maxmemory_policy", "of a Redis", "set `redis_cache_policy` in the inventory"),
+    _ignored("vcl", "of a Varnish", "the page cache has its own VCL"),
     Key("vhosts", "of a RabbitMQ, which has one for the application", Use.IGNORED),
     Key("cores", "of a Solr, by name; `collection1` without it", refused="several without `endpoints`"),
     Key("configsets", "of a Solr: `!archive FOLDER` by name", refused="a folder without `solrconfig.xml`"),
@@ -185,10 +207,7 @@ SOLR_CORE = (
     Key("core_properties", "lines of `core.properties`", refused="`name`, `dataDir` and the like; a missing configset"),
 )
 SOLR_ENDPOINT = (Key("core", "of a Solr: the core of its relationship", refused="one that is not there"),)
-PROPERTIES = (
-    Key("max_allowed_packet", "megabytes; the inventory says how many", Use.ACCEPTED, "not 1 to 100"),
-    Key("*", "other settings of a MySQL; the inventory says which", Use.ACCEPTED),
-)
+PROPERTIES = (_ignored("max_allowed_packet", "megabytes", refused="not 1 to 100"),)
 ENDPOINT = (
     Key("default_schema", "the database of its relationship", refused="one that is not there"),
     Key("privileges", "`admin`, `rw` or `ro` by schema", refused="a schema or a right that is not there"),
@@ -196,7 +215,11 @@ ENDPOINT = (
 
 ROUTE = (
     Key("type", "`upstream` or `redirect`", refused="another; only redirects"),
-    Key("upstream", "`<application>:http`", refused="an application that is not there"),
+    Key(
+        "upstream",
+        "`<application>:http`, or a Varnish service in front of one",
+        refused="an application that is not there",
+    ),
     Key("to", "where a redirect leads", refused="a missing one; a loop"),
     Key("redirects", "of single paths"),
     Key("primary", "the route that base URLs are taken from", refused="a second one"),
@@ -204,8 +227,8 @@ ROUTE = (
     Key("attributes", "values for the routes variable"),
     Key("cache", "how answers are kept before the application; `false` for not at all"),
     Key("ssi", "whether pages include others"),
-    Key("tls", "of the certificate", Use.ACCEPTED),
-    Key("sticky", "whether a client keeps its node", Use.ACCEPTED),
+    _ignored("tls", "HSTS and client certificates", "for HSTS, set `haproxy_hsts_seconds` in the inventory"),
+    _ignored("sticky", "whether a client keeps its node", "all nodes share the sessions"),
 )
 CACHE = (
     Key("enabled", "whether anything is kept; `true` where `cache` is a mapping, `false` without `cache`"),
@@ -232,6 +255,7 @@ STAGES_FILE = (
     Key("log", "where ece-tools logs to"),
     Key("system", "other names for ece-tools' inputs"),
 )
+SYSTEM = (Key("variables", "other names for environment variables"),)
 LOGS = tuple(Key(name, "as ece-tools has it") for name in ("slack", "email", "syslog", "syslog_udp", "gelf"))
 SYSTEM_VARIABLES = tuple(
     Key(name, "the variable that ece-tools reads instead")
@@ -274,7 +298,9 @@ FILES: dict[str, tuple[Group, ...]] = {
     ".magento.app.yaml": (
         Group("", APPLICATION),
         Group("build", BUILD),
+        Group("dependencies.php", PHP_DEPENDENCIES),
         Group("runtime", RUNTIME),
+        Group("runtime.extensions.*", EXTENSION),
         Group("relationships.*", RELATIONSHIP),
         Group("mounts.*", MOUNT),
         Group("hooks", HOOKS),
@@ -305,6 +331,7 @@ FILES: dict[str, tuple[Group, ...]] = {
     ".magento.env.yaml": (
         Group("", STAGES_FILE),
         Group("log", LOGS),
+        Group("system", SYSTEM),
         Group("system.variables", SYSTEM_VARIABLES),
     ),
     ".trivet.yaml": (Group("", OWN), Group("applications.*", OWN_APPLICATION)),

@@ -66,11 +66,11 @@ ARCHIVES = (
         },
     ),
     Archive(
-        "26.7.0",
+        "26.11.0",
         "lithium",
         {
-            "x64": "bd6b6c31e377bad9ad579bed72e5bc11f4c879ac9452ad51d30e646ea3d828df",
-            "arm64": "925aa6157dd37542d0d7f2e28b7bf61e7b39284411210b0498bc3788db4aef68",
+            "x64": "2dcdf1a51a055e3ac1027ce5a01c2409ec7fa016b99e25e58a939568a9e0b6ad",
+            "arm64": "990bbeaf592bfae995def6c5b43b89bb5ddd222305c91251e3b9d9bfc7c120bc",
         },
     ),
 )

@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
+from itertools import accumulate
 
 PREFIX = "t_"
 """Stands before the name of a group in nginx, where a group called ``uri`` would collide with the variable."""
@@ -23,6 +24,9 @@ _TOKEN = re.compile(
     re.DOTALL,
 )
 _REFERENCE = re.compile(r"\$(?:\{(?P<braced>\w+)\}|(?P<number>\d)|(?P<name>\w+))|\$")
+
+_ATOM = re.compile(r"\\Q.*?(?:\\E|\Z)|\\c?.|\[\^?\]?(?:\\Q.*?\\E|\\.|\[:\^?\w+:\]|[^\]\\])*\]|\(\?#[^)]*\)", re.DOTALL)
+"""Parts of a pattern inside of which brackets and quantifiers have no meaning."""
 
 
 @dataclass(frozen=True)
@@ -65,6 +69,22 @@ def pattern(written: str, *, numbered: bool = False) -> Pattern:
         return f"(?<{variable}>"
 
     return Pattern(_TOKEN.sub(replaced, written), variables)
+
+
+def problem(written: str) -> str | None:
+    """Why PCRE refuses a pattern; None when it has none of the common mistakes. nginx finds the others."""
+    bare = _ATOM.sub("a", written)
+    if re.search(r"\(\?[a-zA-Z^]*x", bare):
+        # In extended mode, comments may have any character.
+        return None
+    depths = list(accumulate({"(": 1, ")": -1}.get(character, 0) for character in f"a{bare}"))
+    mistakes = {
+        "it ends with a backslash": bare.endswith("\\"),
+        "a `[` is not closed": "[" in bare,
+        "its parentheses do not match": min(depths) < 0 or depths[-1] > 0,
+        "`*`, `+` or `?` has nothing to repeat; write `.*` for any text": re.search(r"(?:^|\|)[*+?]", bare),
+    }
+    return next((f"is not a valid regular expression: {text}" for text, applies in mistakes.items() if applies), None)
 
 
 def references(text: str) -> tuple[str, ...]:

@@ -8,12 +8,13 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from trivet.release.project import keys
-from trivet.release.project.application import EXPIRES, Application
+from trivet.release.project import keys, patterns
+from trivet.release.project.application import Application
 from trivet.release.project.findings import Report, near
-from trivet.release.project.patterns import unknown
-from trivet.release.project.reader import Leaf, Table
+from trivet.release.project.locations import EXPIRES
+from trivet.release.project.reader import Leaf, Table, plain
 from trivet.release.project.section import Section, as_written
+from trivet.release.project.services import VARNISH, Service
 from trivet.user_input import host as host_name
 from trivet.user_input import is_host
 
@@ -101,7 +102,13 @@ class Route:
         return data
 
 
-def read_routes(table: Table | None, file: str, applications: Sequence[Application], report: Report) -> list[Route]:
+def read_routes(
+    table: Table | None,
+    file: str,
+    applications: Sequence[Application],
+    report: Report,
+    services: Sequence[Service] = (),
+) -> list[Route]:
     """The routes as written; what is wrong with them is told.
 
     Args:
@@ -109,6 +116,7 @@ def read_routes(table: Table | None, file: str, applications: Sequence[Applicati
         file: its path within the project.
         applications: those that a route may lead to.
         report: takes what is wrong.
+        services: of the project. A route to a Varnish leads to the application behind it.
 
     Returns:
         Without a route in the file the platform's default: https to the only application.
@@ -118,16 +126,18 @@ def read_routes(table: Table | None, file: str, applications: Sequence[Applicati
         report.warning(file, 0, "", message)
         return [Route(DEFAULT_URL, DEFAULT_URL, "upstream", applications[0].name)] if applications else []
     top = Section(table, file, (), report)
-    routes = [route for pair in top if (route := _route(top, pair.key, applications)) is not None]
+    routes = [route for pair in top if (route := _route(top, pair.key, applications, services)) is not None]
     # A route that could not be read may have been one.
     if routes and len(routes) == len(list(top)) and not any(route.type == "upstream" for route in routes):
         report.error(file, routes[0].line, "", "every route is a redirect; at least one needs `type: upstream`")
     _check_primary(top, routes)
+    _check_overridden(file, routes, report)
+    _check_implied_redirects(file, routes, report)
     _check_hops(file, routes, report)
     return routes
 
 
-def _route(top: Section, key: str, applications: Sequence[Application]) -> Route | None:
+def _route(top: Section, key: str, applications: Sequence[Application], services: Sequence[Service]) -> Route | None:
     match = _URL.fullmatch(key)
     if match is None:
         top.error(key, "a route begins with http:// or https://, as `https://{default}/`")
@@ -137,6 +147,7 @@ def _route(top: Section, key: str, applications: Sequence[Application]) -> Route
         return None
     section = top.section(key)
     section.only(keys.ROUTE)
+    top.single_line(key, key)
     kind = section.text("type")
     if kind not in TYPES:
         section.error("type", f"`{kind}` is no type of route; upstream or redirect{near(kind, TYPES)}")
@@ -145,11 +156,14 @@ def _route(top: Section, key: str, applications: Sequence[Application]) -> Route
         top.note(key, "a wildcard needs a certificate that covers it")
     upstream = to = ""
     if kind == "upstream":
-        upstream = _upstream(section, applications)
+        upstream = _upstream(section, applications, services)
     elif not (to := section.text("to")):
         section.error("to", "a redirect needs `to`, the URL that it leads to")
     elif (wrong := _wrong_target(to)) is not None:
         section.error("to", wrong)
+    section.literal("to", to)
+    unread = ("to",) if kind == "upstream" else ("upstream", "cache", "ssi", "redirects", "primary")
+    section.no_effect(unread, f"with `type: {kind}`")
     return Route(
         url=with_host(key),
         original_url=key if match["path"] else f"{key}/",
@@ -194,9 +208,12 @@ def with_host(url: str) -> str:
     return f"{match['scheme']}://{host_name(match['host'])}{match['path'] or ''}" if match is not None else url
 
 
-def _upstream(section: Section, applications: Sequence[Application]) -> str:
+def _upstream(section: Section, applications: Sequence[Application], services: Sequence[Service]) -> str:
     name, _, endpoint = section.text("upstream").partition(":")
     known = [application.name for application in applications]
+    varnish = next((item for item in services if item.id == name and item.type == VARNISH), None)
+    if varnish is not None and known and name not in known:
+        return _behind_varnish(section, varnish, known)
     if not name:
         section.error("upstream", "`upstream` is missing; write for instance `upstream: 'mymagento:http'`")
     elif known and name not in known:
@@ -204,6 +221,22 @@ def _upstream(section: Section, applications: Sequence[Application]) -> str:
     elif endpoint not in ("", "http", "php"):
         section.error("upstream", f"an application has the endpoint `http`, not `{endpoint}`")
     return name
+
+
+def _behind_varnish(section: Section, varnish: Service, applications: Sequence[str]) -> str:
+    """The application that a route to a Varnish service leads to."""
+    backends = [name for name in dict.fromkeys(varnish.backends or applications) if name in applications]
+    if not backends or (len(backends) > 1 and not varnish.backends):
+        remedy = f"name the application here, such as `{applications[0]}:http`"
+        section.error("upstream", f"the Varnish service `{varnish.id}` relates to no application; {remedy}")
+        return varnish.id
+    others = f"; no request of this route reaches {', '.join(backends[1:])}" if backends[1:] else ""
+    section.warning(
+        "upstream",
+        f"the page cache (`cache_enabled` in the inventory) replaces the Varnish service `{varnish.id}` and its VCL;"
+        f" the route leads to `{backends[0]}`{others}",
+    )
+    return backends[0]
 
 
 def _cache(route: Section) -> Cache | None:
@@ -221,7 +254,27 @@ def _cache(route: Section) -> Cache | None:
         elif name.lower() in NEVER_IN_KEY:
             more = "; write `cookies`" if name.lower() == "cookie" else ""
             section.error("headers", f"answers cannot be kept by `{name}`{more}")
-    return found if section.truth("enabled", True) else None
+    if not section.truth("enabled", True):
+        return None
+    _check_cookies(section, found.cookies)
+    return found
+
+
+def _check_cookies(section: Section, cookies: Sequence[str]) -> None:
+    if "*" in cookies:
+        if len(cookies) > 1:
+            section.warning("cookies", "the other entries have no effect beside `*`; remove it or them")
+        return
+    for name in cookies:
+        is_expression = len(name) > len("//") and name.startswith("/") and name.endswith("/")
+        if name.startswith("/") and not is_expression:
+            section.warning("cookies", f"`{name}` has no effect; write a name, or an expression between two slashes")
+            continue
+        section.single_line("cookies", name)
+        if is_expression and (problem := patterns.problem(name[1:-1])) is not None:
+            # nginx gets only simple expressions; the others match every cookie.
+            report = section.warning if set(name) & set("\\(){}|") else section.error
+            report("cookies", f"`{name}` {problem}")
 
 
 def _includes(route: Section) -> bool:
@@ -242,24 +295,26 @@ def _redirects(section: Section) -> tuple[PathRedirect, ...]:
     section.only(keys.REDIRECTS)
     _check_expires(section)
     paths = section.section("paths")
+    if not list(paths):
+        section.no_effect(["expires"], "without `paths`")
     found = []
     for pair in paths:
         entry = paths.section(pair.key)
         entry.only(keys.REDIRECT)
         _check_expires(entry)
         regexp = entry.truth("regexp", False)
-        code = entry.number("code", 302) or 302
-        if code not in CODES:
-            entry.error("code", f"{code} is no redirect; one of {', '.join(str(item) for item in CODES)}")
         to = entry.text("to")
+        entry.single_line("to", to)
+        _check_path(paths, pair.key, regexp=regexp)
+        if regexp:
+            enabled = (key for key in ("prefix", "append_suffix") if plain(entry.table).get(key))
+            entry.no_effect(enabled, "with `regexp: true`; use a group of the expression in `to`")
         if not entry.has("to"):
             paths.error(pair.key, "a redirect needs `to`")
         elif to.startswith(("{", "http")) and (wrong := _wrong_target(to)) is not None:
             entry.error("to", wrong)
-        for name in unknown(to, pair.key if regexp else None):
+        for name in patterns.unknown(to, pair.key if regexp else None):
             entry.error("to", f"`${name.removeprefix('$')}` is no group of the path's expression")
-        if not regexp and not pair.key.startswith("/"):
-            paths.error(pair.key, "a path begins with a slash")
         found.append(
             PathRedirect(
                 path=pair.key,
@@ -267,12 +322,60 @@ def _redirects(section: Section) -> tuple[PathRedirect, ...]:
                 regexp=regexp,
                 prefix=not regexp and entry.truth("prefix", True),
                 append_suffix=not regexp and entry.truth("append_suffix", True),
-                code=code,
-                expires=entry.text("expires", section.text("expires")),
+                code=_code(entry),
+                expires=_in_seconds(entry.text("expires", section.text("expires"))),
                 line=pair.line,
             )
         )
     return tuple(found)
+
+
+def _check_path(paths: Section, path: str, *, regexp: bool) -> None:
+    paths.single_line(path, path)
+    if not regexp and not path.startswith("/"):
+        paths.error(path, "a path begins with a slash")
+    elif regexp and (problem := patterns.problem(path)) is not None:
+        paths.error(path, problem)
+
+
+def _code(redirect: Section) -> int:
+    code = redirect.number("code")
+    if code == 0:
+        redirect.no_effect(["code"], "when it is 0; the default of 302 applies")
+    elif code is not None and code not in CODES:
+        redirect.error("code", f"{code} is no redirect; one of {', '.join(str(item) for item in CODES)}")
+    return code or 302
+
+
+def _in_seconds(expires: str) -> str:
+    """The duration without milliseconds, which nginx refuses in ``expires``."""
+    return re.sub(r"^([0-9]+)ms$", lambda match: f"{int(match[1]) // 1000}s", expires)
+
+
+def _check_overridden(file: str, routes: Sequence[Route], report: Report) -> None:
+    """Warn about a route whose settings another route for the same address replaces."""
+    by_url = {with_host(route.original_url): route for route in routes}
+    for route in routes:
+        url = with_host(route.original_url)
+        secure = by_url.get(url.replace("http://", "https://", 1), route)
+        if by_url[url] is not route:
+            message = f"has no effect: the route in line {by_url[url].line} has the same URL; remove one of them"
+            report.warning(file, route.line, route.url, message)
+        elif route.type == secure.type == "upstream" and (
+            route.upstream != secure.upstream
+            or route.cache not in (None, secure.cache)
+            or route.includes > secure.includes
+        ):
+            message = f"`upstream`, `cache` and `ssi` have no effect: those of `{secure.url}` apply to both schemes"
+            report.warning(file, route.line, route.url, message)
+
+
+def _check_implied_redirects(file: str, routes: Sequence[Route], report: Report) -> None:
+    """Refuse an https route that cannot be the target of the redirect from http."""
+    urls = {route.url for route in routes}
+    for route in routes:
+        if "$" in route.url and route.url.replace("https://", "http://", 1) not in urls:
+            report.error(file, route.line, route.url, "must not have a `$`, which nginx takes for a variable")
 
 
 def _check_expires(section: Section) -> None:
@@ -342,8 +445,12 @@ def resolved(routes: Sequence[Route], domains: Sequence[str], environment: str) 
     concrete: dict[str, Route] = {}
     for route in sorted(routes, key=lambda item: "{default}" in item.url):
         # `{default}` comes last, so that it wins where `{all}` gives the same URL.
-        for url in _urls(with_host(route.original_url), domains, environment):
-            concrete[url] = replace(route, url=url, to=_target(route.to, domains))
+        urls = _urls(with_host(route.original_url), domains, environment)
+        for url, domain in zip(urls, domains or ["{all}"], strict=False):
+            # In a target, `{all}` is the domain of the route itself.
+            redirects = tuple(replace(item, to=item.to.replace("{all}", domain)) for item in route.redirects)
+            to = _target(route.to.replace("{all}", domain), domains)
+            concrete[url] = replace(route, url=url, to=to, redirects=redirects)
     for url, route in list(concrete.items()):
         scheme, rest = url.split("://", 1)
         other = f"{'http' if scheme == 'https' else 'https'}://{rest}"

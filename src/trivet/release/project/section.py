@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -13,6 +14,8 @@ from trivet.user_input import QUOTES, called, misread
 
 TRUTHS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 """Words that parsers of YAML take for true and false; Symfony's takes the first of each alone."""
+CONTROL = re.compile(r"[\x00-\x1f\x7f]")
+"""Characters that the configuration of nginx, PHP and systemd cannot hold."""
 
 
 class Section:
@@ -73,7 +76,26 @@ class Section:
                 tell = self.error if strict else self.warning
                 tell(pair.key, f"nobody reads this key{near(pair.key, known)}")
             elif known[pair.key].use is Use.IGNORED:
-                self.warning(pair.key, "is documented by the platform and not served here; it is ignored")
+                instead = known[pair.key].instead
+                message = "is documented by the platform and not served here; it is ignored"
+                self.warning(pair.key, f"{message}: {instead}" if instead else message)
+
+    def no_effect(self, keys: Iterable[str], reason: str) -> None:
+        """Warn about those of the keys that are given; ``reason`` continues "has no effect"."""
+        for key in filter(self.has, keys):
+            self.warning(key, f"has no effect {reason}")
+
+    def single_line(self, key: str, *values: str) -> None:
+        """Refuse values of a key that have a control character."""
+        if match := CONTROL.search("".join(values)):
+            remedy = "write it on one line, or after `>-`" if match[0] == "\n" else "remove it"
+            self.error(key, f"must not have the control character {match[0]!r}; {remedy}")
+
+    def literal(self, key: str, *values: str) -> None:
+        """Refuse values of a key that nginx cannot take as plain text."""
+        self.single_line(key, *values)
+        if "$" in "".join(values):
+            self.error(key, "must not have a `$`, which nginx takes for a variable; remove it")
 
     def text(self, key: str, default: str = "") -> str:
         """A text; a number is taken as it is written."""

@@ -16,6 +16,11 @@ from trivet.release.project.section import Section
 SMALLEST_DISK_MB = 128
 LARGEST_PACKET_MB = 100
 PRIVILEGES = ("ro", "rw", "admin")
+DATABASES = ("mysql", "mariadb")
+VARNISH = "varnish"
+DEFAULT_SCHEMA = "main"
+CONTAINER_ID = re.compile(r"(?!app$)[a-z](?:[a-z0-9-]{0,40}[a-z0-9])?")
+"""Ids that can name a container of a branch environment."""
 
 
 @dataclass(frozen=True)
@@ -81,6 +86,7 @@ class Service:
         endpoints: names that a relationship may use; the first is the default.
         configuration: as written.
         line: where it stands.
+        backends: of a Varnish, the applications that it relates to.
     """
 
     id: str
@@ -90,6 +96,7 @@ class Service:
     endpoints: tuple[str, ...]
     configuration: dict[str, Any]
     line: int
+    backends: tuple[str, ...] = ()
 
     @property
     def label(self) -> str:
@@ -104,7 +111,7 @@ class Service:
     def to_dict(self) -> dict[str, Any]:
         """Plain data, ready for JSON."""
         data = asdict(self)
-        del data["line"]
+        del data["line"], data["backends"]
         return {**data, "endpoints": list(self.endpoints)}
 
 
@@ -140,16 +147,46 @@ def _service(top: Section, name: str) -> Service | None:
     _check_version(section, kind, version, family)
     configuration = section.section("configuration")
     configuration.only(keys.CONFIGURATION)
-    if kind in ("mysql", "mariadb"):
-        _check_mysql(configuration)
+    _check_family(section, configuration, kind)
+    settings = plain(configuration.table)
+    if kind in DATABASES:
+        schemas = configuration.texts("schemas", (DEFAULT_SCHEMA,))
+        _check_mysql(configuration, schemas)
+        settings |= {"schemas": list(schemas)} if configuration.has("schemas") else {}
+    if family.served and not CONTAINER_ID.fullmatch(name):
+        rule = "use at most 42 lower-case letters, digits and hyphens, a letter first, and not `app`"
+        top.warning(name, f"branch environments refuse this id; {rule}")
     return Service(
         id=name,
         type=kind,
         version=version,
         disk_mb=disk(section) if family.disk else section.number("disk"),
         endpoints=_endpoints(family, configuration),
-        configuration=plain(configuration.table),
+        configuration=settings,
         line=section.line(),
+        backends=_backends(section) if kind == VARNISH else (),
+    )
+
+
+def _check_family(section: Section, configuration: Section, kind: str) -> None:
+    """Warn about keys that only other types of service read."""
+    reason = f"for a service of type `{kind}`"
+    if kind != VARNISH:
+        section.no_effect(["relationships"], reason)
+    if kind not in DATABASES:
+        configuration.no_effect(["schemas"], reason)
+    if kind != "solr":
+        configuration.no_effect(["cores", "configsets", "core_config"], reason)
+    if kind not in (*DATABASES, "solr") and configuration.has("endpoints"):
+        configuration.warning("endpoints", f"only the names of endpoints have an effect {reason}")
+
+
+def _backends(section: Section) -> tuple[str, ...]:
+    """The targets of a service's relationships, in the short form or the long one."""
+    relationships = plain(section.table).get("relationships")
+    return tuple(
+        str((target.get("service") if isinstance(target, dict) else target) or name).partition(":")[0]
+        for name, target in (relationships.items() if isinstance(relationships, dict) else ())
     )
 
 
@@ -183,20 +220,29 @@ def _endpoints(family: Family, configuration: Section) -> tuple[str, ...]:
     return named or family.endpoints
 
 
-def _check_mysql(configuration: Section) -> None:
-    schemas = configuration.texts("schemas", ("main",))
-    for pair in configuration.section("endpoints") if configuration.has("endpoints") else ():
-        endpoint = configuration.section("endpoints").section(pair.key)
+def _check_mysql(configuration: Section, schemas: tuple[str, ...]) -> None:
+    endpoints = configuration.section("endpoints")
+    granted: set[str] = set()
+    for pair in endpoints:
+        endpoint = endpoints.section(pair.key)
         endpoint.only(keys.ENDPOINT)
         default = endpoint.text("default_schema")
         if default and default not in schemas:
             endpoint.error("default_schema", f"there is no schema `{default}`{near(default, schemas)}")
         privileges = endpoint.section("privileges")
+        granted |= {entry.key for entry in privileges}
+        if not list(privileges):
+            report = endpoints.warning if isinstance(pair.value, Table) else endpoints.error
+            report(pair.key, "has no `privileges`, so it can use no database; add `privileges: {main: admin}`")
+        elif default in schemas and not privileges.has(default):
+            endpoint.warning("default_schema", f"the endpoint cannot use `{default}`; add it to `privileges`")
         for entry in privileges:
             if entry.key not in schemas:
                 privileges.error(entry.key, f"there is no schema `{entry.key}`{near(entry.key, schemas)}")
             if (right := privileges.text(entry.key)) not in PRIVILEGES:
                 privileges.error(entry.key, f"`{right}` is no right; one of {', '.join(PRIVILEGES)}")
+    if granted and (unused := [schema for schema in schemas if schema not in granted]):
+        configuration.warning("schemas", f"`{unused[0]}` is not created, because no endpoint has `privileges` for it")
     properties = configuration.section("properties")
     packet = properties.number("max_allowed_packet")
     if packet is not None and not 1 <= packet <= LARGEST_PACKET_MB:

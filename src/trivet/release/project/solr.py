@@ -32,11 +32,13 @@ class Core:
         key: file and key that name it, for messages.
         files: its configuration: the path in the repository by the path in ``conf/``; none for Solr's ``_default``.
         properties: of ``core.properties``.
+        configset: name of the one that its files come from; empty for none.
     """
 
     key: str
     files: Mapping[str, str] = field(default_factory=dict)
     properties: Mapping[str, str] = field(default_factory=dict)
+    configset: str = ""
 
     def packed(self, repository: Path) -> dict[str, Any]:
         """With the content of its files, as :mod:`trivet.node.services.solr.cores` takes it."""
@@ -56,6 +58,9 @@ def read_cores(configuration: Section, repository: Path) -> dict[str, Core]:
     if not found:
         files = _files(configuration, "core_config", repository) if configuration.has("core_config") else {}
         found[DEFAULT_CORE] = Core(f"{configuration.file}: {configuration.name()}", files)
+    configsets = configuration.section("configsets")
+    used = {core.configset for core in found.values()}
+    configsets.no_effect((pair.key for pair in configsets if pair.key not in used), "because no core uses it")
     endpoints = configuration.section("endpoints")
     for pair in endpoints:
         endpoint = endpoints.section(pair.key)
@@ -89,13 +94,16 @@ def _core(core: Section, configsets: Section, repository: Path) -> Core:
     # Each core gets a copy of its configset.
     configset, files = properties.pop("configSet", BUILT_IN), {}
     if core.has("conf_dir"):
+        if configset != BUILT_IN:
+            core.warning("core_properties", "`configSet` has no effect beside `conf_dir`; remove one of them")
+        configset = ""
         files = _files(core, "conf_dir", repository, properties.get("config"))
     elif configsets.has(configset):
         files = _files(configsets, configset, repository, properties.get("config"))
     elif configset != BUILT_IN:
         known = [pair.key for pair in configsets]
         core.error("core_properties", f"there is no configset `{configset}`{near(configset, known)}")
-    return Core(f"{core.file}: {core.name()}", files, properties)
+    return Core(f"{core.file}: {core.name()}", files, properties, configset)
 
 
 def _files(section: Section, key: str, repository: Path, main: str | None = None) -> dict[str, str]:

@@ -107,7 +107,9 @@ def check_stages(table: Table | None, file: str, report: Report) -> None:
     top = Section(table, file, (), report)
     top.only(keys.STAGES_FILE)
     top.section("log").only(keys.LOGS)
-    top.section("system").section("variables").only(keys.SYSTEM_VARIABLES)
+    system = top.section("system")
+    system.only(keys.SYSTEM)
+    system.section("variables").only(keys.SYSTEM_VARIABLES)
     stages = top.section("stage")
     for pair in stages:
         if pair.key not in STAGES:

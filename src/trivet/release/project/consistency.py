@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Problems that only several files of a project show together, and that a build or deploy would run into."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
+
+from trivet.release.project.application import LONGEST_NAME, Application
+from trivet.release.project.findings import Report
+from trivet.release.project.locations import inside
+from trivet.release.project.services import DATABASES, DEFAULT_SCHEMA, Service
+
+LONGEST_DATABASE_NAME = 64
+
+
+def check_consistency(
+    directory: Path,
+    applications: Sequence[Application],
+    services: Sequence[Service],
+    cores: Mapping[str, Collection[str]],
+    services_file: str,
+    report: Report,
+) -> None:
+    """Report them. The files must have no errors of their own.
+
+    Args:
+        directory: the root of the repository.
+        applications: with the endpoints of their relationships resolved.
+        services: of the project.
+        cores: names of the cores of each Solr, by its id.
+        services_file: path of ``services.yaml`` within the project.
+        report: takes the findings.
+    """
+    for application in applications:
+        if not (directory / (inside(application.root) or ".")).is_dir():
+            report.error(application.file, 0, "source.root", f"there is no folder `{application.root}`; commit it")
+        _check_relationships(application, services, report)
+        for cron in application.crons if len(applications) > 1 else ():
+            if len(f"{application.name}-{cron.name}") > LONGEST_NAME:
+                limit = f"it and the application's name must fit into {LONGEST_NAME - 1} characters"
+                message = f"unless `{application.name}` is the main application, {limit}; shorten it"
+                report.warning(application.file, 0, f"crons.{cron.name}", message)
+    owners: dict[str, str] = {}
+    for service in services:
+        for core in cores.get(service.id, ()):
+            if (owner := owners.setdefault(core, service.id)) != service.id:
+                message = f"`{owner}` also has a core `{core}`, and nodes have one Solr for both; rename one core"
+                report.warning(services_file, service.line, f"{service.id}.configuration.cores", message)
+
+
+def _check_relationships(application: Application, services: Sequence[Service], report: Report) -> None:
+    by_id = {service.id: service for service in services}
+    for item in application.relationships:
+        key, service = f"relationships.{item.name}", by_id.get(item.service)
+        if service is None and item.endpoint != "http":
+            message = f"the endpoint `{item.endpoint}` has no effect: an application has only `http`"
+            report.warning(application.file, item.line, key, message)
+        if service is None or service.type not in DATABASES:
+            continue
+        endpoint = (service.configuration.get("endpoints") or {}).get(item.endpoint)
+        schemas = service.configuration.get("schemas") if endpoint is None else endpoint.get("privileges")
+        prefix = [application.name, *([] if service.id in (*DATABASES, "database") else [service.id])]
+        for schema in schemas or [DEFAULT_SCHEMA]:
+            name = "_".join([*prefix, *([] if schema == DEFAULT_SCHEMA else [schema])])
+            if len(name) > LONGEST_DATABASE_NAME:
+                message = f"the database name `{name}` has more than {LONGEST_DATABASE_NAME} characters"
+                report.error(application.file, item.line, key, f"{message}; shorten one of its parts")
