@@ -26,6 +26,13 @@
     - name: Look at what the node has
       trivet.commerce.node_facts:
 
+    - name: Check that the sources of PHP and MariaDB support the new release
+      ansible.builtin.include_role:
+        name: trivet.commerce.base
+        tasks_from: check_sources
+      vars:
+        __base_sources: "{{ lookup('trivet.commerce.package_sources', release=rotation_release) }}"
+
     - name: Write the package sources of the new release
       ansible.builtin.include_tasks: ../tasks/next_sources.yml
 

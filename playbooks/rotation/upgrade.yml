@@ -28,6 +28,15 @@
           rm -rf {{ next_sources }}
       changed_when: true
 
+    # The inventory's settings may be newer than the last converge, and decide which PHP and MariaDB the upgrade keeps.
+    - name: Write the sources of PHP and MariaDB for the new release
+      trivet.commerce.files:
+        directories: [{path: /etc/apt/keyrings}]
+        files: "{{ rotation_sources.files }}"
+        absent: "{{ rotation_sources.absent }}"
+      vars:
+        rotation_sources: "{{ lookup('trivet.commerce.package_sources', release=rotation_release) }}"
+
     # What it says goes to a file: it goes on when the runner dies, and a resumption waits for it, and does what is left.
     # An SSH daemon whose program was exchanged takes no new login until it is restarted, which no package may do here.
     # Source: release notes of Debian 13, "Things to be aware of while upgrading".

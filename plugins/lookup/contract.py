@@ -42,9 +42,7 @@ from typing import Any
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.trivet.commerce.plugins.plugin_utils.source import module, registry
-
-NAME = "trivet.commerce.contract"
+from ansible_collections.trivet.commerce.plugins.plugin_utils.source import own, registry, seen_release
 
 
 class LookupModule(LookupBase):
@@ -58,7 +56,7 @@ class LookupModule(LookupBase):
         given = {name: variables[name] for name in contracts.SETTINGS if name in variables}
         values = {name: self._value(given[name]) for name in own(given)}
         try:
-            found = contracts.for_roles(contracts.terms_on(values, release(variables)))
+            found = contracts.for_roles(contracts.terms_on(values, seen_release(variables)))
         except ValueError as problem:
             raise AnsibleLookupError(str(problem)) from problem
         unknown = [name for name in terms if name not in found]
@@ -68,15 +66,3 @@ class LookupModule(LookupBase):
 
     def _value(self, value: Any) -> Any:
         return self._templar.template(value)
-
-
-def own(given: dict[str, Any]) -> list[str]:
-    """The variables that somebody has set: a role's default asks this very lookup, and is none."""
-    return [name for name, value in given.items() if not (isinstance(value, str) and NAME in value)]
-
-
-def release(variables: dict[str, Any]) -> str | None:
-    """The Debian that a host was seen to run; None before anybody has looked, or where nodes may not have it."""
-    version = variables.get("ansible_facts", {}).get("distribution_major_version")
-    found = module("trivet.node.contracts.debian").release_of_version(str(version))
-    return found.name if found else None

@@ -31,11 +31,12 @@ RETURN = r"""
 _raw:
   description:
     - One dictionary, C(text) of the inventory, C(label) of the environment, C(secrets), the text of the vault file, and
-      C(password), that of the vault.
+      C(password), that of the vault. C(signing_keys) has the keys of the package sources in base64, by file name.
   type: list
   elements: dict
 """
 
+import base64
 import json
 import subprocess
 import sys
@@ -47,6 +48,7 @@ from ansible import constants
 from ansible.errors import AnsibleLookupError
 from ansible.parsing.vault import get_file_vault_secret
 from ansible.plugins.lookup import LookupBase
+from ansible_collections.trivet.commerce.plugins.plugin_utils.source import module
 
 GROUPS = ("trivet_nodes", "trivet_web", "trivet_edge")
 CONTROLLERS_OWN = (
@@ -87,6 +89,20 @@ def inventory_of(listing: Mapping[str, Any], secret: Collection[str], key: str, 
     return {"all": {"hosts": hosts, "children": children}}
 
 
+def relocate_keys(listing: dict[str, Any], inventory: Path) -> dict[str, str]:
+    """Point each ``key_file`` in the listing to a file in the copied inventory. Return these files in base64."""
+    model = module("trivet.model.package_sources")
+    hosts = listing["_meta"]["hostvars"]
+    keys = {}
+    for name in hosts:
+        files = model.key_files(plain(hosts[name]), inventory)
+        # Ansible reads every other file of the directory as an inventory.
+        copies = {setting: Path("group_vars", f"{setting}.pgp") for setting in files}
+        hosts[name] = model.with_key_files(hosts[name], copies)
+        keys |= {str(copies[setting]): base64.b64encode(file.read_bytes()).decode() for setting, file in files.items()}
+    return keys
+
+
 def _groups(listing: Mapping[str, Any]) -> list[str]:
     found, queue = [], list(GROUPS)
     while queue:
@@ -111,7 +127,7 @@ def plain(value: Any) -> Any:
 class LookupModule(LookupBase):
     """Called with the paths of the grid machine's key and known hosts."""
 
-    def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[dict[str, str]]:
+    def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[dict[str, Any]]:
         """Make the inventory of what this run was given."""
         self.set_options(var_options=variables, direct=kwargs)
         sources = [str(item) for item in (variables or {}).get("ansible_inventory_sources", [])]
@@ -123,10 +139,13 @@ class LookupModule(LookupBase):
         vault = secrets.read_text(encoding="utf-8") if secrets.exists() else ""
         secret = list(self._loader.load_from_file(str(secrets)) or {}) if secrets.exists() else []
         listing = self._listing(source)
+        keys = relocate_keys(listing, source)
         text = json.dumps(inventory_of(listing, secret, *map(str, terms)), indent=1, sort_keys=True) + "\n"
         nodes = listing["trivet_nodes"]["hosts"]
         label = listing["_meta"]["hostvars"][nodes[0]].get("trivet_lab") or folder.resolve().name
-        return [{"text": text, "label": str(label), "secrets": vault, "password": self._password()}]
+        return [
+            {"text": text, "label": str(label), "secrets": vault, "password": self._password(), "signing_keys": keys}
+        ]
 
     def _password(self) -> str:
         """The vault password, which a program may give."""

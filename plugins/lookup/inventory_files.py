@@ -12,6 +12,7 @@ short_description: The files of the inventory of this run, as they are
 description:
   - Gives the inventory, and what C(group_vars) and C(host_vars) beside it have.
   - Of several inventories it is the last one.
+  - Signing keys in its folder, which C(php_source) and C(database_source) name, are included.
   - What is encrypted by C(ansible-vault) stays so. The lookup C(file) would decrypt it.
 options:
   _terms:
@@ -32,11 +33,13 @@ _raw:
   elements: dict
 """
 
+import base64
 from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
+from ansible_collections.trivet.commerce.plugins.plugin_utils.source import module
 
 ENDINGS = (".yml", ".yaml", ".ini")
 
@@ -58,11 +61,11 @@ class LookupModule(LookupBase):
         found = [*(folder.iterdir() if source.is_dir() else [source])]
         found += [path for name in ("group_vars", "host_vars") for path in (folder / name).rglob("*")]
         paths = sorted(path for path in found if path.is_file() and path.suffix in ENDINGS)
+        contents = {path: {"content": path.read_text(encoding="utf-8")} for path in paths}
+        for key in module("trivet.model.package_sources").key_files(variables or {}, source).values():
+            if key.is_file() and key.is_relative_to(folder) and ".." not in key.parts:
+                contents[key] = {"content_base64": base64.b64encode(key.read_bytes()).decode()}
         return [
-            {
-                "dest": str(Path(str(terms[0]), path.relative_to(folder))),
-                "content": path.read_text(encoding="utf-8"),
-                "mode": "0600",
-            }
-            for path in paths
+            {"dest": str(Path(str(terms[0]), path.relative_to(folder))), **content, "mode": "0600"}
+            for path, content in contents.items()
         ]

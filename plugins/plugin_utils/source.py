@@ -6,8 +6,10 @@ from __future__ import annotations
 import importlib
 import importlib.util
 import sys
+from collections.abc import Mapping
 from pathlib import Path
 from types import ModuleType
+from typing import Any
 
 from ansible.errors import AnsibleError
 
@@ -34,6 +36,25 @@ def module(name: str) -> ModuleType:
     if "trivet" not in sys.modules and folder not in sys.path:
         sys.path.insert(0, folder)
     return importlib.import_module(name)
+
+
+def own(variables: Mapping[str, Any]) -> list[str]:
+    """The variables that the user has set. A role's default queries the lookup ``contract``, and does not count."""
+    lookup = "trivet.commerce.contract"
+    return [name for name, value in variables.items() if not (isinstance(value, str) and lookup in value)]
+
+
+def seen_release(variables: Mapping[str, Any]) -> str | None:
+    """The Debian release in a host's facts; None before they are gathered, or if it is not supported."""
+    version = variables.get("ansible_facts", {}).get("distribution_major_version")
+    release = module("trivet.node.contracts.debian").release_of_version(str(version))
+    return release.name if release else None
+
+
+def inventory_source(variables: Mapping[str, Any]) -> Path:
+    """The inventory of a run: the last one that is a file or directory, else the working directory."""
+    sources = [Path(str(item)) for item in variables.get("ansible_inventory_sources", [])]
+    return next((path for path in reversed(sources) if path.exists()), Path.cwd())
 
 
 def registry() -> ModuleType:

@@ -22,6 +22,20 @@
       trivet.commerce.files:
         files: ["{{ __base_sendmail }}"]
 
+- name: Configure the package sources
+  when: __base_has_sources or 'sources' in __base_look.stdout_lines
+  block:
+    - name: Write or remove sources, keys and apt preferences
+      trivet.commerce.files:
+        directories: [{path: /etc/apt/keyrings}]
+        files: "{{ __base_sources.files }}"
+        absent: "{{ __base_sources.absent }}"
+      register: __base_sources_written
+
+    - name: Fetch the package lists of the changed sources
+      ansible.builtin.include_tasks: update_lists.yml
+      when: __base_sources_written is changed
+
 - name: Install what is missing
   when: __base_missing_packages | length + __base_missing_package_files | length > 0
   block:
@@ -38,16 +52,8 @@
         mode: "0644"
       loop: "{{ __base_missing_package_files }}"
 
-    # The lists are always fetched: it is rare, and the age of a fresh image's empty lists says nothing. apt waits for no lock of
-    # them, which a machine that has just booted may hold for its own timers, and calls a mirror that is away a success.
-    - name: Fetch the lists of packages
-      trivet.commerce.command:
-        argv: [env, LC_ALL=C, apt-get, --quiet=2, --error-on=any, --option, Acquire::Retries=3, update]
-      register: __base_lists
-      changed_when: true
-      until: __base_lists.rc == 0 or 'Could not get lock' not in __base_lists.stderr
-      retries: 60
-      delay: 5
+    - name: Fetch the package lists
+      ansible.builtin.import_tasks: update_lists.yml
 
     # Ansible's module cannot install by name and from a file in one transaction.
     - name: Install the packages of every role in one transaction

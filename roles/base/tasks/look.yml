@@ -12,6 +12,7 @@
       /usr/sbin/sshd -T 2>/dev/null | awk '$1 == "port" {print "ssh", $2}'
       test "$(dpkg-divert --truename /usr/sbin/sendmail)" = /usr/sbin/sendmail || echo diverted
       test -e /etc/postfix/trivet-relay && systemctl --quiet is-active postfix.service && echo queue
+      ls /etc/apt/preferences.d/trivet-*.pref >/dev/null 2>&1 && echo sources
       getent passwd {{ __base_application.user | default('-') }} | awk -F: '{print "user", $3, $4}'
       :
   register: __base_look

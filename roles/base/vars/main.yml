@@ -31,6 +31,10 @@ __base_missing_package_files: >-
      | rejectattr(1, 'in', ansible_facts['packages'].keys() | list) | map('first') | list }}
 __base_package_cache: /var/cache/trivet
 
+# php_source and database_source.
+__base_sources: "{{ lookup('trivet.commerce.package_sources') }}"
+__base_has_sources: "{{ php_source | default(none) is truthy or database_source | default(none) is truthy }}"
+
 # These have to be there before the first package is installed.
 __base_package_policy:
   - {src: policy-rc.d.j2, dest: /usr/sbin/policy-rc.d, mode: "0755"}

@@ -1,6 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 database_packages: [mariadb-server, mariadb-backup, galera-4, socat]
+database_series: "{{ lookup('trivet.commerce.contract', 'database_series') }}"
 database_port: "{{ lookup('trivet.commerce.contract', 'database_port') }}"
 database_cluster_name: "trivet-{{ trivet_environment }}"
 

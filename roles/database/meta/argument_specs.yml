@@ -13,6 +13,12 @@ argument_specs:
         type: list
         elements: str
         default: [mariadb-server, mariadb-backup, galera-4, socat]
+      database_series:
+        description:
+          - MariaDB series, by default that of the nodes' Debian. Another one needs C(database_source).
+          - It cannot be changed after the first converge.
+        type: str
+        default: "11.8"
       database_port:
         description: Port of the node's own server.
         type: int

@@ -12,3 +12,12 @@
       MariaDB needs one or three nodes with ids from 1, an address of its own for each, database_flush_log_at_commit
       of 0, 1 or 2, and database_max_transaction_mib of 0 (no limit) to 2047.
     quiet: true
+
+- name: Check that the installed MariaDB has the inventory's series
+  ansible.builtin.assert:
+    that: __database_installed_series in ['', __database_series]
+    fail_msg: >-
+      database_series is {{ __database_series }}, but {{ inventory_hostname }} has MariaDB {{ __database_installed_series }}.
+      A converge never changes the series: docs/how-to/versions.md
+    quiet: true
+  when: hostvars[inventory_hostname].database_series is defined

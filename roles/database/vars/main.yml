@@ -1,5 +1,11 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
+__database_series: "{{ lookup('trivet.commerce.contract', 'database_series') }}"
+# From 12.3 on, the server package has no Galera support.
+__database_packages_of_series: "{{ ['mariadb-server-galera'] if __database_series is version('12.3', '>=') else [] }}"
+# Empty if there is none.
+__database_installed_series: >-
+  {{ (ansible_facts['packages'] | default({})).get('mariadb-server', '') | string | regex_findall('^(?:[0-9]+:)?([0-9]+[.][0-9]+)') | join }}
 __database_nodes: "{{ groups['trivet_nodes'] }}"
 __database_first: "{{ groups['trivet_nodes'] | first }}"
 __database_addresses: "{{ groups['trivet_nodes'] | map('extract', hostvars, 'trivet_address') | list }}"
@@ -9,7 +15,7 @@ __database_disabled_mark: /var/lib/trivet/disabled-units/mariadb
 __database_unfinished: /var/lib/trivet/mariadb.unfinished
 # Which version the system tables have, as mariadb-upgrade writes it. No state transfer brings it along.
 __database_tables_version: >-
-  /var/lib/mysql/{{ 'mysql' if lookup('trivet.commerce.contract', 'base_debian_release') == 'bookworm' else 'mariadb' }}_upgrade_info
+  /var/lib/mysql/{{ 'mysql' if __database_series is version('11.0', '<') else 'mariadb' }}_upgrade_info
 __database_marks: /etc/trivet/pending-restart/database /etc/trivet/pending-reload/database
 __database_new_cluster_files: "{{ query('trivet.commerce.contract', 'galera_new_cluster_file', 'galera_other_new_cluster_file') | join(' ') }}"
 __database_socket: /run/mysqld/mysqld.sock
@@ -19,7 +25,7 @@ __database_folder: /etc/mysql/mariadb.conf.d
 # System variables that a running server takes over: one list for the file and for SET GLOBAL.
 __database_live: >-
   {{ __database_live_of_all
-     | combine({} if lookup('trivet.commerce.contract', 'base_debian_release') == 'bookworm' else __database_live_of_11,
+     | combine({} if __database_series is version('11.2', '<') else __database_live_of_11,
                __database_live_of_metrics if lookup('trivet.commerce.contract', 'metrics_enabled') else {}) }}
 __database_live_of_all:
   innodb_buffer_pool_size: "{{ database_buffer_pool_mib | int * 1048576 }}"

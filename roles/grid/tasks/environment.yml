@@ -39,6 +39,19 @@
     __grid_inventory: "{{ lookup('trivet.commerce.grid_inventory', __grid_key, __grid_known_hosts ~ '-' ~ trivet_environment) }}"
   no_log: true
 
+- name: Copy the signing keys of the package sources
+  trivet.commerce.files:
+    directories:
+      - {path: "{{ __grid_folder }}", mode: "0700"}
+      - {path: "{{ __grid_folder }}/group_vars", mode: "0700"}
+    files:
+      - {content_base64: "{{ item.value }}", dest: "{{ __grid_folder }}/{{ item.key }}"}
+  loop: "{{ __grid_inventory.signing_keys | dict2items }}"
+  loop_control:
+    label: "{{ item.key }}"
+  vars:
+    __grid_folder: "{{ __grid_settings }}/inventories/{{ __grid_inventory.label }}"
+
 - name: Bring inventory, vault and the names of the nodes
   trivet.commerce.files:
     directories:

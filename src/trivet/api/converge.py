@@ -18,8 +18,8 @@ from trivet.machines.doctor import examine, refuse
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.contracts.gateway import MODE
-from trivet.node.contracts.host import AGENT_PROGRAM, DEBIAN_RELEASE
-from trivet.node.contracts.registry import lasting, settings_of, terms_on
+from trivet.node.contracts.host import AGENT_PROGRAM
+from trivet.node.contracts.registry import differences
 from trivet.node.health import formats
 from trivet.node.health.config import NODE_FILE, given_terms
 
@@ -113,11 +113,8 @@ def _check_identity(nodes: Nodes) -> None:
             "trivet_node_id": (environment.node(name).node_id, identity.get("id")),
         }
         # A node that names no mode was set up when there was one alone.
-        given = lasting({MODE.name: MODE.default, **given_terms(identity)})
         # Whether its Debian is that of the inventory is looked at with the machine itself.
-        terms = terms_on(environment.node(name).variables, given.get(DEBIAN_RELEASE.name))
-        settings = lasting(settings_of(terms))
-        wanted |= {key: (settings[key], old) for key, old in given.items()}
+        wanted |= differences(environment.node(name).variables, {MODE.name: MODE.default, **given_terms(identity)})
         for key, (new, old) in wanted.items():
             if old not in (None, new):
                 raise InputError(

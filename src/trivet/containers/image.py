@@ -6,11 +6,12 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import shlex
 import tarfile
 import tempfile
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from io import BytesIO
 from pathlib import Path
@@ -19,6 +20,7 @@ from typing import Any
 from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_packages
 from trivet.containers.shell import attempt, run
 from trivet.errors import GridError
+from trivet.model.package_sources import PackageSource
 from trivet.node.contracts import debian
 
 # As root, mmdebstrap 1.5 makes every mount it sees private, so it sees a namespace of its own: in the machine's, Incus
@@ -60,6 +62,7 @@ class Recipe:
         commands: Commands on the tree, which is ``$1``, after the packages are in.
         sources: Lines of apt's sources beside Debian's own.
         release: Name of the release of Debian.
+        package_sources: Repositories with the same key and apt preferences as on nodes. Their suite is ``release``.
     """
 
     name: str
@@ -67,11 +70,14 @@ class Recipe:
     commands: tuple[str, ...]
     sources: tuple[str, ...] = ()
     release: str = debian.DEFAULT.name
+    package_sources: tuple[PackageSource, ...] = ()
 
     @property
     def digest(self) -> str:
         """Twelve hex digits that change when what goes into the image changes."""
         parts = [self.release, self.packages, self.commands, self.sources, DPKG_OPTIONS, debian_mirror()]
+        for source in self.package_sources:
+            parts.append((source.address, source.component, source.fingerprint or str(source.key), source.preferences))
         return hashlib.sha256(json.dumps(parts).encode()).hexdigest()[:12]
 
     @property
@@ -101,6 +107,7 @@ def ensure_image(progress: Callable[[str], None], recipe: Recipe) -> str:
 
     Raises:
         GridError: There is none, and it cannot be built.
+        InputError: The key of a package source cannot be read, or has another fingerprint.
     """
     alias = recipe.alias
     known = {name: image for image in _images() for name in _aliases(image)}
@@ -156,6 +163,30 @@ def _is_old_file(file: Path) -> bool:
 
 
 def _build(root: Path, recipe: Recipe) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        _bootstrap(root, recipe, _source_options(recipe, Path(folder)))
+
+
+def _source_options(recipe: Recipe, folder: Path) -> list[str]:
+    """Stage the apt configuration of the package sources. Return the options with which mmdebstrap uses it."""
+    if not recipe.package_sources:
+        return []
+    for source in recipe.package_sources:
+        for path, content in replace(source, suite=recipe.release).apt_files().items():
+            file = folder / path.lstrip("/")
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_bytes(content)
+    # mmdebstrap runs this machine's apt, which looks for keys outside the image. So the paths have the image's
+    # directory as a prefix while packages are installed.
+    files = "$1/etc/apt/sources.list.d/trivet-*.sources"
+    return [
+        f"--setup-hook=(umask 022; cp -r --no-preserve=mode {shlex.quote(str(folder))}/etc $1/)",
+        f'--setup-hook=sed -i "s|^Signed-By: |&$1|" {files}',
+        f'--customize-hook=sed -i "s|^Signed-By: $1|Signed-By: |" {files}',
+    ]
+
+
+def _bootstrap(root: Path, recipe: Recipe, options: list[str]) -> None:
     root.parent.mkdir(parents=True, exist_ok=True)
     mirror, security = debian_mirror()
     staged = root.with_suffix(".part.tar")
@@ -165,6 +196,7 @@ def _build(root: Path, recipe: Recipe) -> None:
             "--variant=minbase",
             "--include=" + ",".join(recipe.packages),
             *(f"--dpkgopt={option}" for option in DPKG_OPTIONS),
+            *options,
             *(f"--customize-hook={command}" for command in recipe.commands),
             recipe.release,
             str(staged),

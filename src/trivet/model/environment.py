@@ -12,9 +12,11 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
+from trivet.model import package_sources
 from trivet.model.application import Application
 from trivet.model.balancer import ADDRESSES as BALANCER_ADDRESSES
 from trivet.model.balancer import Balancer
+from trivet.model.package_sources import PackageSource
 from trivet.model.projects import VARIABLE as PROJECTS
 from trivet.model.projects import projects_of
 from trivet.model.size import size_named
@@ -153,6 +155,16 @@ class Environment:
         """The contract that the probe keeps to here, if the application names one."""
         return self.application.probe if self.application else None
 
+    @property
+    def php_source(self) -> PackageSource | None:
+        """The repository of other PHP versions than Debian's."""
+        return package_sources.php_source(self.variables, self.inventory)
+
+    @property
+    def database_source(self) -> PackageSource | None:
+        """The repository of the MariaDB series; None if it comes from Debian."""
+        return package_sources.database_source(self.variables, self.inventory)
+
     def terms_on(self, release: str) -> Terms:
         """What holds on a node that runs a release of Debian, whatever the inventory says of all of them."""
         return terms_on(self.variables, release)
@@ -194,6 +206,8 @@ class Environment:
         gateways = () if balancer else _gateways(variables, nodes, nodes + web_nodes, where)
         size = str(_required(variables, "trivet_size", where))
         size_named(size)
+        terms = _terms(nodes + web_nodes, where)
+        _check_sources(nodes + web_nodes, inventory)
         return cls(
             name=str(_required(variables, "trivet_environment", where)),
             inventory=inventory,
@@ -203,7 +217,7 @@ class Environment:
             domains=_domains(variables, where),
             variables=variables,
             web_nodes=web_nodes,
-            terms=_terms(nodes + web_nodes, where),
+            terms=terms,
             application=Application.from_variables(variables, where),
             grid=_grid(listing, host_variables),
             balancer=balancer,
@@ -228,6 +242,19 @@ def _terms(machines: tuple[Node, ...], where: str) -> Terms:
                     "it takes one value for all nodes"
                 )
     return found[0]
+
+
+def _check_sources(machines: tuple[Node, ...], inventory: Path) -> None:
+    """A release must find the same packages on every node."""
+    first = machines[0]
+    package_sources.configured_sources(first.variables, inventory)
+    for node in machines:
+        for setting in package_sources.SETTINGS:
+            if node.variables.get(setting) != first.variables.get(setting):
+                raise InputError(
+                    f"{inventory}: {setting} differs between {first.name} and {node.name}",
+                    "set it once, in group_vars/all",
+                )
 
 
 def _hosts_of(listing: Mapping[str, Any], group: str) -> list[str]:

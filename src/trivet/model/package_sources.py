@@ -3,17 +3,71 @@
 
 from __future__ import annotations
 
+import os
+import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
+from trivet.errors import InputError
+from trivet.model.signing_key import SigningKey, read_keys
 from trivet.node.contracts import debian
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.contracts.database import SERIES
+from trivet.node.contracts.host import DEBIAN_RELEASE, KEY_EXPIRY_COMMENT, KEY_WARNING_DAYS, SOURCES_DIRECTORY
+from trivet.paths import cache_directory, made
 
-PHP_SOURCE = "php_source"
+PHP_SOURCE, DATABASE_SOURCE = "php_source", "database_source"
+SETTINGS = (PHP_SOURCE, DATABASE_SOURCE)
 PHP_VERSIONS = ("8.1", "8.2", "8.3", "8.4", "8.5")
 """The versions that a release can run on."""
+DOWNLOAD_SECONDS = 30
+LARGEST_KEY_BYTES = 2**20
+
+
+@dataclass(frozen=True)
+class Preset:
+    """A well-known repository. ``{series}`` in its address stands for the MariaDB series."""
+
+    name: str
+    address: str
+    key_url: str
+    fingerprint: str
+
+
+PRESETS = {
+    PHP_SOURCE: Preset(
+        "sury",
+        "https://packages.sury.org/php",
+        "https://packages.sury.org/php/apt.gpg",
+        "15058500A0235D97F5D10063B188E2B695BD4743",
+    ),
+    DATABASE_SOURCE: Preset(
+        "mariadb",
+        "https://deb.mariadb.org/{series}/debian",
+        "https://mariadb.org/mariadb_release_signing_key.pgp",
+        "177F4010FE56CA3336300305F1656F24C74CD1D8",
+    ),
+}
+
+
+@dataclass(frozen=True)
+class AptPaths:
+    """Where a machine stores the apt configuration of a source."""
+
+    sources: str
+    key: str
+    preferences: str
+
+
+def apt_paths(setting: str) -> AptPaths:
+    """The paths for ``php_source`` or ``database_source``."""
+    name = "trivet-" + setting.removesuffix("_source")
+    return AptPaths(
+        f"{SOURCES_DIRECTORY}/{name}.sources", f"/etc/apt/keyrings/{name}.gpg", f"/etc/apt/preferences.d/{name}.pref"
+    )
 
 
 @dataclass(frozen=True)
@@ -26,6 +80,9 @@ class PackageSource:
         suite: The Debian release that its packages are built for.
         component: Component of the repository.
         versions: The PHP versions that it supplies.
+        fingerprint: Of the only key in the file that is trusted. If empty, all of them are.
+        key_url: Where the key is downloaded from when the file is missing or the key expires soon.
+        series: The MariaDB series that it supplies; empty for a PHP source.
     """
 
     address: str
@@ -33,26 +90,270 @@ class PackageSource:
     suite: str = debian.DEFAULT.name
     component: str = "main"
     versions: tuple[str, ...] = PHP_VERSIONS
+    fingerprint: str = ""
+    key_url: str = ""
+    series: str = ""
 
     @property
     def line(self) -> str:
         """Its line in ``sources.list``."""
         return f"deb [signed-by={self.key.resolve()}] {self.address} {self.suite} {self.component}"
 
+    @property
+    def setting(self) -> str:
+        """The inventory variable that defines it."""
+        return DATABASE_SOURCE if self.series else PHP_SOURCE
+
+    @property
+    def host(self) -> str:
+        """The host name by which apt preferences identify it."""
+        return urlsplit(self.address).hostname or ""
+
+    @property
+    def required_packages(self) -> dict[str, str]:
+        """The packages that it must have, each with the start of its version, without the epoch."""
+        if self.series:
+            return {"mariadb-server": f"{self.series}.", "mariadb-backup": f"{self.series}."}
+        own = debian.RELEASES[self.suite].php
+        return {f"php{version}-fpm": f"{version}." for version in self.versions if version != own}
+
+    @property
+    def preferences(self) -> str:
+        """Its apt preferences. The first record that matches a package version applies (apt_preferences(5)).
+
+        At priority 100, a package is installed from the source only if Debian has none of that name.
+        """
+        origin = f'origin "{self.host}"'
+        if self.series:
+            records = [
+                # By version: an installed server keeps its series even if the source is unreachable.
+                ("mariadb-* libmariadb*", f"version 1:{self.series}.*", 600),
+                ("mariadb-server* mariadb-client* mariadb-backup", "version *", -1),
+                ("galera-*", origin, 600),
+                ("lib*", origin, 100),
+            ]
+        else:
+            # Debian's php-common declares that it breaks other PHP versions.
+            records = [("php-common", origin, 600), ("php* lib*", origin, 100)]
+        records.append(("*", origin, -1))
+        return "\n".join(f"Package: {names}\nPin: {pin}\nPin-Priority: {value}\n" for names, pin, value in records)
+
+    def apt_files(self) -> dict[str, bytes]:
+        """Key, preferences and sources file by path, in an order that is safe to write.
+
+        Raises:
+            InputError: As for :meth:`public_key`.
+        """
+        paths, keys = apt_paths(self.setting), self._usable_keys()
+        lines = [f"# Written by Trivet from {self.setting}, for {self.series or ', '.join(self.versions)}."]
+        if expires := _expiry(keys):
+            lines.append(f"{KEY_EXPIRY_COMMENT}{expires:%Y-%m-%d}")
+        lines += ["Types: deb", f"URIs: {self.address}", f"Suites: {self.suite}", f"Components: {self.component}"]
+        return {
+            paths.key: b"".join(key.content for key in keys),
+            paths.preferences: self.preferences.encode(),
+            paths.sources: "\n".join([*lines, f"Signed-By: {paths.key}", ""]).encode(),
+        }
+
+    def public_key(self) -> bytes:
+        """A binary keyring with the pinned key alone. The key of a preset is downloaded when it is needed.
+
+        Raises:
+            InputError: The key cannot be read or downloaded, or has another fingerprint.
+        """
+        return b"".join(key.content for key in self._usable_keys())
+
+    def _usable_keys(self) -> list[SigningKey]:
+        if not self.key_url:
+            return self._stored_keys()
+        try:
+            cached = self._stored_keys()
+        except InputError:
+            return self._download()
+        expires = _expiry(cached)
+        if expires is None or expires - datetime.now(UTC) > timedelta(days=KEY_WARNING_DAYS):
+            return cached
+        try:
+            return self._download()
+        except InputError:
+            # Publishers extend their keys. Until that is fetched, `trivet status` warns of the expiry.
+            return cached
+
+    def _stored_keys(self) -> list[SigningKey]:
+        try:
+            content = self.key.read_bytes()
+        except OSError as error:
+            raise InputError(f"{self.setting}: cannot read the key {self.key}: {error.strerror}") from error
+        return self._pinned(content, str(self.key))
+
+    def _pinned(self, content: bytes, location: str) -> list[SigningKey]:
+        try:
+            keys = read_keys(content)
+        except ValueError as error:
+            raise InputError(f"{self.setting}: {location} is not an OpenPGP public key ({error})") from error
+        if pinned := [key for key in keys if self.fingerprint in ("", key.fingerprint)]:
+            return pinned
+        raise InputError(
+            f"{self.setting}: the key in {location} has the fingerprint {', '.join(key.fingerprint for key in keys)}, "
+            f"not {self.fingerprint}; nothing was changed",
+            "compare both with the fingerprint that the publisher of the repository lists",
+        )
+
+    def _download(self) -> list[SigningKey]:
+        # Imported here: every command loads this module, and few download anything.
+        import http.client
+        import urllib.request
+
+        try:
+            with urllib.request.urlopen(self.key_url, timeout=DOWNLOAD_SECONDS) as response:
+                content = response.read(LARGEST_KEY_BYTES)
+        except (OSError, http.client.HTTPException) as error:
+            raise InputError(
+                f"{self.setting}: cannot download the key {self.key_url}: {error}",
+                f"download it on another machine, and save it as {self.key}",
+            ) from error
+        keys = self._pinned(content, self.key_url)
+        staged = made(self.key.parent) / f"{self.key.name}.{os.getpid()}"
+        staged.write_bytes(content)
+        staged.replace(self.key)
+        return keys
+
+
+def _expiry(keys: list[SigningKey]) -> datetime | None:
+    dates = [key.expires for key in keys if key.expires]
+    return max(dates) if len(dates) == len(keys) else None
+
 
 def php_source(variables: Mapping[str, Any], inventory: Path) -> PackageSource | None:
-    """Read ``php_source`` from an inventory's variables. Return None if it is not set."""
-    given = variables.get(PHP_SOURCE)
-    if not given:
+    """Read ``php_source`` from an inventory's variables. Return None if it is not set.
+
+    Raises:
+        InputError: The setting is malformed.
+    """
+    return _source(PHP_SOURCE, variables, inventory, "")
+
+
+def database_source(variables: Mapping[str, Any], inventory: Path) -> PackageSource | None:
+    """Read ``database_source`` from an inventory's variables. Return None if it is not set.
+
+    Raises:
+        InputError: The setting is malformed, or there is no ``database_series``.
+    """
+    if not variables.get(DATABASE_SOURCE):
         return None
-    return PackageSource(
-        address=given["address"],
-        key=inventory / given["key_file"],
-        suite=variables.get(DEBIAN_RELEASE.name, debian.DEFAULT.name),
-        versions=tuple(map(str, given.get("versions", PHP_VERSIONS))),
+    if SERIES.name not in variables:
+        raise InputError(
+            f"{inventory}: {DATABASE_SOURCE} is set, but {SERIES.name} is not",
+            f'add the series to install, such as: {SERIES.name}: "{SERIES.default}"',
+        )
+    try:
+        series = SERIES.read(variables[SERIES.name])
+    except ValueError as error:
+        raise InputError(f"{inventory}: {error}") from error
+    return _source(DATABASE_SOURCE, variables, inventory, series)
+
+
+def configured_sources(variables: Mapping[str, Any], inventory: Path) -> tuple[PackageSource, ...]:
+    """The sources of an inventory, with their key files verified. Nothing is downloaded.
+
+    Raises:
+        InputError: A setting is malformed, a key has another fingerprint, or nothing supplies the MariaDB series.
+    """
+    sources = tuple(filter(None, (php_source(variables, inventory), database_source(variables, inventory))))
+    for source in sources:
+        if not source.key_url:
+            try:
+                source.public_key()
+            except InputError as error:
+                raise InputError(f"{inventory}: {error.message}", error.next_command) from error
+    if problem := missing_series(variables, _release(variables, inventory)):
+        raise InputError(f"{inventory}: {problem}", ADD_DATABASE_SOURCE)
+    return sources
+
+
+ADD_DATABASE_SOURCE = f"add this line to the inventory: {DATABASE_SOURCE}: {PRESETS[DATABASE_SOURCE].name}"
+
+
+def missing_series(variables: Mapping[str, Any], release: debian.Release) -> str:
+    """Why nodes on a Debian release cannot install the inventory's MariaDB series; empty if they can."""
+    series = str(variables.get(SERIES.name, release.mariadb))
+    if series == release.mariadb or variables.get(DATABASE_SOURCE):
+        return ""
+    return (
+        f"{SERIES.name} is {series}, but Debian {release.version} has MariaDB {release.mariadb} "
+        f"and {DATABASE_SOURCE} is not set"
     )
 
 
 def php_versions(release: debian.Release, source: PackageSource | None) -> tuple[str, ...]:
     """The PHP versions that a machine can install, oldest first."""
     return tuple(sorted({release.php, *(source.versions if source else ())}))
+
+
+def key_files(variables: Mapping[str, Any], inventory: Path) -> dict[str, Path]:
+    """The absolute ``key_file`` of each setting that has one."""
+    folder = inventory.parent if inventory.is_file() else inventory
+    return {
+        setting: (folder / Path(str(value["key_file"])).expanduser()).absolute()
+        for setting in SETTINGS
+        if isinstance(value := variables.get(setting), Mapping) and "key_file" in value
+    }
+
+
+def with_key_files(variables: Mapping[str, Any], files: Mapping[str, Path]) -> dict[str, Any]:
+    """The variables for a copy of the inventory, with another ``key_file`` for each of these settings."""
+    return {**variables, **{setting: {**variables[setting], "key_file": str(file)} for setting, file in files.items()}}
+
+
+def _release(variables: Mapping[str, Any], inventory: Path) -> debian.Release:
+    try:
+        return debian.RELEASES[DEBIAN_RELEASE.read(variables.get(DEBIAN_RELEASE.name, DEBIAN_RELEASE.default))]
+    except ValueError as error:
+        raise InputError(f"{inventory}: {error}") from error
+
+
+FIELDS = {
+    "address": (r"https?://[A-Za-z0-9][A-Za-z0-9.-]*(:\d+)?(/[\w.~%+/-]*)?", "an http or https URL without a login"),
+    "key_file": (r"[^\0\n]+", "the path of the public key, relative to the inventory"),
+    "fingerprint": (r" *([0-9A-Fa-f] *){40}", "the 40 hex digits of the key's fingerprint, in quotes"),
+    "component": (r"[A-Za-z0-9][\w./+-]*", "one component, such as main"),
+}
+"""Pattern and description of each text field of a source."""
+
+
+def _source(setting: str, variables: Mapping[str, Any], inventory: Path, series: str) -> PackageSource | None:
+    value, preset = variables.get(setting), PRESETS[setting]
+    if not value:
+        return None
+    suite, versions = _release(variables, inventory).name, () if series else PHP_VERSIONS
+    if value == preset.name:
+        address, key = preset.address.format(series=series), cache_directory() / "keys" / f"{preset.fingerprint}.pgp"
+        return PackageSource(address, key, suite, "main", versions, preset.fingerprint, preset.key_url, series)
+    where = f"{inventory}: {setting}"
+    if not isinstance(value, Mapping):
+        raise InputError(f"{where} is {value!r}; it must be {preset.name} or {{address, key_file, fingerprint}}")
+    allowed = (*FIELDS, *(() if series else ("versions",)))
+    if unknown := [name for name in value if name not in allowed]:
+        raise InputError(f"{where} has the unknown key {unknown[0]!r}; its keys are {', '.join(allowed)}")
+    fields = {"component": "main", **value}
+    for name, (pattern, description) in FIELDS.items():
+        if not (isinstance(fields.get(name), str) and re.fullmatch(pattern, fields[name], re.ASCII)):
+            # An address may contain a password.
+            shown = "missing" if name not in fields else "invalid" if name == "address" else repr(fields[name])
+            raise InputError(f"{where}.{name} is {shown}; it must be {description}")
+    source = PackageSource(
+        address=str(fields["address"]),
+        key=key_files(variables, inventory)[setting],
+        suite=suite,
+        component=str(fields["component"]),
+        versions=versions,
+        fingerprint=fields["fingerprint"].replace(" ", "").upper(),
+        series=series,
+    )
+    return replace(source, versions=_versions(fields["versions"], where)) if "versions" in fields else source
+
+
+def _versions(value: Any, where: str) -> tuple[str, ...]:
+    if not (isinstance(value, list) and value and all(str(version) in PHP_VERSIONS for version in value)):
+        raise InputError(f"{where}.versions is {value!r}; it must be a list out of {', '.join(PHP_VERSIONS)}")
+    return tuple(sorted(set(map(str, value))))

@@ -386,6 +386,14 @@ def test_notes_do_not_make_a_host_unhealthy() -> None:
     assert any("paused by alice" in note.reason for note in notes)
 
 
+@pytest.mark.parametrize(("days", "expected"), [(31, []), (29, ["expires"]), (-1, ["expired"])])
+def test_an_expiring_signing_key_is_reported_once(days: int, expected: list[str]) -> None:
+    expiries = {"php_source": NOW + days * 86400}
+    verdict = judged(healthy(), {f"node-{number}.host.key_expiries": expiries for number in (1, 2, 3)})
+    assert verdict.state is HEALTHY
+    assert [note.reason.removeprefix("the signing key of php_source ").split()[0] for note in verdict.notes] == expected
+
+
 def test_what_waits_for_a_reload_is_told_with_since_when_and_the_command() -> None:
     reload = Pending(service="haproxy", kind="reload", reason="changed: /etc/haproxy/haproxy.cfg", since=NOW)
     restart = Pending(service="mariadb", kind="restart", since=NOW)

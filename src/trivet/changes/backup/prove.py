@@ -13,22 +13,20 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from pathlib import Path
 from typing import IO, Any
 
 import trivet
 from trivet.changes.backup.backups import ASK_SECONDS, chosen, manifest, need_backups, some_node
-from trivet.containers.image import Recipe
+from trivet.changes.backup.verification_image import verification_image
 from trivet.errors import GridError, RemoteError
 from trivet.machines.remote import Nodes, node_command
-from trivet.machines.scratch import EXCHANGE, ScratchDatabase, image_of, scratch_database
+from trivet.machines.scratch import EXCHANGE, ScratchDatabase, scratch_database
 from trivet.model import Environment, Node
 from trivet.node.agent import archive
-from trivet.node.contracts import debian
 from trivet.node.services.backup.catalogue import Backup, Proof, backup_of
 from trivet.node.services.backup.refusals import BUSY
-from trivet.release.build.recipe import MAGENTO_EXTENSIONS
 
 AGENT, MANIFEST = "agent.pyz", "manifest.json"
 EXAMINE = f"""
@@ -72,26 +70,9 @@ def prove_next(environment: Environment, say: Say) -> tuple[Backup, Proof] | Non
         return backup, _proven(nodes, backup, say)
 
 
-def release_of(version: str) -> debian.Release:
-    """The release of Debian that has the MariaDB of a backup: no other one reads it for certain.
-
-    Args:
-        version: as the server told it, such as ``10.11.14-MariaDB-0+deb12u2-log``.
-    """
-    return debian.release_where(lambda release: version.startswith(f"{release.mariadb}.")) or debian.DEFAULT
-
-
-def examiner(release: debian.Release) -> Recipe:
-    """The image in which a backup is restored and looked into: the database, and what a page of the shop needs."""
-    plain = image_of(release.name)
-    php = (f"php{release.php}-{name}" for name in ("cli", *MAGENTO_EXTENSIONS))
-    packages = tuple(sorted({*plain.packages, "redis-server", "zstd", *php}))
-    return replace(plain, name=f"proof-{release.name}", packages=packages)
-
-
 def _proven(nodes: Nodes, backup: Backup, say: Say) -> Proof:
     node = some_node(nodes)
-    label, image = f"proof of {backup.id}", examiner(release_of(backup.database.version))
+    label, image = f"proof of {backup.id}", verification_image(nodes.environment, backup)
     with scratch_database(say, memory_mib=MEMORY_MIB, label=label, image=image) as server:
         server.stop()
         (server.path / AGENT).write_bytes(archive.build(Path(trivet.__file__).parent))

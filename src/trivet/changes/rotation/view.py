@@ -13,7 +13,7 @@ from trivet.model import Environment
 from trivet.node.contracts.debian import BOOKWORM
 from trivet.node.contracts.gateway import MODE
 from trivet.node.contracts.host import DEBIAN_RELEASE
-from trivet.node.contracts.registry import lasting, settings_of, terms_on
+from trivet.node.contracts.registry import differences
 from trivet.node.health.facts import RESTART, NodeFacts, Unreachable
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.application.facts import ApplicationFacts
@@ -227,9 +227,7 @@ def _strange(environment: Environment, name: str, facts: NodeFacts) -> list[str]
         MODE.name: (environment.terms[MODE], have.settings.get(MODE.name, MODE.default)),
         "trivet_gateway_addresses": (", ".join(environment.gateways), ", ".join(have.gateways)),
     }
-    # Its Debian may differ from that of the others, and with it what follows from it: in the middle of an upgrade.
-    settings = lasting(settings_of(terms_on(node.variables, have.settings.get(DEBIAN_RELEASE.name))))
-    wanted |= {key: (settings[key], old) for key, old in have.settings.items() if key in settings}
+    wanted |= differences(node.variables, have.settings)
     return [
         f"{key} is {new!r} in the inventory and {old!r} on {name}" for key, (new, old) in wanted.items() if new != old
     ]

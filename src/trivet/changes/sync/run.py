@@ -117,7 +117,8 @@ class _Sync:
             TrivetError: it failed; the target has its old database.
         """
         try:
-            image = image_of(self._plan.target.environment.terms[DEBIAN_RELEASE])
+            target = self._plan.target.environment
+            image = image_of(target.terms[DEBIAN_RELEASE], target.database_source)
             with scratch_database(self._tell, memory_mib=MEMORY_MIB, label="sync", image=image) as server:
                 extras = self._fetch(server)
                 if self._plan.cleaned:

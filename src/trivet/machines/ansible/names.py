@@ -10,7 +10,7 @@ from pathlib import Path
 
 import yaml
 
-from trivet.model import balancer
+from trivet.model import balancer, package_sources
 from trivet.node.contracts import former
 from trivet.node.contracts.registry import SETTINGS
 from trivet.paths import collection_root
@@ -27,7 +27,7 @@ TOPOLOGY = frozenset(
         *("hetzner_balancer_type", "hetzner_endpoint", "hetzner_id", "hetzner_location", "hetzner_network"),
         *("hetzner_server_types", "hetzner_volume_gb"),
     )
-) | frozenset(balancer.VARIABLES)
+) | {*balancer.VARIABLES, *package_sources.SETTINGS}
 """Those of an environment and its machines; roles have the others in their ``argument_specs``."""
 SLIP = 0.9
 """How alike two names are, of 1, when one is a slip: `backup_enable` and `backup_enabled`, not `trivet_color`."""
@@ -48,7 +48,7 @@ def _of_roles() -> frozenset[str]:
 
 @cache
 def _prefixes() -> tuple[str, ...]:
-    return ("trivet_", *(f"{path.parents[1].name}_" for path in _specifications()))
+    return ("trivet_", "php_", *(f"{path.parents[1].name}_" for path in _specifications()))
 
 
 def unread(names: Iterable[str]) -> dict[str, str]:

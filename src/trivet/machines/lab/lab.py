@@ -32,10 +32,12 @@ from trivet.machines.lab.search_packages import ensure_search_package
 from trivet.machines.lab.state import LabState
 from trivet.model.balancer import ADDRESSES, NETWORKS, Checks
 from trivet.model.environment import Environment
+from trivet.model.package_sources import key_files, missing_series, with_key_files
 from trivet.model.size import SIZES, SMALLEST_NODE_MIB, Size, size_named
-from trivet.node.contracts import debian
+from trivet.node.contracts import debian, search
 from trivet.node.contracts.gateway import MODE
 from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.contracts.registry import terms_on
 from trivet.paths import inventories_directory, labs_directory
 
 Progress = Callable[[str], None]
@@ -147,6 +149,8 @@ class Lab:
         """
         if release is not None and release not in debian.RELEASES:
             raise InputError(f"nodes run Debian {' or '.join(debian.RELEASES)}, not {release!r}")
+        if release is not None and (problem := missing_series(like.variables, debian.RELEASES[release])):
+            raise InputError(f"{like.inventory}: {problem}", f"trivet lab up {self.name} --like {like.label}")
         if not 0 <= grid <= MOST_MEMBERS:
             raise InputError(f"a lab has up to {MOST_MEMBERS} grid machines, not {grid}")
         if not 0 <= edges <= MOST_EDGES:
@@ -315,13 +319,15 @@ def _search_versions(state: LabState) -> list[str]:
     """
     releases = list(debian.RELEASES)
     first = 0 if state.builder else releases.index(state.release)
-    return sorted({debian.RELEASES[name].opensearch for name in releases[first:]})
+    versions = {debian.RELEASES[name].opensearch for name in releases[first:]}
+    terms = terms_on(state.variables, state.release)
+    return sorted(versions | ({terms[search.VERSION]} if terms[search.ENGINE] == "opensearch" else set()))
 
 
 def _shared_variables(like: Environment) -> dict[str, Any]:
     """The variables of an inventory that its copy in the lab keeps: all but the host's, Ansible's and the lab's own."""
     return {
         key: value
-        for key, value in like.variables.items()
+        for key, value in with_key_files(like.variables, key_files(like.variables, like.inventory)).items()
         if "_" in key and not key.startswith("ansible_") and key not in OWN_VARIABLES
     }

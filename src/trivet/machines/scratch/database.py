@@ -16,6 +16,7 @@ from trivet.containers import throwaway
 from trivet.containers.image import Recipe
 from trivet.containers.shell import started
 from trivet.errors import GridError
+from trivet.model.package_sources import PackageSource
 from trivet.node.contracts import debian
 from trivet.node.contracts.database import DATA_DIRECTORY, SOCKET
 
@@ -195,9 +196,15 @@ def _need(code: int, words: Sequence[str], said: bytes) -> None:
         raise GridError(f"`{shlex.join(words)}` failed with exit code {code}: " + " / ".join(lines))
 
 
-def image_of(release: str) -> Recipe:
-    """The recipe of a server's image, by the name of its release of Debian."""
-    return Recipe(f"scratch-{release}", tuple(sorted(PACKAGES)), (": > $1/etc/machine-id",), release=release)
+def image_of(release: str, source: PackageSource | None = None) -> Recipe:
+    """The recipe of a server's image.
+
+    Args:
+        release: Name of its Debian release.
+        source: Where its MariaDB comes from, if not from Debian.
+    """
+    commands, sources = (": > $1/etc/machine-id",), (source,) if source else ()
+    return Recipe(f"scratch-{release}", tuple(sorted(PACKAGES)), commands, release=release, package_sources=sources)
 
 
 IMAGE = image_of(debian.DEFAULT.name)

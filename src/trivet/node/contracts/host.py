@@ -24,6 +24,11 @@ DEBIAN_VERSION = NameBy(
     defaults=by_release(lambda release: release.version),
 )
 
+SOURCES_DIRECTORY = Path("/etc/apt/sources.list.d")
+KEY_EXPIRY_COMMENT = "# Signing key expires: "
+"""In the sources file of a package source, before the date."""
+KEY_WARNING_DAYS = 30
+
 SSH_PORT = Port(name="ssh_port", default=22, what="SSH", listens=(Listen.ALL,), peers=(Peer.ADMIN,))
 AGENT_PORT = Port(
     name="agent_port",

@@ -12,6 +12,7 @@ from trivet.node.contracts import (
     backup,
     cache,
     database,
+    debian,
     dns,
     edge,
     files,
@@ -93,6 +94,22 @@ def settings_of(terms: Terms) -> dict[str, str | int]:
 def lasting(settings: Mapping[str, object]) -> dict[str, str]:
     """Those that may not be changed in an environment that is set up, as text."""
     return {name: str(value) for name, value in settings.items() if name in SETTINGS and not SETTINGS[name].changeable}
+
+
+def differences(variables: Mapping[str, object], recorded: Mapping[str, object]) -> dict[str, tuple[str, str]]:
+    """The lasting settings in which an inventory differs from a node: the inventory's value, then the node's.
+
+    The node's Debian release counts, because nodes differ in it during an upgrade.
+
+    Args:
+        recorded: the settings that the node was set up with.
+    """
+    release = str(recorded.get(host.DEBIAN_RELEASE.name, ""))
+    wanted, actual = lasting(settings_of(terms_on(variables, release))), lasting(recorded)
+    if database.SERIES.name in variables:
+        # A node that records no series has its Debian's, and one that records no release has Debian 12.
+        actual.setdefault(database.SERIES.name, debian.RELEASES.get(release, debian.BOOKWORM).mariadb)
+    return {name: (wanted[name], value) for name, value in actual.items() if wanted[name] != value}
 
 
 def present(terms: Terms) -> tuple[str, ...]:

@@ -135,6 +135,8 @@ class HostFacts(ServiceFacts):
     """When systemd started services again by itself in the last minutes (epoch seconds), by unit."""
     mail_waiting: int = 0
     """Messages of the application that the relay has not taken yet."""
+    key_expiries: dict[str, float] = field(default_factory=dict)
+    """When the signing key of each package source expires (epoch seconds), by the source's inventory variable."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -6,8 +6,11 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 
+from trivet.changes.rotation.plan import Refusal
 from trivet.changes.rotation.turn import ClientCommands, OnTurn, Turn, Upgrade
 from trivet.errors import ChangeHalted
+from trivet.model.package_sources import ADD_DATABASE_SOURCE, missing_series
+from trivet.node.contracts.database import SERIES
 from trivet.node.services.proxy.facts import WRITER_BACKEND
 
 # With the time that the proxies wait for what is in flight below the limit of a hold.
@@ -79,13 +82,19 @@ def use_everywhere(on: OnTurn) -> None:
     on.answering_agents("proxy", "release", WRITER_BACKEND, "--ready", everyone)
 
 
-def judge_upgrade(upgrade: Upgrade) -> Iterator[str]:
-    """Tell by what way alone a newer server joins older ones.
+def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
+    """Refuse a series that the new release cannot install, and explain how a newer server joins older ones.
 
     Source: MariaDB's documentation, "Upgrading Galera Cluster".
     """
-    old, new = upgrade.before.mariadb, upgrade.after.mariadb
-    if old != new:
+    environment = upgrade.environment
+    old, new = (environment.terms_on(release.name)[SERIES] for release in (upgrade.before, upgrade.after))
+    if problem := missing_series(environment.variables, upgrade.after):
+        yield Refusal(
+            problem,
+            f"to keep {old}, {ADD_DATABASE_SOURCE}; to upgrade to {upgrade.after.mariadb}, remove {SERIES.name}",
+        )
+    elif old != new:
         yield (
             f"MariaDB {new} joins a cluster of {old} by the changes that it has missed, and not by a whole copy: what "
             f"is written while a node is away has to fit into database_gcache_mib"

@@ -95,6 +95,8 @@ class Backup:
         keep: the name by which it is kept for good; empty for one that goes by its age.
         instance: of the application that served.
         manifest: the snapshot that has this.
+        php: the PHP version of that instance; empty in backups of earlier versions of Trivet.
+        extensions: the PHP extensions that it loads; empty for the base list.
     """
 
     id: str
@@ -108,6 +110,8 @@ class Backup:
     instance: str | None = None
     manifest: str = ""
     proof: Proof | None = None
+    php: str = ""
+    extensions: tuple[str, ...] = ()
 
     @property
     def proven(self) -> bool:

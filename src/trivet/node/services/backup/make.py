@@ -10,6 +10,7 @@ from collections.abc import Callable
 from dataclasses import asdict
 
 from trivet.node.common.errors import AgentError
+from trivet.node.contracts.web import PHP_VERSION
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.services.backup import binary_logs
@@ -65,6 +66,8 @@ def _made(
     database = copy_database(config, settings, store, {"backup": name, "part": DATABASE}, owner, tell)
     tell(f"backup {name}: the shared files")
     files, unread = copy_files(config, settings, store, {"backup": name, "part": FILES})
+    current = instance.current()
+    php, extensions = _runtime(config, current)
     made = Backup(
         id=name,
         environment=config.environment,
@@ -74,10 +77,20 @@ def _made(
         database=database,
         files=files,
         keep=keep,
-        instance=instance.current(),
+        instance=current,
+        php=php,
+        extensions=extensions,
     )
     saved = store.save(f"{MANIFEST}.json", json.dumps(made.to_dict()), {"backup": name, "part": MANIFEST})
     return backup_of(made.to_dict(), saved.snapshot), unread
+
+
+def _runtime(config: NodeConfig, name: str | None) -> tuple[str, tuple[str, ...]]:
+    """PHP version and extensions of an instance, which the backup's verification has to install."""
+    if name not in instance.known():
+        return "", ()
+    active = instance.load(str(name))
+    return active.php or config.terms[PHP_VERSION], active.extensions
 
 
 def note_proof(config: NodeConfig, store: Store, name: str, proof: Proof) -> None:

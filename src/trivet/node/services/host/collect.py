@@ -13,9 +13,11 @@ import struct
 import time
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+from trivet.node.contracts.host import KEY_EXPIRY_COMMENT, SOURCES_DIRECTORY
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import (
     ANNOUNCED_DIRECTORY,
@@ -74,6 +76,7 @@ def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
         announced=in_force(_content(ANNOUNCED_DIRECTORY / ANNOUNCED_FLAG), now),
         units=states(config.units, deadline),
         mail_waiting=waiting_messages(MAIL_DEFERRED),
+        key_expiries=key_expiries(SOURCES_DIRECTORY),
         clock=now,
         # Last, since it takes no more than what is left.
         falls=falls.collect(config.units, deadline.units(), deadline.left()),
@@ -83,6 +86,17 @@ def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
 def waiting_messages(queue: Path) -> int:
     """How many messages wait in a queue of Postfix; 0 where there is none."""
     return sum(len(files) for _folder, _folders, files in os.walk(queue))
+
+
+def key_expiries(directory: Path) -> dict[str, float]:
+    """When the signing keys expire, from the comment that a converge writes into each sources file."""
+    expiries = {}
+    for file in directory.glob("trivet-*.sources"):
+        with contextlib.suppress(OSError, ValueError):
+            date = file.read_text(encoding="utf-8").partition(KEY_EXPIRY_COMMENT)[2].partition("\n")[0]
+            setting = file.stem.removeprefix("trivet-") + "_source"
+            expiries[setting] = datetime.fromisoformat(date).replace(tzinfo=UTC).timestamp()
+    return expiries
 
 
 def states(units: Iterable[str], deadline: Deadline) -> dict[str, str]:

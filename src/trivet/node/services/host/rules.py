@@ -3,10 +3,11 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator
 from itertools import combinations
 
-from trivet.node.contracts.host import NODE_FILE
+from trivet.node.contracts.host import KEY_WARNING_DAYS, NODE_FILE
 from trivet.node.contracts.registry import service_of_unit
 from trivet.node.health.cluster import Cluster, Rules, listed, utc
 from trivet.node.health.facts import RESTART, HostFacts, IdentityFacts, NodeFacts, Pending
@@ -40,6 +41,7 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
         yield from _of_firewall(cluster, node, facts.of(GatewayFacts))
     yield from _of_names(cluster)
     yield from _of_clocks(cluster)
+    yield from _of_signing_keys(cluster)
 
 
 def _of_identity(cluster: Cluster, node: str, identity: IdentityFacts) -> Iterator[Finding]:
@@ -122,6 +124,23 @@ def _of_names(cluster: Cluster) -> Iterator[Finding]:
         if len(nodes) > 1:
             command = cluster.on(nodes[1], "hostnamectl")
             yield Finding(SERVICE, None, State.BROKEN, f"{listed(nodes)} have one hostname: {name}", command)
+
+
+def _of_signing_keys(cluster: Cluster) -> Iterator[Finding]:
+    """A note, since an expired key stops only the installation of packages."""
+    expiring = {
+        (setting, expires, expires <= facts.host.clock)
+        for _node, facts in cluster.machines()
+        for setting, expires in facts.host.key_expiries.items()
+        if expires - facts.host.clock <= KEY_WARNING_DAYS * 86400
+    }
+    for setting, expires, expired in sorted(expiring):
+        reason = (
+            f"the signing key of {setting} {'expired' if expired else 'expires'} on "
+            f"{time.strftime('%Y-%m-%d', time.gmtime(expires))}; apt rejects the source from then on"
+        )
+        command = f"trivet converge {cluster.expectation.argument}  # with a key_file: renew that first"
+        yield Finding(SERVICE, None, State.HEALTHY, reason, command)
 
 
 def _of_clocks(cluster: Cluster) -> Iterator[Finding]:

@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The image in which a backup is verified: the MariaDB series that wrote it, and the PHP of its release."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from trivet.containers.image import Recipe
+from trivet.errors import InputError
+from trivet.machines.scratch import image_of
+from trivet.model import Environment
+from trivet.model.package_sources import PHP_SOURCE, PRESETS, php_versions
+from trivet.node.contracts import debian
+from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.contracts.php import loaded_extensions, packages_of
+from trivet.node.services.backup.catalogue import Backup
+
+
+def verification_image(environment: Environment, backup: Backup) -> Recipe:
+    """Choose Debian release, sources and packages. The nodes' own release is preferred.
+
+    Raises:
+        InputError: Neither Debian nor ``php_source`` has the backup's PHP together with its MariaDB.
+    """
+    series = ".".join(backup.database.version.split(".")[:2])
+    own = debian.RELEASES[environment.terms[DEBIAN_RELEASE]]
+    database_source, php_source = environment.database_source, environment.php_source
+    candidates = [(own, database_source)] if database_source and database_source.series == series else []
+    candidates += [(release, None) for release in debian.RELEASES.values() if release.mariadb == series]
+    for release, source in candidates or [(debian.DEFAULT, None)]:
+        if source and backup.instance and not backup.php and len(candidates) > 1:
+            # An earlier Trivet wrote it, on the Debian release that has this series, and with that release's PHP.
+            continue
+        php = backup.php or release.php
+        if php not in php_versions(release, php_source):
+            continue
+        image = image_of(release.name, source)
+        extensions = packages_of(php, backup.extensions or loaded_extensions(php, ()))
+        packages = tuple(sorted({*image.packages, "redis-server", "zstd", f"php{php}-cli", *extensions}))
+        image = replace(image, name=f"proof-{release.name}", packages=packages)
+        if backup.php and php_source and php in php_source.versions:
+            # An extension's package may install a second PHP.
+            commands = (*image.commands, f"chroot $1 update-alternatives --set php /usr/bin/php{php}")
+            image = replace(image, commands=commands, package_sources=(*image.package_sources, php_source))
+        return image
+    raise InputError(
+        f"backup {backup.id} cannot be verified: its release needs PHP {backup.php}, and neither {PHP_SOURCE} nor a "
+        f"Debian release with MariaDB {series} has it",
+        f"add this line to {environment.inventory}: {PHP_SOURCE}: {PRESETS[PHP_SOURCE].name}",
+    )
