@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from trivet.api.events import events
     from trivet.api.exclusive import run_exclusively
     from trivet.api.measure import measured, reported
+    from trivet.api.projects import check_project, init_project
     from trivet.api.recover import plan as plan_recovery
     from trivet.api.recover import recover
     from trivet.api.runs import run_details, runs
@@ -28,7 +29,6 @@ if TYPE_CHECKING:
     from trivet.machines.ansible import PlaybookEvent, known_environments, load_environment
     from trivet.release.build import BuildSettings, Release, Tree, tree_of_directory
     from trivet.release.project import Project, ProjectFinding
-    from trivet.release.project import check as check_project
     from trivet.version import trivet_version
 
 __all__ = [
@@ -45,6 +45,7 @@ __all__ = [
     "clear_build_cache",
     "converge",
     "events",
+    "init_project",
     "known_environments",
     "left_behind",
     "load_environment",

@@ -7,9 +7,11 @@ from trivet.machines.ansible import has_inventory, load_environment
 from trivet.machines.ansible.variables import PLAIN, SENSITIVE, given
 from trivet.model import Environment
 from trivet.model.package_sources import php_source
+from trivet.node.contracts.database import SERIES
 from trivet.push.settings import FILE, read_settings
 from trivet.release.build import BuildSettings
 from trivet.release.project.variables import for_builds
+from trivet.release.runtime.magento import allows_unlisted
 
 
 def build_settings(environment: Environment, project: str = "") -> BuildSettings:
@@ -26,6 +28,7 @@ def build_settings(environment: Environment, project: str = "") -> BuildSettings
         variables=for_builds(given(environment, PLAIN)),
         secrets=for_builds(given(environment, SENSITIVE)),
         php_source=php_source(environment.variables, environment.inventory),
+        unlisted_database=environment.terms[SERIES] if allows_unlisted(environment.variables) else "",
         nodejs_mirror=str(environment.variables.get("nodejs_mirror") or ""),
     )
 

@@ -103,7 +103,7 @@ def planned(
         TrivetError: the release cannot be built, or the environment cannot run it.
     """
     custom = variables_of(environment)
-    deploys.check(opened, settings)
+    deploys.check()
     release = opened.release(environment, settings, say)
     beside = opened.releases_beside(settings, say)
     for one in (release, *beside):

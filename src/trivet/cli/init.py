@@ -11,9 +11,11 @@ from pathlib import Path
 from typing import Annotated
 
 import typer
+from rich.text import Text
 
 from trivet.api.mail import keep_password, relay_user, relay_variables
 from trivet.api.new_inventory import Answers, Kind, Shop, new_inventory
+from trivet.api.projects import inventory_settings
 from trivet.api.renting import NETWORK, VOLUME_GB, Wish
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import output_for
@@ -101,6 +103,13 @@ def init(
     ] = None,
     plan: Annotated[bool, typer.Option("--plan", help="With --provider: only say the price.")] = False,
     yes: Yes = False,
+    project: Annotated[
+        Path | None,
+        typer.Option(metavar="DIR", help="Choose Debian, PHP, MariaDB and OpenSearch for this repository."),
+    ] = None,
+    release: Annotated[
+        str | None, typer.Option(metavar="NAME", help="Debian of the machines: trixie (13) or bookworm (12).")
+    ] = None,
 ) -> None:
     """Write an inventory folder of your own: machines, settings, README. Touches no machine, unless you rent them.
 
@@ -111,12 +120,13 @@ def init(
     the machines and a load balancer, and converges. Run it again to go on after an error or Ctrl-C. The token may be in
     $HCLOUD_TOKEN, or the first line of standard input.
 
-    Example: trivet init shop --user admin --jump bastion.example.com
+    Example: trivet init shop --project ~/project --user admin --jump bastion.example.com
     --node 10.0.0.11 --node 10.0.0.12 --node 10.0.0.13
     --gateway 10.0.0.21 --gateway 10.0.0.22 --gateway 10.0.0.23 --domain shop.example.com
     """
     output = output_for(json)
     asks = sys.stdin.isatty() and not json
+    platform = inventory_settings(project, release=release)
     given = Answers(
         kind=kind,
         name=folder.absolute().name,
@@ -129,7 +139,7 @@ def init(
         key=str(Path(key).expanduser().absolute()) if key else "",
         jump=jump,
         shop=shop,
-        variables=_search_source(search_packages, search_key, search_fingerprint),
+        variables={**platform, **_search_source(search_packages, search_key, search_fingerprint)},
         balancers=balancer or (),
         balancer_networks=balancer_network or (),
     )
@@ -156,6 +166,8 @@ def init(
         output.data({"environment": environment.label, "folder": str(folder.absolute()), "files": files})
         return
     output.print(f"wrote {folder}: {', '.join(files)}")
+    if project is not None:
+        output.print(Text(f"chosen for {project}: {', '.join(f'{name}: {item}' for name, item in platform.items())}"))
     output.print(f"next: trivet doctor {environment.label}")
 
 
@@ -185,10 +197,10 @@ def _with_shop(answers: Answers, asks: bool, relay: str | None, user: str) -> An
     """With the domain, the folder of the search package and the mail relay that no option names."""
     domains = answers.domains or _asked(asks, "--domain", 1, "Host name of the shop")
     search = answers.variables
-    if asks and not search:
+    if asks and not search.keys() & {SEARCH_FOLDER, SEARCH_KEY}:
         question = "Folder with the search engine's package (empty: you take it from its vendor)"
         said = typer.prompt(question, default="", show_default=False)
-        search = _search_source(Path(said) if said else None)
+        search = {**search, **_search_source(Path(said) if said else None)}
     if relay is None:
         relay, user = _asked_relay(asks and answers.kind is Kind.PRODUCTION, user)
     return replace(answers, domains=domains, variables={**search, **relay_variables(relay, user)})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet project``: a repository that runs on Magento Commerce Cloud, before anything is built of it."""
+"""``trivet project``: a shop's repository, before anything is built of it."""
 
 from __future__ import annotations
 
@@ -12,17 +12,19 @@ from rich.console import Group
 from rich.table import Table
 from rich.text import Text
 
-from trivet.api import Project, ProjectFinding, check_project
+from trivet.api import Project, ProjectFinding, check_project, init_project, load_environment
+from trivet.api.projects import own_environment, recipe_files
 from trivet.api.webhooks import webhook_of
 from trivet.cli.output import output_for
 from trivet.cli.there import done_there
+from trivet.model import Environment
 
-app = typer.Typer(no_args_is_help=True, help="Check the files of a project, and show its webhook.")
+app = typer.Typer(no_args_is_help=True, help="Check a repository, write its project files, or show its webhook.")
 
 
 @app.callback()
 def project() -> None:
-    """Check the files of a project, and show its webhook."""
+    """Check a repository, write its project files, or show its webhook."""
 
 
 @app.command()
@@ -54,9 +56,13 @@ def webhook(
 
 @app.command()
 def check(
+    context: typer.Context,
     directory: Annotated[Path, typer.Argument(metavar="DIR", help="The root of the repository.")] = Path(),
     environment: Annotated[
-        str, typer.Option(help="Environment to work the routes out for; outside of production other domains are used.")
+        str,
+        typer.Option(
+            help="Check against this environment of yours, as a deploy does. Any other name only resolves the routes."
+        ),
     ] = "production",
     domain: Annotated[
         list[str] | None,
@@ -64,10 +70,11 @@ def check(
     ] = None,
     json: Annotated[bool, typer.Option("--json", help="Print one JSON document.")] = False,
 ) -> None:
-    """Check every file of a project and tell every error at once, with its file, line and key.
+    """Check a repository, and report every error at once with its file, line and key.
 
-    Reads .magento.app.yaml (of every application), .magento/services.yaml, .magento/routes.yaml and .magento.env.yaml,
-    or the same under their .platform names. Writes nothing and contacts nobody.
+    Accepts a plain Magento or Mage-OS repository, or a project with .magento.app.yaml or .platform.app.yaml. Shows the
+    PHP and MariaDB that it needs. With --environment, also runs every check that a deploy runs before its build, and
+    may query the nodes for the active release. Writes nothing.
 
     Exit code 0: the project can be deployed. 2: it cannot, or DIR cannot be read.
 
@@ -75,17 +82,52 @@ def check(
 
       trivet project check
 
-      trivet project check ~/shop --domain shop.example.com --domain shop.example.de
+      trivet project check ~/project --environment shop
 
-      trivet project check ~/shop --environment staging --domain staging.example.com --json
+      trivet project check ~/project --domain shop.example.com --domain shop.example.de --json
     """
-    checked = check_project(directory, environment=environment, domains=domain or ())
+    checked = check_project(directory, environment=_environment(context, environment), domains=domain or ())
     output = output_for(json)
     if json:
         output.data(checked.to_dict())
     else:
         output.print(shown(checked))
     raise typer.Exit(0 if checked.ok else 2)
+
+
+@app.command()
+def init(
+    directory: Annotated[Path, typer.Argument(metavar="DIR", help="The root of the repository.")] = Path(),
+    environment: Annotated[str, typer.Option(help="Write the PHP version that a deploy to it would choose.")] = "",
+    show: Annotated[bool, typer.Option("--print", help="Print the files and write nothing.")] = False,
+    json: Annotated[bool, typer.Option("--json", help="Print one JSON document.")] = False,
+) -> None:
+    """Write the built-in recipe into a plain Magento repository, as files that you can edit.
+
+    You need them only to change hooks, crons, workers, extensions, routes or the PHP version. Overwrites nothing.
+
+    Example: trivet project init ~/project --environment shop
+    """
+    output = output_for(json)
+    target = load_environment(environment) if environment else "production"
+    if show:
+        files = recipe_files(directory, environment=target)
+        if json:
+            output.data({"files": files})
+        else:
+            typer.echo("\n".join(f"# ---- {name} ----\n{text}" for name, text in files.items()), nl=False)
+        return
+    written = init_project(directory, environment=target)
+    if json:
+        output.data({"written": written})
+    else:
+        output.print(Text(f"wrote {', '.join(written)} in {directory}\nnext: commit them"))
+
+
+def _environment(context: typer.Context, name: str) -> str | Environment:
+    """Only a name that the user has typed refers to an inventory."""
+    source = context.get_parameter_source("environment")
+    return name if source is None or source.name == "DEFAULT" else own_environment(name)
 
 
 def shown(checked: Project) -> Group:
@@ -125,6 +167,11 @@ def _contents(checked: Project) -> Table:
         own = checked.own(application.name)
         told = f"health page {own.health_page}, warm-up {' '.join(own.warm_up)}, hold {own.hold}"
         table.add_row("", "", told)
+        needs = checked.requirements.get(application.name)
+        if needs is not None and checked.generated:
+            table.add_row("", "", f"{needs.product}, by the built-in recipe; `trivet project init` writes it out")
+        for line in needs.lines if needs is not None else ():
+            table.add_row("needs", "", Text(line))
     for service in checked.services:
         disk = f", disk {service.disk_mb} MB" if service.disk_mb else ""
         table.add_row("service", service.id, f"{service.label}{disk}")

@@ -382,6 +382,18 @@ PATHS = (ROUTES, URL, "redirects", "paths")
 UPSTREAM = {"type": "upstream", "upstream": "shop:http"}
 
 
+@pytest.mark.parametrize("path", [path for path in CASES[APP] if path.startswith("web.locations.*.")])
+def test_a_key_of_a_location_takes_effect_or_warns_in_a_rule(tmp_path: Path, path: str) -> None:
+    name = path.removeprefix("web.locations.*.").split(".")
+    rule = (*LOCATION, "rules", "txt$")
+    without = project_of(tmp_path, {rule: {}})
+    changed = project_of(tmp_path, {(*rule, *name): CASES[APP][path].value})
+    if name[0] in keys.names(keys.ANSWERS):
+        assert changed.warnings == () and deployed(changed, tmp_path) != deployed(without, tmp_path)
+    else:
+        assert [item.key for item in changed.warnings] == [f"web.locations./.rules.txt$.{name[0]}"]
+
+
 @pytest.mark.parametrize(
     ("edits", "message"),
     [

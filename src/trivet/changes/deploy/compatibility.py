@@ -1,61 +1,96 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check that an environment can run a project."""
+"""Whether an environment has the runtime and the services that an application asks for."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from trivet.errors import InputError
 from trivet.model import Environment
-from trivet.model.package_sources import php_source, php_versions
-from trivet.node.contracts import rabbitmq, solr
-from trivet.node.contracts.debian import RELEASES
+from trivet.model.package_sources import PHP_SOURCE, PHP_VERSIONS, php_source, php_versions
+from trivet.node.contracts import php, rabbitmq, solr
+from trivet.node.contracts.debian import RELEASES, release_where
 from trivet.node.contracts.host import DEBIAN_RELEASE
 from trivet.release.project import Project
 from trivet.release.project.application import Application
-from trivet.release.runtime.versions import check_versions
+from trivet.release.project.own import FILE as OWN_FILE
+from trivet.release.project.shop.requirements import PHP_SOURCE_LINE
+from trivet.release.runtime.versions import too_new
 
 
 def check_runtime(
     environment: Environment, project: Project, application: Application, *, proxied: bool = True
 ) -> None:
-    """Refuse an application that the nodes cannot run.
-
-    Args:
-        proxied: whether it is the one whose health page every HAProxy asks for.
+    """Raise the first of :func:`runtime_problems`.
 
     Raises:
-        InputError: naming file and key.
+        InputError: The environment cannot run the application.
+    """
+    for problem in runtime_problems(environment, project, application, proxied=proxied):
+        raise problem
+
+
+def runtime_problems(
+    environment: Environment, project: Project, application: Application, *, proxied: bool = True
+) -> Iterator[InputError]:
+    """Every reason why the nodes cannot run an application. Each message starts with the file's name.
+
+    Args:
+        proxied: Whether HAProxy checks this application's health page.
     """
     if application.runtime != "php":
-        raise InputError(
+        yield InputError(
             f"{application.file}: type is {application.runtime}:{application.version}; "
             f"applications of Staging and Production run on PHP"
         )
-    source = php_source(environment.variables, environment.inventory)
-    here = php_versions(RELEASES[environment.terms[DEBIAN_RELEASE]], source)
-    if application.version not in here:
-        raise InputError(
-            f"{application.file}: type is php:{application.version}, and {environment.name} has php:{', '.join(here)}",
-            "add `php_source: sury` to the inventory",
-        )
+        return
+    yield from _php_problems(environment, project, application)
     related = {item.service for item in application.relationships}
-    check_versions((one for one in project.services if one.id in related), environment.terms, environment.name)
-    if not environment.terms[rabbitmq.ENABLED] and (queue := _relates_to(project, application, "rabbitmq")):
-        raise InputError(
-            f"{application.file}: the relationship {queue} is a RabbitMQ, and {environment.name} has none",
-            f"set rabbitmq_enabled: true in the inventory, and run trivet converge {environment.label}",
-        )
-    if not environment.terms[solr.ENABLED] and (search := _relates_to(project, application, "solr")):
-        raise InputError(
-            f"{application.file}: the relationship {search} is a Solr, and {environment.name} has none",
-            f"set solr_enabled: true in the inventory, and run trivet converge {environment.label}",
-        )
-    asked = environment.application.health_page if environment.application and proxied else None
-    if asked is not None and asked != (own := project.own(application.name).health_page):
-        raise InputError(
-            f".trivet.yaml: health_page of {application.name} is {own}, and every HAProxy of {environment.name} asks "
-            f"for {asked}",
+    yield from too_new((one for one in project.services if one.id in related), environment.terms, environment.name)
+    for kind, name, switch in (("rabbitmq", "RabbitMQ", rabbitmq.ENABLED), ("solr", "Solr", solr.ENABLED)):
+        if not environment.terms[switch] and (relationship := _relates_to(project, application, kind)):
+            yield InputError(
+                f"{application.file}: the relationship {relationship} is a {name}, and {environment.name} has none",
+                f"set {switch.name}: true in the inventory, and run trivet converge {environment.label}",
+            )
+    checked = environment.application.health_page if environment.application and proxied else None
+    if checked is not None and checked != (own := project.own(application.name).health_page):
+        yield InputError(
+            f"{OWN_FILE}: health_page of {application.name} is {own}, and every HAProxy of {environment.name} asks "
+            f"for {checked}",
             f"set trivet_application.health_page to {own} and run trivet converge {environment.label}",
         )
+
+
+def available_php(environment: Environment) -> tuple[str, ...]:
+    """The PHP versions that the nodes can install."""
+    source = php_source(environment.variables, environment.inventory)
+    return php_versions(RELEASES[environment.terms[DEBIAN_RELEASE]], source)
+
+
+def _php_problems(environment: Environment, project: Project, application: Application) -> Iterator[InputError]:
+    version, available = application.version, available_php(environment)
+    source = php_source(environment.variables, environment.inventory)
+    change = f"add {version} to `{PHP_SOURCE}.versions` in" if source else f"add `{PHP_SOURCE_LINE}` to"
+    add_source = f"{change} the inventory, and run trivet converge {environment.label}"
+    if version not in available:
+        if project.generated:
+            need = f"composer.json: {project.packages[application.name].label} needs php:{version}"
+        else:
+            need = f"{application.file}: type is php:{version}"
+        native = release_where(lambda release: release.php == version)
+        yield InputError(
+            f"{need}, and {environment.name} has php:{' and php:'.join(available)}"
+            + (f"; PHP {version} is that of Debian {native.version}" if native else ""),
+            add_source if version in PHP_VERSIONS else f"upgrade Magento: Trivet runs PHP {PHP_VERSIONS[0]} and later",
+        )
+        return
+    from_source = source is not None and version in source.versions
+    for name in application.extensions:
+        # The check of the project reports a name that no source has.
+        needs_source = php.availability(name, version, from_source=True) is php.Availability.PACKAGED
+        if needs_source and php.availability(name, version, from_source=from_source) is php.Availability.UNAVAILABLE:
+            yield InputError(f"{application.file}: Debian has no extension `{name}` for PHP {version}", add_source)
 
 
 def _relates_to(project: Project, application: Application, kind: str) -> str | None:

@@ -8,7 +8,6 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
-from trivet.changes.deploy.compatibility import check_runtime
 from trivet.changes.deploy.compose import Composed, compose
 from trivet.changes.deploy.plan import (
     ROLLBACK,
@@ -25,7 +24,7 @@ from trivet.changes.run.lease import lease_holder
 from trivet.changes.run.opened import OnNodes
 from trivet.errors import InputError
 from trivet.machines.remote import Nodes
-from trivet.release.build import BuildSettings, Release
+from trivet.release.build import Release
 
 ASKED = ("journal", "lease", "proxy", "release")
 """Commands of the agents that are loaded before requests may wait for one."""
@@ -65,15 +64,12 @@ class Deploys(OnNodes):
         with self._opened() as nodes:
             return self._planner(nodes).listed()
 
-    def check(self, opened: Opened, settings: BuildSettings) -> None:
-        """Refuse what would fail after a build: before anything is built.
+    def check(self) -> None:
+        """Refuse a deploy that the state of the nodes does not allow now, before anything is built.
 
         Raises:
             InputError: with every reason, and what to do about the first.
         """
-        check_runtime(self._environment, opened.project, opened.application)
-        for application in opened.beside:
-            check_runtime(self._environment, opened.project, application, proxied=False)
         with self._opened() as nodes:
             refusals = self._planner(nodes).refusals()
         if refusals:

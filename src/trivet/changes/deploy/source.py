@@ -7,20 +7,22 @@ import json
 import posixpath
 import shutil
 import subprocess
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from trivet.changes.deploy.preflight import SERVED, ActivePhp, check_for, main_application
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.paths import releases_directory
 from trivet.release.build import BuildSettings, Release, Store, Tree, build, tree_of_commit, tree_of_directory
-from trivet.release.project import Project, check
+from trivet.release.project import Project
 from trivet.release.project.application import Application
 from trivet.release.project.check import CLUSTER_FILES
 from trivet.release.project.files import PREFIXES, php_ini
 from trivet.release.project.own import FILE as OWN_FILE
+from trivet.release.project.shop.packages import LOCK
 from trivet.release.runtime.generated import MARKS
 
 Say = Callable[[str], None]
@@ -31,9 +33,9 @@ PROJECT = "project"
 """Folder of a release with the files of its project, as its last build or deploy had them."""
 BESIDE = ".releases.json"
 """In that folder: names of the releases that go live with this one."""
-SERVED = "php"
-"""The runtime of the nodes."""
 DEPLOY = "trivet deploy ENV DIR"
+KEPT = (*MARKS, LOCK)
+"""Of each application: the files that identify a Magento, and the lock file, which names extensions."""
 SETTINGS = (".magento.env.yaml", OWN_FILE, *(f"{prefix}/{name}.yaml" for prefix in PREFIXES for name in CLUSTER_FILES))
 
 
@@ -98,25 +100,42 @@ class Source:
         return cls(directory, application=release.application, releases={item.application: item for item in found})
 
     @contextmanager
-    def opened(self, environment: Environment, say: Say) -> Iterator[Opened]:
-        """The project with its files, checked.
+    def opened(
+        self,
+        environment: Environment,
+        say: Say,
+        *,
+        active_php: ActivePhp | None = None,
+        build_variables: Mapping[str, str] | None = None,
+        php_versions: Sequence[str] | None = None,
+    ) -> Iterator[Opened]:
+        """The project with its files, checked against the environment. The options are those of ``check_for``.
 
         Raises:
-            InputError: the files are wrong; every error is said before.
+            InputError: the files are wrong, or the environment cannot run them; every error is printed first.
         """
         with self._tree() as tree:
             say("Validating configuration files")
-            project = check(tree.directory, environment=environment.branch, domains=environment.domains)
+            project = check_for(
+                environment,
+                tree.directory,
+                application=self.application,
+                built=self.releases,
+                active_php=active_php,
+                build_variables=build_variables,
+                php_versions=php_versions,
+            )
+            for name, needs in project.requirements.items() if project.generated else ():
+                say(f"Found {needs.product}: the built-in recipe deploys it as `{name}`, on PHP {needs.php}")
             for finding in project.warnings:
                 say(f"W: {finding.text}")
             if not project.ok:
                 say("E: Error parsing configuration files:")
                 for finding in project.errors:
                     say(f"   - {finding.text}")
-                raise InputError(
-                    "Invalid configuration files, aborting build", f"trivet project check {self.directory}"
-                )
-            chosen = self._chosen(environment, project)
+                command = f"trivet project check {self.directory} --environment {environment.label}"
+                raise InputError("Invalid configuration files, aborting build", command)
+            chosen = main_application(environment, project, self.application)
             yield Opened(tree, project, chosen, self.releases, self._beside(project, chosen, say))
 
     def _beside(self, project: Project, chosen: Application, say: Say) -> tuple[Application, ...]:
@@ -138,17 +157,6 @@ class Source:
             return
         with tree_of_commit(self.directory, self.ref) as tree:
             yield tree
-
-    def _chosen(self, environment: Environment, project: Project) -> Application:
-        named = self.application or (environment.application.name if environment.application else "")
-        for application in project.applications:
-            if application.name == named or (len(project.applications) == 1 and not self.application):
-                return application
-        names = ", ".join(item.name for item in project.applications)
-        raise InputError(
-            f"the project has the applications {names}, and none has the name of {environment.name}'s",
-            "set trivet_application.name to the one that answers by default, or deploy one alone by --application NAME",
-        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,11 +212,14 @@ def keep_project(tree: Tree, project: Project, release: Release, beside: Iterabl
     inside = [
         name
         for item in project.applications
-        for name in (item.file, php_ini(item.root), *(posixpath.join(item.root.strip("/"), mark) for mark in MARKS))
+        for name in (item.file, php_ini(item.root), *(posixpath.join(item.root.strip("/"), mark) for mark in KEPT))
     ]
     inside += [path for cores in project.cores.values() for core in cores.values() for path in core.files.values()]
     staged, kept = release.directory / f".{PROJECT}", release.directory / PROJECT
     shutil.rmtree(staged, ignore_errors=True)
+    for name, text in project.generated.items():
+        (staged / name).parent.mkdir(parents=True, exist_ok=True)
+        (staged / name).write_text(text, encoding="utf-8")
     for name in (*SETTINGS, *inside):
         source = tree.directory / name
         if source.is_file():

@@ -9,8 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.debian import RELEASES
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.contracts.database import SERIES
 from trivet.release.build import Release
 from trivet.release.runtime.magento import FILES, check_built
 
@@ -29,7 +28,7 @@ def check_database(release: Release, terms: Terms, where: str) -> None:
         InputError: it does not; names both ways out.
     """
     # To read the archive of a shop takes seconds, at every redeploy.
-    taken = release.directory / f"takes-mariadb-{RELEASES[terms[DEBIAN_RELEASE]].mariadb}"
+    taken = release.directory / f"takes-mariadb-{terms[SERIES]}"
     if taken.exists():
         return
     with tempfile.TemporaryDirectory(prefix="trivet-") as folder:

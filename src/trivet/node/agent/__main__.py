@@ -9,6 +9,7 @@ import sys
 from collections.abc import Sequence
 
 from trivet.node.agent.commands import answer
+from trivet.node.contracts import magento
 
 DONE_WITHOUT = {"serve": ("ssl",), "heal": ("_hashlib",)}
 """Parts of OpenSSL that a command which runs all the time does not need, and that the standard library loads when they
@@ -22,6 +23,10 @@ by other accounts, and the shell of root may have any."""
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run one command."""
     words = sys.argv[1:] if arguments is None else list(arguments)
+    if words[:1] == [magento.PROGRAM]:
+        from trivet.node.magento.main import main as run_recipe
+
+        return run_recipe(words[1:])
     for name in DONE_WITHOUT.get(next(iter(words), ""), ()):
         sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # An import of it fails, and is expected to.
     if next(iter(words), "") not in OWN_UMASK:

@@ -16,6 +16,9 @@ from urllib.parse import unquote, urlsplit, urlunsplit
 from trivet.errors import BuildError
 from trivet.release.build.recipe import uses_composer
 from trivet.release.build.work import Work
+from trivet.release.project.findings import Report
+from trivet.release.project.shop.files import Files
+from trivet.release.project.shop.packages import is_vendored
 
 AUTH_FILE, AUTH_VARIABLE, PROJECT_FILE = "auth.json", "COMPOSER_AUTH", "composer.json"
 ASK_SECONDS = 20
@@ -63,7 +66,7 @@ class Repository:
 
 
 def check_credentials(work: Work, environment: Mapping[str, str]) -> None:
-    """Ask each repository once.
+    """Ask each repository once, unless ``vendor/`` is committed and nothing is downloaded.
 
     Args:
         work: The build.
@@ -73,6 +76,8 @@ def check_credentials(work: Work, environment: Mapping[str, str]) -> None:
         BuildError: One refuses or is not reached; names every one of them.
     """
     if not work.settings.network or not uses_composer(work.application):
+        return
+    if is_vendored(Files(work.folder, "", Report())):
         return
     project = work.text_of(PROJECT_FILE)
     given = json.dumps(_json(PROJECT_FILE, project).get("config") or {})

@@ -19,10 +19,12 @@ from pathlib import Path
 
 from trivet.errors import BuildError
 from trivet.node.contracts.application import BUILT
-from trivet.node.services.application import ece_tools
+from trivet.node.contracts.magento import STATIC_BY_BUILD
+from trivet.node.services.application import ece_tools, recipes
 from trivet.release.build.store import Release, Store
 from trivet.release.build.tree import LINK, Contents
 from trivet.release.project.application import Application
+from trivet.release.project.nodejs import uses_nodejs
 
 FILE = "sources.json"
 VERBATIM = re.compile(
@@ -57,7 +59,7 @@ def sources_of(contents: Contents, folder: Path, application: Application, given
     Args:
         given: stands for all that the build is given beside its files.
     """
-    if not ece_tools.only_builds(application.hooks.get("build", "")) or application.dependencies.get("nodejs"):
+    if not recipes.only_builds(application.hooks.get("build", "")) or uses_nodejs(application):
         return None
     if "composer.lock" not in contents.blobs or _has_scripts(folder / "composer.json"):
         return None
@@ -104,4 +106,4 @@ def base_for(sources: Sources, store: Store) -> tuple[Release, dict[str, str | N
 def made_of(changed: Mapping[str, object]) -> tuple[str, ...]:
     """Names in a release that show that its build has made something of such files."""
     has_web = any(found["web"] for name in changed if (found := VERBATIM.fullmatch(name)))
-    return (*MINIFIED, *([ece_tools.STATIC_BY_BUILD] if has_web else []))
+    return (*MINIFIED, *([STATIC_BY_BUILD] if has_web else []))

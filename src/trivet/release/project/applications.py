@@ -30,8 +30,6 @@ def read_applications(directory: Path, report: Report) -> list[Application]:
     common = f"{prefix_of(directory)}/applications.yaml"
     several = value_of(directory, common, report)
     names = sorted(_files(directory))
-    if not names and several is None and was_read(common, report):
-        report.error(".magento.app.yaml", 0, "", f"there is no application file: neither this one nor {common}")
     found: dict[str, Application] = {}
     for name in names:
         table = table_of(directory, name, report)

@@ -3,25 +3,36 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.release.project.application import Application, Relationship
+from trivet.release.project.application import Application, Relationship, read_application
 from trivet.release.project.applications import read_applications
 from trivet.release.project.cleaning import FILE as CLEANING_FILE
 from trivet.release.project.cleaning import Rules, read_cleaning
-from trivet.release.project.files import check_php_ini, php_ini, prefix_of, table_of, was_read
+from trivet.release.project.consistency import check_consistency
+from trivet.release.project.files import PREFIXES, check_php_ini, php_ini, prefix_of, table_of, was_read
 from trivet.release.project.findings import ProjectFinding, Report, near
 from trivet.release.project.own import FILE as OWN_FILE
 from trivet.release.project.own import Own, read_own
+from trivet.release.project.reader import Table, read
 from trivet.release.project.routes import Route, read_routes, resolved
 from trivet.release.project.section import Section
-from trivet.release.project.services import Service, read_services
+from trivet.release.project.services import VARNISH, Service, read_services
+from trivet.release.project.shop import recipe
+from trivet.release.project.shop.detect import plain_recipe
+from trivet.release.project.shop.files import Files
+from trivet.release.project.shop.packages import Packages, read_packages
+from trivet.release.project.shop.repository import check_repository, completed, uses_recipe
+from trivet.release.project.shop.requirements import Requirements
+from trivet.release.project.shop.stores import hosts_of
 from trivet.release.project.solr import Core, read_cores
 from trivet.release.project.stages import check_stages
+from trivet.release.project.target import Target
 
 CLUSTER_FILES = ("services", "routes")
 
@@ -36,6 +47,8 @@ class Project:
         notes: worth knowing.
         owns: what ``.trivet.yaml`` says, by application; :meth:`own` asks it.
         cores: of each Solr that an application relates to, by its id and their names.
+        packages: what Composer's files require, for each PHP application.
+        generated: the files of the built-in recipe by path, if the repository has no application file.
     """
 
     errors: tuple[ProjectFinding, ...]
@@ -46,6 +59,14 @@ class Project:
     routes: tuple[Route, ...]
     owns: dict[str, Own] = field(default_factory=dict)
     cores: dict[str, dict[str, Core]] = field(default_factory=dict)
+    packages: dict[str, Packages] = field(default_factory=dict)
+    generated: dict[str, str] = field(default_factory=dict)
+
+    @property
+    def requirements(self) -> dict[str, Requirements]:
+        """What an environment must offer to each PHP application."""
+        php = (item for item in self.applications if item.name in self.packages)
+        return {item.name: Requirements.of(item, self.packages[item.name]) for item in php}
 
     def own(self, application_name: str) -> Own:
         """What ``.trivet.yaml`` says of an application, defaults where it says nothing."""
@@ -63,32 +84,41 @@ class Project:
             **{name: [item.to_dict() for item in getattr(self, name)] for name in ("errors", "warnings", "notes")},
             **{name: [item.to_dict() for item in getattr(self, name)] for name in ("services", "routes")},
             "applications": [{**item.to_dict(), "own": self.own(item.name).to_dict()} for item in self.applications],
+            "requirements": {name: item.to_dict() for name, item in self.requirements.items()},
         }
 
 
-def check(directory: Path, *, environment: str = "production", domains: Sequence[str] = ()) -> Project:
+def check(
+    directory: Path, *, environment: str = "production", domains: Sequence[str] = (), target: Target | None = None
+) -> Project:
     """Read the files of a repository and tell every error at once. Writes nothing.
 
     Args:
         directory: the root of the repository.
         environment: name of the environment that the routes are worked out for.
         domains: its host names, the main one first; none leaves ``{default}`` in the routes as it is.
+        target: what the environment offers, if it is known.
 
     Raises:
         InputError: there is no such folder.
     """
     if not directory.is_dir():
-        raise InputError(f"{directory} is no folder", "name the folder that has .magento.app.yaml")
-    report = Report()
-    prefix = prefix_of(directory)
+        raise InputError(f"{directory} is no folder", "name the root folder of the repository")
+    report, target = Report(), target or Target()
+    own_table = table_of(directory, OWN_FILE, report)
+    applications, generated = _applications(directory, own_table, target, report)
+    prefix = PREFIXES[0] if generated else prefix_of(directory)
     services_file, routes_file = (f"{prefix}/{name}.yaml" for name in CLUSTER_FILES)
-    applications = read_applications(directory, report)
-    table = table_of(directory, services_file, report)
+    table = _table(directory, services_file, generated, report)
     services = read_services(table, services_file, report)
-    table_of_routes = table_of(directory, routes_file, report)
-    routes = read_routes(table_of_routes, routes_file, applications, report) if was_read(routes_file, report) else []
+    table_of_routes = _table(directory, routes_file, generated, report)
+    routes = (
+        read_routes(table_of_routes, routes_file, applications, report, services)
+        if was_read(routes_file, report)
+        else []
+    )
     check_stages(table_of(directory, ".magento.env.yaml", report), ".magento.env.yaml", report)
-    owns = read_own(table_of(directory, OWN_FILE, report), [item.name for item in applications], report)
+    owns = read_own(own_table, [item.name for item in applications], report)
     read_cleaning(table_of(directory, CLEANING_FILE, report), report)
     for application in applications:
         check_php_ini(directory, php_ini(application.root), report)
@@ -106,17 +136,90 @@ def check(directory: Path, *, environment: str = "production", domains: Sequence
     }
     if not report.errors:
         _note_unused(applications, services, services_file, report)
+        check_consistency(directory, applications, services, cores, services_file, report)
     _note_missing_crons(applications, report)
+    if not target.has_rabbitmq:
+        applications, services = _without_rabbitmq(applications, services, services_file, report)
+    packages: dict[str, Packages] = {}
+    for index, application in enumerate(applications):
+        if not re.fullmatch(r"\d+(\.\d+)*", application.version):
+            continue
+        files = Files(directory, application.root, report)
+        required = read_packages(files) if application.runtime == "php" else Packages()
+        applications[index] = completed(application, files, required, owns[application.name], report)
+        if application.runtime == "php":
+            packages[application.name] = required
+            if not target.is_built:
+                check_repository(applications[index], files, required, report)
+    routes = resolved(routes, domains, environment)
+    _check_stores(owns, routes, report)
     return Project(
-        errors=tuple(sorted(report.errors)),
+        errors=tuple(sorted(set(report.errors))),
         warnings=tuple(sorted(report.warnings)),
         notes=tuple(sorted(report.notes)),
         applications=tuple(applications),
-        services=services,
-        routes=tuple(resolved(routes, domains, environment)),
+        services=tuple(service for service in services if service.served),
+        routes=tuple(routes),
         owns=owns,
         cores=cores,
+        packages=packages,
+        generated=generated,
     )
+
+
+def _applications(
+    directory: Path, own_table: Table | None, target: Target, report: Report
+) -> tuple[list[Application], dict[str, str]]:
+    """The applications; for a plain Magento repository, that of the built-in recipe, with the recipe's files."""
+    errors = len(report.errors)
+    applications = read_applications(directory, report)
+    if applications or len(report.errors) > errors:
+        return applications, {}
+    stores = read_own(own_table, [recipe.NAME], Report())[recipe.NAME].stores
+    generated = plain_recipe(read_packages(Files(directory, "", report)), target, stores)
+    table = _table(directory, recipe.APPLICATION_FILE, generated, report)
+    if table is not None and (application := read_application(table, recipe.APPLICATION_FILE, "/", report)):
+        return [application], generated
+    if was_read(recipe.APPLICATION_FILE, report):
+        message = (
+            f"there is no application file: neither this one nor {prefix_of(directory)}/applications.yaml; and"
+            " composer.json does not require a Magento or Mage-OS edition. Name the root folder of a shop, or see"
+            " docs/how-to/other-application.md"
+        )
+        report.error(recipe.APPLICATION_FILE, 0, "", message)
+    return [], {}
+
+
+def _table(directory: Path, name: str, generated: dict[str, str], report: Report) -> Table | None:
+    """A file of the repository, or else of the built-in recipe."""
+    if name in generated and not (directory / name).is_file():
+        return read(generated[name].encode(), name, report)
+    return table_of(directory, name, report)
+
+
+def _without_rabbitmq(
+    applications: list[Application], services: tuple[Service, ...], file: str, report: Report
+) -> tuple[list[Application], tuple[Service, ...]]:
+    """Let the built-in recipe keep its queues in the database."""
+    brokers = {service.id for service in services if service.type == "rabbitmq"}
+    if not brokers or not applications or not all(map(uses_recipe, applications)):
+        return applications, services
+    report.note(file, 0, min(brokers), "the environment has no RabbitMQ, so the queues are in the database")
+    return (
+        [
+            replace(one, relationships=tuple(item for item in one.relationships if item.service not in brokers))
+            for one in applications
+        ],
+        tuple(service for service in services if service.id not in brokers),
+    )
+
+
+def _check_stores(owns: dict[str, Own], routes: Sequence[Route], report: Report) -> None:
+    for name, own in owns.items():
+        for host in own.stores:
+            if not hosts_of(host, [route for route in routes if route.upstream == name]):
+                message = f"no route leads from this host to {name}; add `http://{host}/` to the routes"
+                report.warning(OWN_FILE, 0, f"applications.{name}.stores.{host}", message)
 
 
 def cleaning_rules(directory: Path) -> Rules | None:
@@ -184,7 +287,10 @@ def _note_unused(applications: Sequence[Application], services: Sequence[Service
     for service in services:
         if service.id in used:
             continue
-        if not service.served:
+        if service.type == VARNISH:
+            message = f"`{service.label}` is not started; the page cache (`cache_enabled` in the inventory) replaces it"
+            report.warning(file, service.line, f"{service.id}.type", message)
+        elif not service.served:
             message = f"`{service.label}` has no counterpart here; no application relates to it, so nothing is missing"
             report.warning(file, service.line, f"{service.id}.type", message)
         else:

@@ -9,16 +9,16 @@ that class: ``app/etc/di.xml`` has Magento's own, and ``etc/di.xml`` of any modu
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
 
 from trivet.errors import InputError
 from trivet.node.contracts.application import BUILT
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.debian import RELEASES
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.contracts.contract import Switch, Terms
+from trivet.node.contracts.database import SERIES
+from trivet.release.project.shop.versions import ALLOW_UNLISTED
 
 PROVIDER = r"Magento\Framework\DB\Adapter\SqlVersionProvider"
 ARGUMENT = "supportedVersionPatterns"
@@ -64,24 +64,60 @@ def check_built(release: Path, terms: Terms, where: str) -> None:
     Raises:
         InputError: it would; names what Magento takes, and both ways out.
     """
-    taken = databases_of(release)
-    mariadb = RELEASES[terms[DEBIAN_RELEASE]].mariadb
-    if taken is None or taken.replaced or any(_fits(pattern, mariadb) for pattern in taken.patterns.values()):
-        return
-    pattern = rf"^{re.escape(mariadb)}\."
-    raise InputError(
-        f"this release of Magento takes {', '.join(taken.patterns)} ({ETC}/di.xml), and {where} has MariaDB {mariadb}: "
-        "its commands would end with `Current version of RDBMS is not supported`",
-        f"take a newer patch release of Magento, or add the pattern {pattern} in etc/di.xml of a module of the shop "
-        "(docs/how-to/deploy.md#magento-and-mariadb)",
+    if (error := refusal(databases_of(release), terms[SERIES], where)) is not None:
+        raise error
+
+
+def refusal(taken: Taken | None, series: str, where: str, supported: Sequence[str] = ()) -> InputError | None:
+    """The error for a Magento that would refuse a MariaDB series; None if it would not.
+
+    Args:
+        supported: The series that its vendor supports, if known.
+    """
+    if taken is None or taken.replaced or any(_fits(pattern, series) for pattern in taken.patterns.values()):
+        return None
+    example = f'{SERIES.name}: "{supported[-1]}"' if supported else SERIES.name
+    return InputError(
+        f"this Magento accepts only {', '.join(taken.patterns)}, and {where} has MariaDB {series}",
+        f"set `{example}` in the inventory before the first converge, or set `{ALLOW_UNLISTED}: true` to run on"
+        f" {series} without the vendor's support (docs/how-to/magento.md#mariadb)",
     )
+
+
+def allows_unlisted(variables: Mapping[str, object]) -> bool:
+    """Whether an inventory lets builds extend Magento's list.
+
+    Raises:
+        InputError: The setting is not a truth value.
+    """
+    try:
+        return Switch(name=ALLOW_UNLISTED, default=False, what="").read(variables.get(ALLOW_UNLISTED, False))
+    except ValueError as error:
+        raise InputError(str(error)) from error
+
+
+def databases_before_build(repository: Path, supported: Sequence[str]) -> Taken | None:
+    """What a repository shows of Magento's list. Without ``vendor/``, the series that its vendor supports stand in.
+
+    Args:
+        supported: These series; empty if unknown.
+    """
+    if any((repository / base).is_dir() for base in BASES):
+        return databases_of(repository)
+    if not supported:
+        return None
+    listed = {f"MariaDB {series}": rf"^{re.escape(series)}\." for series in supported}
+    own = _read(repository, repository / ETC) or Taken({})
+    return Taken({**listed, **own.patterns}, own.replaced)
 
 
 def databases_of(release: Path) -> Taken | None:
     """What the Magento of a release says of databases; None where there is none, or it says nothing."""
     etc = next((path for path in _etc_folders(release) if (path / "di.xml").is_file()), None)
-    if etc is None:
-        return None
+    return _read(release, etc) if etc is not None else None
+
+
+def _read(release: Path, etc: Path) -> Taken | None:
     off = _disabled(etc)
     found: dict[str, str | None] = {}
     replaced = False

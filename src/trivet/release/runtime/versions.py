@@ -7,27 +7,31 @@ Debian has others.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from trivet.errors import InputError
-from trivet.node.contracts import redis, search, solr
+from trivet.node.contracts import database, redis, search, solr
 from trivet.node.contracts.contract import Terms
 from trivet.node.contracts.debian import RELEASES, Release, release_where
 from trivet.node.contracts.host import DEBIAN_RELEASE
 from trivet.release.project.services import Service
 
+DATABASES = ("mysql", "mariadb")
 SUFFIX = "-persistent"
 """Of the types of Redis and Valkey that keep their data."""
 
 
 def check_versions(services: Iterable[Service], terms: Terms, where: str) -> None:
-    """Refuse a service that is asked for in a newer version than there is.
+    """Raise the first error of :func:`too_new`."""
+    for error in too_new(services, terms, where):
+        raise error
+
+
+def too_new(services: Iterable[Service], terms: Terms, where: str) -> Iterator[InputError]:
+    """An error for each service that is asked for in a newer version than there is.
 
     Args:
-        where: whose terms they are, for a reader.
-
-    Raises:
-        InputError: naming the first, and the release of Debian that has it.
+        where: The environment's name, for messages.
     """
     here = RELEASES[terms[DEBIAN_RELEASE]]
     for service in services:
@@ -36,7 +40,7 @@ def check_versions(services: Iterable[Service], terms: Terms, where: str) -> Non
             continue
         newer = _newer(service)
         other = f"; that of Debian {newer.version} is {_of_release(service, newer)}" if newer else ""
-        raise InputError(
+        yield InputError(
             f"services.yaml: {service.id}: type is {service.label}, and {where} has {kind} {has}{other}",
             _advice(service, has, here, newer),
         )
@@ -51,6 +55,8 @@ def _advice(service: Service, has: str, here: Release, newer: Release | None) ->
     write = f"write `type: {service.type}:{_first(has)}`"
     if newer is None:
         return write
+    if service.type in DATABASES and (newer is here or has != here.mariadb):
+        return f"{write}: {database.SERIES.name} in the inventory decides which series runs"
     if newer is here:
         return f"set {search.VERSION.name}: {newer.opensearch} in the inventory, or {write}"
     return f"take nodes of Debian {newer.version} (docs/how-to/upgrade-debian.md), or {write}"
@@ -60,6 +66,8 @@ def _served(service: Service, here: Release, terms: Terms) -> tuple[str, str]:
     """The program that answers for a service, and its version; that is empty where no version can be compared."""
     if service.type == "opensearch":
         return service.type, terms[search.VERSION] if terms[search.ENGINE] == service.type else ""
+    if service.type in DATABASES:
+        return service.type, terms[database.SERIES]
     if service.type == "solr":
         return service.type, terms[solr.VERSION]
     if service.type.startswith(("redis", "valkey")):

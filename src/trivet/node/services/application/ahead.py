@@ -9,7 +9,7 @@ from dataclasses import asdict
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application import coming, ece_tools, instance, scenario, schema, static
+from trivet.node.services.application import coming, instance, recipes, schema, static
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.upgrade import forecast
 
@@ -44,9 +44,9 @@ def run_foresee(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[st
     before = _before(found)
     if before is None:
         return {"forecast": asdict(forecast.Forecast(("it is the first release here",))), "static": False}
-    if scenario.of(found) is not None:
+    if recipes.of(found) is not None:
         return {"forecast": asdict(forecast.foresee(found, before)), "static": static.applies(found)}
-    upgrades = ece_tools.always_upgrades(found.hooks.get(coming.DEPLOY, ""))
+    upgrades = recipes.always_upgrades(found.hooks.get(coming.DEPLOY, ""))
     return {"forecast": asdict(forecast.Forecast((UPGRADES,))) if upgrades else None, "static": False}
 
 

@@ -9,7 +9,7 @@ import shutil
 
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import HOOKS, OWN
-from trivet.node.services.application import generated, hooks, instance, scenario, settings, static, view
+from trivet.node.services.application import generated, hooks, instance, recipes, settings, static, view
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.releases import KEPT, Store
 from trivet.node.services.application.upgrade import forecast, stamp
@@ -41,10 +41,13 @@ def run_deploy_hook(found: Instance, store: Store, seconds: float) -> None:
         if not (has_static := static.is_made(one)):
             generated.begin(one, before)
         seen = _apart(one) if before is not None and DEPLOY in one.hooks else {}
-        upgrades = scenario.of(one) is not None and not forecast.is_upgraded(one)
-        shorter = scenario.shortened(one, upgrade=upgrades, static=not has_static)
+        if (recipe := recipes.of(one)) is None:
+            hooks.run_hook(one, DEPLOY, seconds, seen)
+            continue
+        upgrades = not forecast.is_upgraded(one)
+        script = recipe.deploy(upgrade=upgrades, static=not has_static)
         with stamp.renewed(one) if upgrades else contextlib.nullcontext():
-            hooks.run_hook(one, DEPLOY, seconds, {**seen, **shorter})
+            hooks.run_script(one, DEPLOY, script.text, seconds, {**seen, **script.files})
         if static.applies(one):
             static.settle(one, seconds, seen)
 

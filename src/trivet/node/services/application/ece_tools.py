@@ -6,13 +6,13 @@ from __future__ import annotations
 import re
 from xml.etree import ElementTree
 
+from trivet.node.services.application import hook_text
+
 SCENARIO = "vendor/magento/ece-tools/scenario/deploy.xml"
 STATIC_STEPS = ("deploy-static-content", "compress-static-content")
 UPGRADE = r"Magento\MagentoCloud\Step\Deploy\InstallUpdate\Update\Setup"
 IMPORT = r"Magento\MagentoCloud\Step\Deploy\InstallUpdate\Install\ConfigImport"
 """Runs ``app:config:import``, which ``setup:upgrade`` ends with: the steps before it have written ``env.php``."""
-STATIC_BY_BUILD = ".static_content_deploy"
-"""ece-tools leaves it in a release whose build made the static content."""
 PROGRAM = r"(php\s+(-d\s*\S+\s+)*)?[\w./]*\bece-tools\s+"
 CALL = re.compile(rf"{PROGRAM}(deploy|run\s+scenario/deploy\.xml)(?![\w./:-])")
 OWN_SCENARIO = re.compile(rf"{PROGRAM}(deploy|run)\b")
@@ -20,36 +20,29 @@ BUILD = re.compile(rf"{PROGRAM}(build(:generate|:transfer)?|run\s+scenario/build
 DESCRIBE = re.compile(rf"{PROGRAM}schema:generate(\s*\|\|\s*true)?")
 """Writes the description of ``.magento.env.yaml``, and reads no file of the shop."""
 INSTALL = re.compile(r"composer(\s+-[\w=-]+)*\s+install(\s+-[\w=-]+)*")
-SHELL_OPTIONS = re.compile(r"set(\s+[-+]\w+|\s+pipefail)+")
 
 
 def only_builds(hook: str) -> bool:
     """Whether a build hook runs ece-tools, and nothing else but composer."""
-    commands = [line for line in _commands(hook) if not INSTALL.fullmatch(line)]
+    commands = [line for line in hook_text.commands(hook) if not INSTALL.fullmatch(line)]
     return bool(commands) and all(map(BUILD.fullmatch, commands))
 
 
 def runs_scenario(hook: str) -> bool:
     """Whether a hook runs the scenario, and ``setup:upgrade`` by that alone."""
-    commands = _commands(hook)
-    return any(map(CALL.search, commands)) and not any("setup:up" in line for line in commands)
+    return any(map(CALL.search, hook_text.commands(hook))) and not hook_text.upgrades(hook)
 
 
 def is_scenario(hook: str) -> bool:
     """Whether a hook does nothing else. Further commands or scenarios may work on the static content."""
-    commands = _commands(hook)
+    commands = hook_text.commands(hook)
     return len(commands) == 1 and CALL.fullmatch(commands[0]) is not None
 
 
 def always_upgrades(hook: str) -> bool:
     """Whether a hook runs ``setup:upgrade`` without asking first, or a scenario that may."""
-    commands = "\n".join(_commands(hook))
+    commands = "\n".join(hook_text.commands(hook))
     return bool(OWN_SCENARIO.search(commands)) or ("setup:up" in commands and "setup:db:status" not in commands)
-
-
-def _commands(hook: str) -> list[str]:
-    lines = (line.strip() for line in hook.splitlines())
-    return [line for line in lines if line and not line.startswith("#") and not SHELL_OPTIONS.fullmatch(line)]
 
 
 def is_known(scenario: bytes) -> bool:

@@ -23,7 +23,7 @@ class Database:
     """One database of a server.
 
     Attributes:
-        user: account of the node that its clients run as.
+        user: account of the node that its clients run as; empty for the caller's own.
         options: their option file.
         prefix: that the names of its tables begin with.
     """
@@ -59,9 +59,10 @@ class Database:
             options.write(self.options.encode())
             os.fchmod(options.fileno(), READ_BY_ALL)
             own = f"--defaults-file=/proc/self/fd/{options.fileno()}"
+            argv = [words[0], own, "--max-allowed-packet=1G", *words[1:]]
             try:
                 done = subprocess.run(
-                    hooks.as_user(self.user, words[0], own, "--max-allowed-packet=1G", *words[1:]),
+                    hooks.as_user(self.user, *argv) if self.user else argv,
                     input=given.encode(errors="surrogateescape"),
                     capture_output=True,
                     pass_fds=[options.fileno()],

@@ -18,7 +18,8 @@ from pathlib import Path
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import BUILT
-from trivet.node.services.application import ece_tools, generated, hooks, magento, scenario, settings, sql
+from trivet.node.contracts.magento import STATIC_BY_BUILD
+from trivet.node.services.application import generated, hooks, magento, recipes, settings, sql
 from trivet.node.services.application.instance import Instance
 
 NOTE = ".made-of"
@@ -41,12 +42,12 @@ QUESTIONS = {
 
 
 def applies(found: Instance) -> bool:
-    """Whether the deploy hook makes static content by ece-tools alone, in folders of the instance."""
+    """Whether the deploy hook makes static content by its recipe alone, in folders of the instance."""
     return (
         bool(generated.mounts_of(found))
-        and scenario.of(found) is not None
-        and ece_tools.is_scenario(found.hooks["deploy"])
-        and not (found.code / ece_tools.STATIC_BY_BUILD).exists()
+        and (recipe := recipes.of(found)) is not None
+        and recipe.is_whole_hook()
+        and not (found.code / STATIC_BY_BUILD).exists()
     )
 
 
@@ -59,7 +60,7 @@ def provide(found: Instance, serving: Instance, seconds: float, seen: Mapping[st
     """Have the static content of an instance; why it was made anew, in words, and nothing when it was taken over.
 
     Args:
-        seen: folders that ece-tools sees in the place of the instance's mounts, by path.
+        seen: folders that the recipe sees in the place of the instance's mounts, by path.
 
     Raises:
         AgentError: it cannot be made.
@@ -98,8 +99,11 @@ def settle(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
 
 
 def _make(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
-    script = hooks.shell_line(["nice", hooks.SHELL, "-c", found.hooks["deploy"]])
-    hooks.run_script(found, "deploy", script, seconds, {**seen, **scenario.static_alone(found)})
+    recipe = recipes.of(found)
+    assert recipe is not None, "static content is generated separately only with a recipe"
+    script = recipe.static()
+    command = hooks.shell_line(["nice", hooks.SHELL, "-c", script.text])
+    hooks.run_script(found, "deploy", command, seconds, {**seen, **script.files})
 
 
 def of_files(code: Path) -> str:

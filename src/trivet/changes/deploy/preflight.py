@@ -1,0 +1,239 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check a project against an environment before anything is built.
+
+``trivet project check`` and ``trivet deploy`` both call this, so they accept the same projects.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cache
+from pathlib import Path
+
+from trivet.changes.deploy.compatibility import available_php, runtime_problems
+from trivet.changes.deploy.compose import compose
+from trivet.errors import InputError
+from trivet.machines.ansible.variables import variables_of
+from trivet.machines.remote import Nodes
+from trivet.model import Environment
+from trivet.node.contracts import database, rabbitmq, search, web
+from trivet.release.build import Release
+from trivet.release.build.credentials import AUTH_VARIABLE
+from trivet.release.build.recipe import uses_composer
+from trivet.release.project import Project, Report, check
+from trivet.release.project.application import Application
+from trivet.release.project.shop.files import mapping
+from trivet.release.project.shop.packages import LOCK, Packages, hosts_with_credentials
+from trivet.release.project.shop.repository import missing_extensions
+from trivet.release.project.shop.versions import ALLOW_UNLISTED
+from trivet.release.project.target import Target
+from trivet.release.project.variables import ENVIRONMENT, for_builds
+from trivet.release.runtime.magento import allows_unlisted, databases_before_build, refusal
+
+SERVED = "php"
+"""The runtime of the nodes."""
+ActivePhp = Callable[[], str | None]
+
+
+def check_for(
+    environment: Environment,
+    directory: Path,
+    *,
+    application: str = "",
+    built: Collection[str] = (),
+    active_php: ActivePhp | None = None,
+    build_variables: Mapping[str, str] | None = None,
+    php_versions: Sequence[str] | None = None,
+) -> Project:
+    """Read a project, and add what the environment cannot supply to its findings.
+
+    Args:
+        application: The only one to deploy; empty for all.
+        built: The applications whose releases exist; ``directory`` then has only the project files.
+        active_php: Returns the PHP of the active release. By default the nodes are queried, if it matters.
+        build_variables: What a build gets; by default the environment's.
+        php_versions: The versions to choose from, for an environment whose Debian release is not decided yet.
+            The project is then not compared with the environment: call :func:`require` later.
+    """
+    active_php = cache(active_php or (lambda: _active_php(environment)))
+    target = Target(
+        php_versions=tuple(php_versions or available_php(environment)),
+        has_rabbitmq=environment.terms[rabbitmq.ENABLED],
+        active_php=active_php,
+        is_built=bool(built),
+    )
+    project = check(directory, environment=environment.branch, domains=environment.domains, target=target)
+    if php_versions is not None or not project.applications:
+        return project
+    report = _Comparison(environment, project, directory, target, build_variables).report(application, built)
+    return replace(
+        project,
+        errors=tuple(sorted({*project.errors, *report.errors})),
+        warnings=tuple(sorted({*project.warnings, *report.warnings})),
+    )
+
+
+def require(
+    project: Project,
+    environment: Environment,
+    directory: Path,
+    say: Callable[[str], None],
+    *,
+    is_built: bool = False,
+    active_php: ActivePhp = lambda: None,
+    build_variables: Mapping[str, str] | None = None,
+) -> None:
+    """Compare a project that :func:`check_for` has read with ``php_versions``, and print the warnings.
+
+    Raises:
+        InputError: With every reason why the environment cannot run it.
+    """
+    target = Target(active_php=active_php, is_built=is_built)
+    report = _Comparison(environment, project, directory, target, build_variables).report()
+    for finding in report.warnings:
+        say(f"W: {finding.text}")
+    if report.errors:
+        raise InputError("\n".join(finding.text for finding in sorted(set(report.errors))))
+
+
+def main_application(environment: Environment, project: Project, name: str = "") -> Application:
+    """The application that receives the requests which no route leads elsewhere.
+
+    Raises:
+        InputError: The project has several, and none has the name.
+    """
+    wanted = name or (environment.application.name if environment.application else "")
+    for application in project.applications:
+        if application.name == wanted or (len(project.applications) == 1 and not name):
+            return application
+    names = ", ".join(item.name for item in project.applications)
+    raise InputError(
+        f"the project has the applications {names}, and none has the name of {environment.name}'s",
+        "set trivet_application.name to the one that answers by default, or deploy one alone by --application NAME",
+    )
+
+
+def _active_php(environment: Environment) -> str | None:
+    words = ("release", "list")
+    with Nodes(environment) as nodes:
+        for result in nodes.at_once(lambda node: nodes.asked(node, words), environment.nodes):
+            # Before the first converge a node has no agent.
+            if result.reached and result.code == 0 and (listed := nodes.answer(result, words)).get("current"):
+                return str(listed.get("php") or environment.terms[web.PHP_VERSION])
+    return None
+
+
+@dataclass(frozen=True)
+class _Comparison:
+    environment: Environment
+    project: Project
+    directory: Path
+    target: Target
+    build_variables: Mapping[str, str] | None
+
+    def report(self, only: str = "", built: Collection[str] = ()) -> Report:
+        report = Report()
+        try:
+            main = main_application(self.environment, self.project, only)
+        except InputError as error:
+            self._add_error(report, error)
+            return report
+        others = [item for item in self.project.applications if item is not main and item.runtime == SERVED]
+        others = [item for item in others if not only or item.name in built]
+        for application in (main, *others):
+            for error in runtime_problems(self.environment, self.project, application, proxied=application is main):
+                self._add_error(report, error)
+            if not self.target.is_built and (packages := self.project.packages.get(application.name)):
+                for error in self._build_problems(application, packages):
+                    self._add_error(report, error)
+                if packages.product:
+                    self._check_database(application, packages, report)
+                    self._check_search(application, packages, report)
+        if self.project.ok and not report.errors and self.environment.application is not None:
+            self._compose(main, others, report)
+        return report
+
+    def _add_error(self, report: Report, error: InputError) -> None:
+        file, _, message = error.message.partition(": ")
+        if not file.endswith((".yaml", ".json", ".lock", ".ini")) or " " in file:
+            file, message = self.project.applications[0].file, error.message
+        report.error(file, 0, "", f"{message}; {error.next_command}" if error.next_command else message)
+
+    def _build_problems(self, application: Application, packages: Packages) -> Iterator[InputError]:
+        if not uses_composer(application):
+            return
+        lock = _lock_of(application, packages)
+        ignores = "ignore-platform-req" in application.hooks.get("build", "")
+        if not ignores and not packages.fakes_php and (conflict := packages.conflict(application.version)):
+            yield InputError(
+                f"{lock}: {conflict}, so Composer will not install on PHP {application.version}",
+                f"change `type` in {application.file}, or update that package",
+            )
+        for name, owner in {} if ignores else missing_extensions(application, packages).items():
+            yield InputError(
+                f"{lock}: {owner} requires the extension `{name}`, which the build will not have",
+                f"enable it, or declare `ext-{name}` under config.platform in composer.json",
+            )
+        if missing := sorted(set(packages.private_hosts) - self._hosts_with_credentials(application)):
+            yield InputError(
+                f"{lock}: the build has no credentials for {', '.join(missing)}",
+                f"run trivet variable set {self.environment.label} build:{AUTH_VARIABLE} - --sensitive <auth.json",
+            )
+
+    def _hosts_with_credentials(self, application: Application) -> set[str]:
+        given = for_builds(variables_of(self.environment)) if self.build_variables is None else self.build_variables
+        variables = {**application.environment, **{name.removeprefix(ENVIRONMENT): given[name] for name in given}}
+        try:
+            return hosts_with_credentials(mapping(json.loads(variables.get(AUTH_VARIABLE) or "{}")))
+        except ValueError:
+            return set()
+
+    def _check_database(self, application: Application, packages: Packages, report: Report) -> None:
+        series, lock = self.environment.terms[database.SERIES], _lock_of(application, packages)
+        accepted = databases_before_build(self.directory / application.root.strip("/"), packages.supported.mariadb)
+        error = refusal(accepted, series, self.environment.name, packages.supported.mariadb)
+        unsupported = f"{packages.label} does not support MariaDB {series}"
+        if error is None:
+            if packages.supported.mariadb and series not in packages.supported.mariadb:
+                report.warning(lock, 0, "", f"{unsupported}, although it will start with it")
+        elif allows_unlisted(self.environment.variables):
+            message = f"{unsupported}; the build adds it to Magento's list, because {ALLOW_UNLISTED} is set"
+            report.warning(lock, 0, "", f"{message}. Test the shop on Staging")
+        elif not packages.vendored and self.target.active_php() is not None:
+            # A package that is not downloaded yet may extend the list, as it did for the active release.
+            report.warning(lock, 0, "", f"{unsupported}; the deploy will stop after the build unless a module adds it")
+        else:
+            report.error(lock, 0, "", f"{error.message}; {error.next_command}")
+
+    def _check_search(self, application: Application, packages: Packages, report: Report) -> None:
+        terms, supported = self.environment.terms, packages.supported.opensearch
+        major = terms[search.VERSION].partition(".")[0]
+        if terms[search.ENGINE] == "opensearch" and supported and major not in supported:
+            report.warning(
+                _lock_of(application, packages),
+                0,
+                "",
+                f"{packages.label} supports OpenSearch {' and '.join(supported)}, and {self.environment.name} has"
+                f" {terms[search.VERSION]}; set {search.VERSION.name} in the inventory before the first converge",
+            )
+
+    def _compose(self, main: Application, others: Sequence[Application], report: Report) -> None:
+        """Compute the configuration with stand-ins for the releases and the secrets, to find what else it refuses."""
+        secrets = dict.fromkeys(("application_key", "redis_password", "rabbitmq_password"), "unused")
+        environment = replace(self.environment, variables={**self.environment.variables, "trivet_secrets": secrets})
+        beside = [(item, self._stand_in(item)) for item in others]
+        try:
+            custom = variables_of(self.environment)
+            compose(environment, self.project, main, self._stand_in(main), self.directory, custom, beside=beside)
+        except InputError as error:
+            self._add_error(report, error)
+
+    def _stand_in(self, application: Application) -> Release:
+        nowhere = Path("/nonexistent")
+        return Release(f"{application.name}-{'0' * 12}", application.name, "0" * 40, None, nowhere, {}, nowhere, "", 0)
+
+
+def _lock_of(application: Application, packages: Packages) -> str:
+    return f"{application.root.strip('/')}/{LOCK if packages.has_lock else 'composer.json'}".lstrip("/")

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""``trivet-magento build`` and ``package``. They run in a builder, which has no services."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+from typing import Any
+
+from trivet.node.common.errors import AgentError
+from trivet.node.contracts import magento as contract
+from trivet.node.contracts.application import BUILT
+from trivet.node.magento.commands import STATIC_FOLDER, clear, generate_static_content, log, magento, remove, run
+from trivet.node.magento.inputs import Inputs
+
+COMPOSER = ("composer", "--no-ansi", "--no-interaction")
+BASE_FILES = ("bin/magento", "app/bootstrap.php", "app/etc/di.xml", "pub/index.php", "setup/src", "lib/web")
+"""Composer copies these from the package ``magento2-base``, but only when it installs that package."""
+MOUNTED = ("app/etc", "pub/media", "pub/static")
+"""Folders that a mount hides at run time. The release keeps their content in ``init/``."""
+STALE = ("generated/code", "generated/metadata", contract.ENV_FILE, contract.STATIC_BY_BUILD, BUILT)
+BUILD_SCRIPTS = ("build-prod", "build")
+"""In a Tailwind theme: older Hyvä themes have the first, newer ones only the second."""
+
+
+def build(inputs: Inputs) -> None:
+    """Install the packages, compile, and generate static content if that needs no database."""
+    for name in STALE:
+        remove(Path(name))
+    clear(STATIC_FOLDER)
+    clear(Path("var"))
+    run(*COMPOSER, "install", "--no-dev", "--no-progress", "--prefer-dist")
+    _restore_base_files()
+    for manifest in sorted(Path().glob(contract.TAILWIND)):
+        _build_theme(manifest)
+    config = Path(contract.CONFIG_FILE)
+    if not config.is_file():
+        magento("module:enable", "--all")
+    magento("setup:di:compile")
+    run(*COMPOSER, "dump-autoload", "--no-dev", "--optimize")
+    on_deploy = inputs.settings.get("static") == contract.STATIC_ON_DEPLOY
+    if on_deploy or not contract.has_scopes(config.read_text(encoding="utf-8", errors="replace")):
+        log("Static content will be generated during the deploy")
+        return
+    try:
+        generate_static_content(f"--content-version={int(inputs.platform('TREE_ID')[:8], 16)}")
+    except AgentError as error:
+        raise AgentError(f"{error}; if a module needs the database, set `static: deploy` in .trivet.yaml") from error
+    Path(contract.STATIC_BY_BUILD).touch()
+
+
+def package(_inputs: Inputs) -> None:
+    """Move what the mounts would hide to ``init/``. Trivet runs this after the build hook."""
+    remove(Path(contract.ENV_FILE))
+    clear(Path("var"))
+    for name in MOUNTED:
+        source, target = Path(name), Path(BUILT, name)
+        target.parent.mkdir(parents=True, exist_ok=True)
+        source.mkdir(parents=True, exist_ok=True)
+        source.rename(target)
+        source.mkdir()
+
+
+def _restore_base_files() -> None:
+    """Copy the base package's missing files, for a repository that has ``vendor/`` and not all of them."""
+    missing = [name for name in BASE_FILES if not Path(name).exists()]
+    base = next(Path("vendor").glob("*/magento2-base"), None)
+    if missing and base is not None:
+        log(f"Copying {', '.join(missing)} and other missing files from {base}")
+        for source, target in _document(base / "composer.json").get("extra", {}).get("map", []):
+            if (base / source).exists() and not target.startswith("dev/"):
+                copy_missing(base / source, Path(target))
+    if not Path(BASE_FILES[0]).is_file():
+        raise AgentError(
+            f"composer did not install {BASE_FILES[0]}; allow the plugin magento/magento-composer-installer under"
+            " config.allow-plugins in composer.json"
+        )
+
+
+def copy_missing(source: Path, target: Path) -> None:
+    """Copy a file or folder, and overwrite nothing."""
+    if source.is_dir():
+        target.mkdir(parents=True, exist_ok=True)
+        for path in source.iterdir():
+            copy_missing(path, target / path.name)
+    elif not target.exists():
+        target.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(source, target)
+
+
+def _build_theme(manifest: Path) -> None:
+    folder = manifest.parent
+    script = next((name for name in BUILD_SCRIPTS if name in _document(manifest).get("scripts", {})), None)
+    if script is None:
+        raise AgentError(f"{manifest} has no script {' or '.join(BUILD_SCRIPTS)}")
+    log(f"Building the theme in {folder}")
+    install = "ci" if (folder / "package-lock.json").is_file() else "install"
+    run("npm", install, "--include=dev", "--no-audit", "--no-fund", folder=folder)
+    run("npm", "run", script, folder=folder)
+    # Magento would publish it as static content.
+    remove(folder / "node_modules")
+
+
+def _document(path: Path) -> dict[str, Any]:
+    try:
+        return dict(json.loads(path.read_text(encoding="utf-8-sig")))
+    except (ValueError, TypeError) as error:
+        raise AgentError(f"{path} is not a valid JSON object: {error}") from error

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The command line of ``trivet-magento``."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+from collections.abc import Sequence
+
+from trivet.node.common.errors import AgentError
+from trivet.node.contracts import magento as contract
+from trivet.node.magento import build, deploy
+from trivet.node.magento.inputs import Inputs
+
+COMMANDS = {
+    contract.BUILD: build.build,
+    contract.PACKAGE: build.package,
+    contract.DEPLOY: deploy.deploy,
+    contract.STATIC: deploy.static,
+}
+
+
+def main(argv: Sequence[str]) -> int:
+    """Run one command in the current folder, and return its exit code."""
+    parser = argparse.ArgumentParser(prog=contract.PROGRAM, description="The hooks of Trivet's Magento recipe.")
+    parser.add_argument("command", choices=COMMANDS)
+    command = parser.parse_args(argv).command
+    try:
+        COMMANDS[command](Inputs(os.environ))
+    except (AgentError, OSError) as error:
+        print(f"{contract.PROGRAM} {command}: {error}", file=sys.stderr)
+        return 1
+    return 0

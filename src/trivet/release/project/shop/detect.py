@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Recognize a plain Magento repository, and choose its PHP version."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from trivet.model.package_sources import PHP_VERSIONS
+from trivet.release.project.shop.packages import Packages
+from trivet.release.project.shop.recipe import recipe_files, usable_php
+from trivet.release.project.shop.versions import is_too_old
+from trivet.release.project.target import Target
+
+OBSOLETE_PHP = "7.4"
+
+
+def plain_recipe(packages: Packages, target: Target, store_hosts: Iterable[str]) -> dict[str, str]:
+    """The project files of a repository that has none, by path; empty if it is not a Magento shop."""
+    return recipe_files(packages, choose_php(packages, target), store_hosts) if packages.product else {}
+
+
+def choose_php(packages: Packages, target: Target) -> str:
+    """Keep the active release's PHP while it fits; otherwise take the newest that is available.
+
+    If no available version fits, return one that the shop needs, so that the error can name it.
+    """
+    if is_too_old(packages.product, packages.version):
+        return OBSOLETE_PHP
+    available = usable_php(packages, target.php_versions)
+    if not available:
+        return (usable_php(packages, PHP_VERSIONS) or packages.supported.php or PHP_VERSIONS)[-1]
+    fitting = [php for php in available if php in packages.supported.php] or available
+    active = target.active_php() if len(fitting) > 1 else None
+    return active if active in fitting else fitting[-1]

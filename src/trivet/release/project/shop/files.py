@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The files of an application as a build gets them: a file that Git ignores is absent."""
+
+from __future__ import annotations
+
+import json
+import posixpath
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from trivet.release.project.findings import Report
+
+LARGEST_BYTES = 32 * 2**20
+GIT_SECONDS = 60
+
+
+class Files:
+    """Read access to the root folder of an application.
+
+    Args:
+        directory: The root of the repository.
+        root: The application's folder within it.
+        report: Receives errors about unreadable files.
+    """
+
+    def __init__(self, directory: Path, root: str, report: Report) -> None:
+        self._root = root.strip("/")
+        self._report = report
+        self._documents: dict[str, dict[str, Any]] = {}
+        self.folder = directory / self._root
+
+    def name(self, path: str) -> str:
+        """The path of a file within the repository, for messages."""
+        return posixpath.join(self._root, path)
+
+    def has(self, path: str) -> bool:
+        """Whether the build gets this file."""
+        file = self.folder / path
+        # A link in a pushed repository must not expose files of this machine.
+        return file.is_file() and file.resolve().is_relative_to(self.folder.resolve()) and not self._is_ignored(path)
+
+    def text(self, path: str) -> str:
+        """The content of a file; empty if it is absent or unreadable."""
+        if not self.has(path):
+            return ""
+        file = self.folder / path
+        try:
+            if file.stat().st_size <= LARGEST_BYTES:
+                return file.read_text(encoding="utf-8-sig", errors="replace")
+            problem = f"is larger than {LARGEST_BYTES // 2**20} MiB"
+        except OSError as error:
+            problem = f"cannot be read: {error.strerror}"
+        self._report.error(self.name(path), 0, "", problem)
+        return ""
+
+    def document(self, path: str) -> dict[str, Any]:
+        """The JSON object in a file; empty if the file is absent or invalid."""
+        if path not in self._documents:
+            self._documents[path] = self._parsed(path)
+        return self._documents[path]
+
+    def _parsed(self, path: str) -> dict[str, Any]:
+        try:
+            content = json.loads(self.text(path).strip() or "{}")
+        except (ValueError, RecursionError) as error:
+            reason = getattr(error, "msg", "it is nested too deeply, or has too long a number")
+            self._report.error(self.name(path), getattr(error, "lineno", 0), "", f"is not valid JSON: {reason}")
+            return {}
+        if not isinstance(content, dict):
+            self._report.error(self.name(path), 0, "", "must contain a JSON object")
+            return {}
+        return content
+
+    def _is_ignored(self, path: str) -> bool:
+        # Exit code 1 means "not ignored", 128 "not a work tree". A tracked file is never reported.
+        command = ["git", "-c", "core.fsmonitor=false", "check-ignore", "--quiet", "--", path]
+        result = subprocess.run(command, cwd=self.folder, capture_output=True, check=False, timeout=GIT_SECONDS)
+        return result.returncode == 0
+
+
+def mapping(value: object) -> dict[str, Any]:
+    """A JSON object; empty for anything else. PHP writes an empty object as ``[]``."""
+    return value if isinstance(value, dict) else {}
+
+
+def objects(value: object) -> list[dict[str, Any]]:
+    """The objects of a JSON array or object."""
+    items = value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
+    return [item for item in items if isinstance(item, dict)]

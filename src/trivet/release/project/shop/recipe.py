@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The built-in recipe: the project files that a plain Magento repository is deployed with.
+
+``trivet project init`` writes the same texts, so a project behaves the same before and after.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Sequence
+
+from trivet.release.project.shop.packages import Packages
+
+NAME = "magento"
+"""Name of the application. Its database is named after it."""
+APPLICATION_FILE, SERVICES_FILE, ROUTES_FILE = ".magento.app.yaml", ".magento/services.yaml", ".magento/routes.yaml"
+
+APPLICATION = r"""# How Trivet builds and runs this shop. Every key: docs/reference/project-files.md
+name: @NAME@
+type: php:@PHP@
+disk: 5120
+
+dependencies:
+  php:
+    composer/composer: "@COMPOSER@"
+
+# Extensions that composer.lock requires are installed without being listed here.
+runtime:
+  extensions: []
+
+relationships:
+  database: mysql:mysql
+  redis: redis:redis
+  redis-session: redis-session:redis
+  opensearch: opensearch:opensearch
+  rabbitmq: rabbitmq:rabbitmq
+
+mounts:
+  var: shared:files/var
+  app/etc: shared:files/etc
+  pub/media: shared:files/media
+  pub/static: shared:files/static
+
+# Trivet supplies trivet-magento. With further commands in a hook, deploys skip less work.
+hooks:
+  build: trivet-magento build
+  deploy: trivet-magento deploy
+
+crons:
+  magento:
+    spec: "* * * * *"
+    cmd: php bin/magento cron:run
+
+web:
+  locations:
+    /:
+      root: pub
+      passthru: /index.php
+      scripts: false
+      rules:
+        '^/(index|get|static|health_check|errors/(report|404|503))\.php(/|$)':
+          scripts: true
+        '(?i)\.(php|phtml|phar|htaccess|htpasswd)$|\.git|^/errors/.*\.xml$':
+          allow: false
+          passthru: false
+    /media:
+      root: pub/media
+      passthru: /get.php
+      scripts: false
+      expires: 1y
+      headers:
+        X-Frame-Options: SAMEORIGIN
+        X-Content-Type-Options: nosniff
+      rules:
+        '(?i)^/media/(customer|customer_address|custom_options|downloadable|import)/|^/media/theme_customization/.*\.xml':
+          allow: false
+          passthru: false
+        '(?i)\.(php\d?|phtml|phar|htaccess|htpasswd)$|\.sql(\.\w+)?$|\.git':
+          allow: false
+          passthru: false
+        '(?i)\.(zip|gz|gzip|bz2|csv|xml|txt)$':
+          expires: -1
+    /static:
+      root: pub/static
+      scripts: false
+      expires: 1y
+      headers:
+        X-Frame-Options: SAMEORIGIN
+      rules:
+        '(?i)\.(php|phtml|phar|htaccess|htpasswd)$|\.git':
+          allow: false
+        '^/static/version\d*/(?<resource>.*)$':
+          passthru: /static/$resource
+        '^/static/(?<resource>.*)$':
+          passthru: /static.php?resource=$resource
+"""
+
+SERVICES = """# The inventory sets the versions that run. A version here is the oldest that is accepted.
+mysql:
+  type: mysql:10.6
+  disk: 5120
+redis:
+  type: redis:7.0
+redis-session:
+  type: redis-persistent:7.0
+opensearch:
+  type: opensearch:2
+  disk: 2048
+# Where an environment has no RabbitMQ, the queues are in the database.
+rabbitmq:
+  type: rabbitmq:3.10
+"""
+
+ROUTES_HEADER = "# Each route also answers HTTPS. Add a route for each host under `stores` in .trivet.yaml.\n"
+ROUTE = "{url}:\n  type: upstream\n  upstream: {name}:http\n"
+
+SETTINGS = f"""# Settings of the built-in Magento recipe: docs/how-to/magento.md
+applications:
+  {NAME}:
+    # `deploy` generates static content with the database, for modules that need one.
+    static: auto
+    # Store view code by host name, for example `de.example.com: german`.
+    stores: {{}}
+    # Values that are merged into app/etc/env.php last.
+    env: {{}}
+"""
+
+
+def recipe_files(packages: Packages, php: str, store_hosts: Iterable[str]) -> dict[str, str]:
+    """The recipe's files by path."""
+    application = APPLICATION.replace("@NAME@", NAME).replace("@PHP@", php)
+    hosts = dict.fromkeys(("{default}", "{all}", *store_hosts))
+    routes = [ROUTE.format(url=json.dumps(f"http://{host}/"), name=NAME) for host in hosts]
+    routes[0] += "  primary: true\n"
+    return {
+        APPLICATION_FILE: application.replace("@COMPOSER@", packages.supported.composer),
+        SERVICES_FILE: SERVICES,
+        ROUTES_FILE: ROUTES_HEADER + "".join(routes),
+    }
+
+
+def usable_php(packages: Packages, versions: Sequence[str]) -> list[str]:
+    """Those of some PHP versions that the lock file allows, the best last: supported ones, then the newest."""
+    listed = packages.supported.php
+    # Without a lock file, only the table shows what Composer will accept.
+    candidates = versions if packages.has_lock or not listed else [php for php in versions if php in listed]
+    allowed = [php for php in candidates if not packages.conflict(php)]
+    return sorted(allowed, key=lambda php: (php in listed, php))

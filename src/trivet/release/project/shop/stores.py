@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Match the hosts under ``stores`` in ``.trivet.yaml`` with the routes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from urllib.parse import urlsplit
+
+from trivet.release.project.routes import Route, with_host
+
+
+def hosts_of(written: str, routes: Sequence[Route]) -> list[str]:
+    """The names that a host has in an environment: outside production, a domain becomes a subdomain.
+
+    Args:
+        written: The host as ``.trivet.yaml`` has it.
+        routes: Resolved for the environment.
+    """
+    pairs = ((urlsplit(with_host(route.original_url)).netloc, urlsplit(route.url).netloc) for route in routes)
+    return sorted({host for original, host in pairs if written in (original, host)})
