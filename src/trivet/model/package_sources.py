@@ -239,15 +239,13 @@ def database_source(variables: Mapping[str, Any], inventory: Path) -> PackageSou
     Raises:
         InputError: The setting is malformed, or there is no ``database_series``.
     """
-    if not variables.get(DATABASE_SOURCE):
-        return None
-    if SERIES.name not in variables:
+    if variables.get(DATABASE_SOURCE) and SERIES.name not in variables:
         raise InputError(
             f"{inventory}: {DATABASE_SOURCE} is set, but {SERIES.name} is not",
             f'add the series to install, such as: {SERIES.name}: "{SERIES.default}"',
         )
     try:
-        series = SERIES.read(variables[SERIES.name])
+        series = SERIES.read(variables.get(SERIES.name, SERIES.default))
     except ValueError as error:
         raise InputError(f"{inventory}: {error}") from error
     return _source(DATABASE_SOURCE, variables, inventory, series)
@@ -266,23 +264,42 @@ def configured_sources(variables: Mapping[str, Any], inventory: Path) -> tuple[P
                 source.public_key()
             except InputError as error:
                 raise InputError(f"{inventory}: {error.message}", error.next_command) from error
-    if problem := missing_series(variables, _release(variables, inventory)):
-        raise InputError(f"{inventory}: {problem}", ADD_DATABASE_SOURCE)
+    if missing := missing_series(variables, _release(variables, inventory)):
+        raise InputError(f"{inventory}: {missing.problem}", missing.remedy)
     return sources
 
 
-ADD_DATABASE_SOURCE = f"add this line to the inventory: {DATABASE_SOURCE}: {PRESETS[DATABASE_SOURCE].name}"
+def preset_has_series(series: str, release: debian.Release) -> bool:
+    """Whether ``database_source: mariadb`` can have a series for a Debian release.
+
+    MariaDB builds no series that is older than the release's own (``SUPPORTED_PLATFORMS`` in MariaDB/buildbot).
+    """
+    return [*map(int, series.split("."))] >= [*map(int, release.mariadb.split("."))]
 
 
-def missing_series(variables: Mapping[str, Any], release: debian.Release) -> str:
-    """Why nodes on a Debian release cannot install the inventory's MariaDB series; empty if they can."""
-    series = str(variables.get(SERIES.name, release.mariadb))
-    if series == release.mariadb or variables.get(DATABASE_SOURCE):
-        return ""
-    return (
-        f"{SERIES.name} is {series}, but Debian {release.version} has MariaDB {release.mariadb} "
-        f"and {DATABASE_SOURCE} is not set"
-    )
+@dataclass(frozen=True)
+class MissingSeries:
+    """Why nodes cannot install a MariaDB series, and what to add to the inventory."""
+
+    problem: str
+    remedy: str
+
+
+def missing_series(variables: Mapping[str, Any], release: debian.Release) -> MissingSeries | None:
+    """Check that nodes on a Debian release have a source of the inventory's MariaDB series."""
+    series, preset = SERIES.read(variables.get(SERIES.name, release.mariadb)), PRESETS[DATABASE_SOURCE].name
+    source, in_preset = variables.get(DATABASE_SOURCE), preset_has_series(series, release)
+    if series == release.mariadb or (source and (source != preset or in_preset)):
+        return None
+    reason = "MariaDB's own repository has no older series for it" if source else f"{DATABASE_SOURCE} is not set"
+    problem = f"{SERIES.name} is {series}, but Debian {release.version} has MariaDB {release.mariadb} and {reason}"
+    if in_preset:
+        return MissingSeries(problem, f"add this line to the inventory: {DATABASE_SOURCE}: {preset}")
+    remedy = f"name a repository that has it: {DATABASE_SOURCE}: {{address: URL, key_file: FILE, fingerprint: HEX}}"
+    if older := debian.release_where(lambda other: preset_has_series(series, other)):
+        line = "" if series == older.mariadb else f" and {DATABASE_SOURCE}: {preset}"
+        remedy = f"use Debian {older.version} ({DEBIAN_RELEASE.name}: {older.name}{line}), or {remedy}"
+    return MissingSeries(problem, remedy)
 
 
 def php_versions(release: debian.Release, source: PackageSource | None) -> tuple[str, ...]:

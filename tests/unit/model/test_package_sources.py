@@ -63,9 +63,9 @@ def test_sources_are_off_by_default(inventory: Path) -> None:
 
 
 def test_presets_are_loaded_without_a_download(inventory: Path) -> None:
-    environment = load(inventory, php_source="sury", database_source="mariadb", database_series=11.4)
+    environment = load(inventory, php_source="sury", database_source="mariadb", database_series=12.3)
     assert environment.php_source and environment.php_source.versions == PHP_VERSIONS
-    assert environment.database_source and environment.database_source.address.endswith("/11.4/debian")
+    assert environment.database_source and environment.database_source.address.endswith("/12.3/debian")
 
 
 @pytest.mark.parametrize(
@@ -96,7 +96,10 @@ def test_a_bad_source_is_refused(inventory: Path, change: dict[str, Any], messag
     [
         ({"php_source": "ondrej"}, "it must be sury or"),
         ({"database_source": "mariadb"}, "database_series is not"),
-        ({"database_series": "10.11"}, "database_source: mariadb"),
+        ({"database_series": "12.3"}, "add this line to the inventory: database_source: mariadb"),
+        ({"database_series": "10.11"}, "use Debian 12 (base_debian_release: bookworm), or name a repository"),
+        ({"database_series": "11.4", "database_source": "mariadb"}, "bookworm and database_source: mariadb"),
+        ({"database_series": "latest"}, "database_series is 'latest'"),
         ({"database_series": "11.8", "base_debian_release": "bookworm"}, "Debian 12 has MariaDB 10.11"),
     ],
 )
@@ -227,6 +230,7 @@ def test_an_upgrade_changes_the_series_only_without_the_setting(inventory: Path)
         return list(judge_upgrade(Upgrade(environment, BOOKWORM, TRIXIE)))
 
     assert "MariaDB 11.8 joins a cluster of 10.11" in str(judged())
-    assert judged(database_series="10.11", database_source="mariadb") == []
+    assert judged(database_series="10.11", database_source=setting(inventory)) == []
+    assert judged(database_series="11.8", database_source="mariadb") == []
     [refusal] = judged(database_series="10.11")
-    assert isinstance(refusal, Refusal) and "database_source: mariadb" in str(refusal)
+    assert isinstance(refusal, Refusal) and "remove database_series" in str(refusal)

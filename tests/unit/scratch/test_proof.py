@@ -14,7 +14,14 @@ from trivet.node.services.backup.catalogue import Backup, Database, Files, backu
 
 OLD, NEW = "10.11.14-MariaDB-0+deb12u2-log", "11.8.9-MariaDB-0+deb13u1 from Debian-log"
 PHP = {"php_source": "sury"}
-DATABASE = {"database_source": "mariadb", "database_series": "10.11"}
+DATABASE = {
+    "database_series": "10.11",
+    "database_source": {
+        "address": "https://apt.example/mariadb",
+        "key_file": "/usr/share/keyrings/debian-archive-keyring.gpg",
+        "fingerprint": "4D64FEC119C2029067D6E791F8D2585B8783D481",
+    },
+}
 
 
 def backup(version: str, php: str = "", extensions: tuple[str, ...] = ()) -> Backup:

@@ -149,8 +149,8 @@ class Lab:
         """
         if release is not None and release not in debian.RELEASES:
             raise InputError(f"nodes run Debian {' or '.join(debian.RELEASES)}, not {release!r}")
-        if release is not None and (problem := missing_series(like.variables, debian.RELEASES[release])):
-            raise InputError(f"{like.inventory}: {problem}", f"trivet lab up {self.name} --like {like.label}")
+        if release is not None and (missing := missing_series(like.variables, debian.RELEASES[release])):
+            raise InputError(f"{like.inventory}: {missing.problem}", f"trivet lab up {self.name} --like {like.label}")
         if not 0 <= grid <= MOST_MEMBERS:
             raise InputError(f"a lab has up to {MOST_MEMBERS} grid machines, not {grid}")
         if not 0 <= edges <= MOST_EDGES:

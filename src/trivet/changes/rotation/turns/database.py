@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from trivet.changes.rotation.plan import Refusal
 from trivet.changes.rotation.turn import ClientCommands, OnTurn, Turn, Upgrade
 from trivet.errors import ChangeHalted
-from trivet.model.package_sources import ADD_DATABASE_SOURCE, missing_series
+from trivet.model.package_sources import DATABASE_SOURCE, missing_series
 from trivet.node.contracts.database import SERIES
 from trivet.node.services.proxy.facts import WRITER_BACKEND
 
@@ -89,11 +89,11 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
     """
     environment = upgrade.environment
     old, new = (environment.terms_on(release.name)[SERIES] for release in (upgrade.before, upgrade.after))
-    if problem := missing_series(environment.variables, upgrade.after):
-        yield Refusal(
-            problem,
-            f"to keep {old}, {ADD_DATABASE_SOURCE}; to upgrade to {upgrade.after.mariadb}, remove {SERIES.name}",
-        )
+    if missing := missing_series(environment.variables, upgrade.after):
+        remedy = f"to keep {old}, {missing.remedy}"
+        if old == upgrade.before.mariadb:
+            remedy += f"; to upgrade to {upgrade.after.mariadb}, remove {SERIES.name} and {DATABASE_SOURCE}"
+        yield Refusal(missing.problem, remedy)
     elif old != new:
         yield (
             f"MariaDB {new} joins a cluster of {old} by the changes that it has missed, and not by a whole copy: what "
