@@ -10,6 +10,7 @@ import threading
 from base64 import b64encode
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -92,6 +93,7 @@ def checked(entry: dict[str, object], auth: dict[str, object]) -> None:
         application=SimpleNamespace(runtime="php", flavor="composer", dependencies={}),
         text_of=lambda name: files.get(name, ""),
         asked=asked,
+        folder=Path("/nonexistent"),
     )
     check_credentials(work, {"COMPOSER_AUTH": json.dumps(auth)})
 

@@ -189,5 +189,5 @@ def test_the_command_s_json_has_the_promised_keys(tmp_path: Path) -> None:
     code, output = run(str(write(tmp_path, FILES)), "--json", "--domain", "shop.example")
     data: dict[str, Any] = json.loads(output)
     assert code == 0 and data["ok"] is True
-    assert set(data) == {"ok", "errors", "warnings", "notes", "applications", "services", "routes"}
+    assert set(data) == {"ok", "errors", "warnings", "notes", "applications", "services", "routes", "requirements"}
     assert {route["url"] for route in data["routes"]} == {"http://shop.example/", "https://shop.example/"}

@@ -54,7 +54,14 @@ def told(findings: object) -> list[tuple[str, int, str]]:
                 ("storefront/.magento.app.yaml", 19, "web.upstream"),
             ],
         ),
-        ("06-windows-editor", [(".magento.app.yaml", 3, "type"), (".magento/routes.yaml", 0, "")]),
+        (
+            "06-windows-editor",
+            [
+                (".magento.app.yaml", 0, "runtime.extensions"),
+                (".magento.app.yaml", 3, "type"),
+                (".magento/routes.yaml", 0, ""),
+            ],
+        ),
         ("07-env-merge-and-constants", []),
         ("08-redirects-and-cache", [(".magento/routes.yaml", 24, "https://{default}.redirects.paths./sale")]),
     ],

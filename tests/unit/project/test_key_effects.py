@@ -312,6 +312,10 @@ CASES: dict[str, dict[str, Case]] = {
         "applications.*.health_page": Case("/up"),
         "applications.*.warm_up": Case(["/sale"]),
         "applications.*.hold": Case("never", hold, before={(APP, "hooks", "deploy"): "migrate"}),
+        "applications.*.static": Case("deploy", before={(APP, "hooks", "deploy"): "trivet-magento deploy"}),
+        "applications.*.env": Case({"a": 1}, before={(APP, "hooks", "deploy"): "trivet-magento deploy"}),
+        "applications.*.stores": Case({"outlet.{default}": "outlet"}),
+        "applications.*.nodejs": Case("20", built),
     },
     CLEANING: {
         "like": Case("magento", sanitized),
@@ -325,8 +329,6 @@ CASES: dict[str, dict[str, Case]] = {
         "media.exclude": Case(["cache"], sanitized),
     },
 }
-EXEMPT = {(OWN, f"applications.*.{name}") for name in ("static", "stores", "env", "nodejs")}
-"""Keys of the built-in recipe and of the build's Node.js that have no case yet."""
 KEYS = {
     (file, ".".join(filter(None, (group.path, key.name)))): key
     for file, groups in keys.FILES.items()
@@ -348,7 +350,7 @@ def test_every_key_has_a_case() -> None:
     """A mapping whose own keys are listed is covered by their cases."""
     mappings = {(file, group.path.removesuffix(".*")) for file, groups in keys.FILES.items() for group in groups}
     covered = {(file, path) for file, cases in CASES.items() for path in cases}
-    assert set(KEYS) - mappings - covered == EXEMPT
+    assert set(KEYS) - mappings - covered == set()
     assert covered <= set(KEYS)
 
 

@@ -40,10 +40,9 @@ def test_a_magento_that_does_not_know_the_mariadb_is_refused_with_both_ways_out(
     release = written(tmp_path, {f"{place}/etc/di.xml": di(OLD)})
     with pytest.raises(InputError) as told:
         check_built(release, TRIXIE, "production")
-    assert "MySQL-8, MySQL-5.7, MariaDB-(10.2-10.6) (app/etc/di.xml), and production has MariaDB 11.8" in (
-        told.value.message
-    )
-    assert "newer patch release" in str(told.value.next_command) and r"^11\.8\." in str(told.value.next_command)
+    assert "MySQL-8, MySQL-5.7, MariaDB-(10.2-10.6), and production has MariaDB 11.8" in told.value.message
+    remedy = str(told.value.next_command)
+    assert "database_series" in remedy and "magento_allow_unlisted_database: true" in remedy
 
 
 @pytest.mark.parametrize(

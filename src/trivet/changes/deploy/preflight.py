@@ -179,7 +179,7 @@ class _Comparison:
         if missing := sorted(set(packages.private_hosts) - self._hosts_with_credentials(application)):
             yield InputError(
                 f"{lock}: the build has no credentials for {', '.join(missing)}",
-                f"run trivet variable set {self.environment.label} build:{AUTH_VARIABLE} - --sensitive <auth.json",
+                f"run trivet variable set {self.environment.label} build:{AUTH_VARIABLE} --sensitive < auth.json",
             )
 
     def _hosts_with_credentials(self, application: Application) -> set[str]:

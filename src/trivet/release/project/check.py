@@ -136,7 +136,8 @@ def check(
     }
     if not report.errors:
         _note_unused(applications, services, services_file, report)
-        check_consistency(directory, applications, services, cores, services_file, report)
+        if not target.is_built:
+            check_consistency(directory, applications, services, cores, services_file, report)
     _note_missing_crons(applications, report)
     if not target.has_rabbitmq:
         applications, services = _without_rabbitmq(applications, services, services_file, report)
