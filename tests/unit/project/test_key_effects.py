@@ -423,6 +423,7 @@ def test_a_key_of_a_location_takes_effect_or_warns_in_a_rule(tmp_path: Path, pat
         ({(SERVICES, "sessions", "configuration", "endpoints"): {"a": {"privileges": {}}}}, "only the names"),
         ({(*MYSQL, "schemas"): ["main", "log", "old"]}, "`old` is not created"),
         ({(*MYSQL, "endpoints", "read"): {}}, "has no `privileges`"),
+        ({(*MYSQL, "endpoints", "read"): None}, "has no `privileges`"),
         ({(*MYSQL, "endpoints", "read", "default_schema"): "log"}, "cannot use `log`"),
         ({(*SOLR, "configsets"): {"own": "ARCHIVE conf"}}, "no core uses it"),
         (
@@ -458,7 +459,6 @@ def test_a_value_without_effect_produces_a_warning(tmp_path: Path, edits: Edits,
         ({(*LOCATION, "rules"): {r"\.(css|js$": {}}}, "parentheses"),
         ({(*PATHS, "^/[a-z+"): {"to": "/", "regexp": True}}, "is not closed"),
         ({(ROUTES, URL, "cache", "cookies"): ["/*mage/"]}, "nothing to repeat"),
-        ({(*MYSQL, "endpoints", "read"): None}, "has no `privileges`"),
     ],
 )
 def test_a_value_that_fails_in_the_build_or_on_a_node_is_refused(tmp_path: Path, edits: Edits, message: str) -> None:
@@ -501,6 +501,13 @@ def test_what_the_check_accepts_the_deploy_accepts(tmp_path: Path, place: str) -
             composed(project, tmp_path / str(number)).instance.check()
             accepted.append(text)
     assert "plain" in accepted
+
+
+@pytest.mark.parametrize("place", ["cron name", "variable name", "setting", "index", "rule", "served mount"])
+def test_an_application_that_deploys_leave_out_does_not_stop_them(tmp_path: Path, place: str) -> None:
+    edits = TEXTS[place]("*${a}")
+    assert not project_of(tmp_path, edits).ok
+    assert project_of(tmp_path, edits, {(APP, "type"): "nodejs:20"}).ok
 
 
 def test_a_variable_that_trivet_sets_produces_a_warning(tmp_path: Path) -> None:

@@ -140,6 +140,7 @@ def read_application(
     top.only(keys.APPLICATION)
     name = _name(top, name)
     runtime, version = _type(top)
+    top.deployed = runtime != "nodejs"
     variables = top.section("variables")
     variables.only(keys.VARIABLES)
     runtime_section = top.section("runtime")
@@ -172,7 +173,8 @@ def read_application(
         timezone=_timezone(top),
     )
     _note_port(application, variables.section("env"))
-    _check_served_mounts(application, top)
+    if top.deployed:
+        _check_served_mounts(application, top)
     if application.timezone and not application.crons:
         top.no_effect(["timezone"], "without `crons`; for PHP, set `date.timezone` in `variables.php`")
     return application if name else None
@@ -220,13 +222,13 @@ def _dependencies(section: Section, runtime: str) -> dict[str, Any]:
             section.no_effect([pair.key], f"because builds install only {' and '.join(RUNTIMES)} packages")
             continue
         if pair.key == "php" and runtime == "nodejs" and list(packages):
-            section.error(pair.key, "the build of a Node.js application has no PHP; remove this key")
+            section.undeployable(pair.key, "the build of a Node.js application has no PHP; remove this key")
         if packages.has("require"):
             packages.only(keys.PHP_DEPENDENCIES)
             packages = packages.section("require")
         for package in packages:
             if not isinstance(package.value, Leaf) or package.value.value is None:
-                packages.error(package.key, "must be a package with a version; write `'*'` for any version")
+                packages.undeployable(package.key, "must be a package with a version; write `'*'` for any version")
     return {pair.key: as_written(pair.value) for pair in section if isinstance(pair.value, Table)}
 
 
@@ -418,7 +420,7 @@ def _seconds(section: Section, key: str, default: int) -> int:
 
 def _check_job_name(section: Section, name: str) -> None:
     if not re.fullmatch(rf"[A-Za-z0-9_-]{{1,{LONGEST_NAME}}}", name):
-        section.error(name, f"is not a valid name; use at most {LONGEST_NAME} letters, digits, `_` and `-`")
+        section.undeployable(name, f"is not a valid name; use at most {LONGEST_NAME} letters, digits, `_` and `-`")
 
 
 def _workers(section: Section) -> dict[str, str]:
@@ -447,13 +449,13 @@ def _environment(section: Section) -> dict[str, str]:
     variables = _variables(section)
     for name, value in variables.items():
         if not re.fullmatch(r"[A-Za-z_]\w*", name, re.ASCII):
-            section.error(name, "is not a valid variable name; use letters, digits and `_`, and no digit first")
+            section.undeployable(name, "is not a valid variable name; use letters, digits and `_`, and no digit first")
         elif RESERVED_VARIABLE.fullmatch(name):
             section.no_effect([name], "outside of the build: Trivet sets this variable")
         elif "\0" in value:
-            section.error(name, "must not have a null byte; remove it")
+            section.undeployable(name, "must not have a null byte; remove it")
         elif len(f"{name}={value}\0".encode()) > LARGEST_VARIABLE_BYTES:
-            section.error(name, f"has more than {LARGEST_VARIABLE_BYTES} bytes; put the value into a file")
+            section.undeployable(name, f"has more than {LARGEST_VARIABLE_BYTES} bytes; put the value into a file")
     return variables
 
 
@@ -461,10 +463,10 @@ def _ini(section: Section) -> dict[str, str]:
     settings = _variables(section)
     for name, value in settings.items():
         if not re.fullmatch(r"[A-Za-z_][\w.-]*", name):
-            section.error(name, "is not a valid name of a PHP setting; use letters, digits, `_`, `.` and `-`")
+            section.undeployable(name, "is not a valid name of a PHP setting; use letters, digits, `_`, `.` and `-`")
         section.single_line(name, value)
         if "${" in value:
-            section.error(name, "must not have `${`; put this setting into php.ini")
+            section.undeployable(name, "must not have `${`; put this setting into php.ini")
         if name == "variables_order" and value != "EGPCS":
             section.no_effect([name], "for Magento, which always runs with `EGPCS`")
         if message := misread_by_php(value):

@@ -33,8 +33,12 @@ def check_consistency(
         report: takes the findings.
     """
     for application in applications:
+        if application.runtime != "php":
+            continue
         if not (directory / (inside(application.root) or ".")).is_dir():
-            report.error(application.file, 0, "source.root", f"there is no folder `{application.root}`; commit it")
+            # Not an error: the files that are stored with a release for rollbacks need not include this folder.
+            message = f"there is no folder `{application.root}`, so a build would fail; commit it"
+            report.warning(application.file, 0, "source.root", message)
         _check_relationships(application, services, report)
         for cron in application.crons if len(applications) > 1 else ():
             if len(f"{application.name}-{cron.name}") > LONGEST_NAME:

@@ -50,7 +50,7 @@ def _rules(section: Section, location: Mapping[str, Any]) -> dict[str, dict[str,
     for pair in section.table:
         section.single_line(pair.key, pair.key)
         if (problem := patterns.problem(pair.key)) is not None:
-            section.error(pair.key, problem)
+            section.undeployable(pair.key, problem)
         rule = section.section(pair.key)
         rule.only(keys.ANSWERS)
         answers = rules[pair.key] = _answers(rule, pair.key)

@@ -26,9 +26,13 @@ class Section:
         file: path of the file within the project.
         path: keys that lead to it.
         report: takes what does not fit.
+        deployed: False within an application that deploys leave out.
     """
 
-    def __init__(self, table: Table, file: str, path: tuple[str, ...], report: Report) -> None:
+    def __init__(
+        self, table: Table, file: str, path: tuple[str, ...], report: Report, *, deployed: bool = True
+    ) -> None:
+        self.deployed = deployed
         self.table = table
         self.file = file
         self.path = path
@@ -58,6 +62,10 @@ class Section:
     def warning(self, key: str, message: str) -> None:
         """Add a warning about a key."""
         self.report.warning(self.file, self.line(key), self.name(key), message)
+
+    def undeployable(self, key: str, message: str) -> None:
+        """Report a value that would stop a deploy: an error, or a warning where no deploy reads it."""
+        (self.error if self.deployed else self.warning)(key, message)
 
     def note(self, key: str, message: str) -> None:
         """Add a note about a key."""
@@ -89,13 +97,13 @@ class Section:
         """Refuse values of a key that have a control character."""
         if match := CONTROL.search("".join(values)):
             remedy = "write it on one line, or after `>-`" if match[0] == "\n" else "remove it"
-            self.error(key, f"must not have the control character {match[0]!r}; {remedy}")
+            self.undeployable(key, f"must not have the control character {match[0]!r}; {remedy}")
 
     def literal(self, key: str, *values: str) -> None:
         """Refuse values of a key that nginx cannot take as plain text."""
         self.single_line(key, *values)
         if "$" in "".join(values):
-            self.error(key, "must not have a `$`, which nginx takes for a variable; remove it")
+            self.undeployable(key, "must not have a `$`, which nginx takes for a variable; remove it")
 
     def text(self, key: str, default: str = "") -> str:
         """A text; a number is taken as it is written."""
@@ -176,7 +184,7 @@ class Section:
         pair = self.table.get(key)
         path = (*self.path, key)
         if pair is not None and isinstance(pair.value, Table):
-            return Section(pair.value, self.file, path, self.report)
+            return Section(pair.value, self.file, path, self.report, deployed=self.deployed)
         if pair is not None and not _is_empty(pair.value):
             self.error(key, f"must be a mapping of keys to values, not {_article(pair.value)}")
         return Section(Table((), self.line(key)), self.file, path, self.report)

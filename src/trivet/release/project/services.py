@@ -152,6 +152,8 @@ def _service(top: Section, name: str) -> Service | None:
     if kind in DATABASES:
         schemas = configuration.texts("schemas", (DEFAULT_SCHEMA,))
         _check_mysql(configuration, schemas)
+        if isinstance(settings.get("endpoints"), dict):
+            settings["endpoints"] = {key: endpoint or {} for key, endpoint in settings["endpoints"].items()}
         settings |= {"schemas": list(schemas)} if configuration.has("schemas") else {}
     if family.served and not CONTAINER_ID.fullmatch(name):
         rule = "use at most 42 lower-case letters, digits and hyphens, a letter first, and not `app`"
@@ -232,8 +234,9 @@ def _check_mysql(configuration: Section, schemas: tuple[str, ...]) -> None:
         privileges = endpoint.section("privileges")
         granted |= {entry.key for entry in privileges}
         if not list(privileges):
-            report = endpoints.warning if isinstance(pair.value, Table) else endpoints.error
-            report(pair.key, "has no `privileges`, so it can use no database; add `privileges: {main: admin}`")
+            endpoints.warning(
+                pair.key, "has no `privileges`, so it can use no database; add `privileges: {main: admin}`"
+            )
         elif default in schemas and not privileges.has(default):
             endpoint.warning("default_schema", f"the endpoint cannot use `{default}`; add it to `privileges`")
         for entry in privileges:
