@@ -198,6 +198,17 @@ def test_init_print_shows_the_files_that_init_writes(tmp_path):
         ("2.4.8-p5", None, {"base_debian_release": "trixie"}),
         ("2.4.7-p7", None, {"base_debian_release": "bookworm"}),
         ("2.4.7-p10", "trixie", {"base_debian_release": "trixie", "php_source": "sury"}),
+        ("2.4.7-p7", "trixie", {"base_debian_release": "trixie", "php_source": "sury", "search_version": "2.19.4"}),
+        (
+            "2.4.8-p4",
+            None,
+            {
+                "base_debian_release": "bookworm",
+                "php_source": "sury",
+                "database_series": "11.4",
+                "database_source": "mariadb",
+            },
+        ),
         ("2.4.9", None, {"base_debian_release": "trixie", "php_source": "sury"}),
         (
             "2.4.5-p17",

@@ -6,14 +6,16 @@ from __future__ import annotations
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.model.package_sources import PHP_SOURCE, PHP_VERSIONS
+from trivet.model.package_sources import DATABASE_SOURCE, PHP_SOURCE, PHP_VERSIONS, preset_has_series
 from trivet.node.contracts import database, debian, php, rabbitmq, search, solr
 from trivet.node.contracts.host import DEBIAN_RELEASE
 from trivet.release.project.application import Application
 from trivet.release.project.check import Project
 from trivet.release.project.shop.packages import Packages
 from trivet.release.project.shop.recipe import usable_php
-from trivet.release.project.shop.versions import ALLOW_UNLISTED, Supported
+from trivet.release.project.shop.versions import Supported
+
+SWITCHES = {"rabbitmq": rabbitmq.ENABLED, "solr": solr.ENABLED}
 
 
 def platform_settings(project: Project, release_name: str | None) -> dict[str, Any]:
@@ -32,23 +34,27 @@ def platform_settings(project: Project, release_name: str | None) -> dict[str, A
                 f"{application.name} needs PHP {application.version}",
                 f"upgrade Magento: Trivet runs PHP {PHP_VERSIONS[0]} to {PHP_VERSIONS[-1]}",
             )
-    releases = [debian.RELEASES[release_name]] if release_name else reversed(debian.RELEASES.values())
-    choices = [_settings_on(release, project, applications) for release in releases]
-    return next((item for item in choices if not item.keys() & {PHP_SOURCE, database.SERIES.name}), choices[0])
+    releases = [debian.RELEASES[release_name]] if release_name else list(reversed(debian.RELEASES.values()))
+    supported = next((shop.supported for shop in project.packages.values() if shop.product), Supported())
+    choices = [(release, _settings_on(release, project, applications, supported)) for release in releases]
+
+    def drawbacks(choice: tuple[debian.Release, dict[str, Any]]) -> tuple[bool, bool]:
+        release, settings = choice
+        series = settings.get(database.SERIES.name, release.mariadb)
+        return series not in (supported.mariadb or (series,)), bool(settings.keys() & {PHP_SOURCE, DATABASE_SOURCE})
+
+    return min(choices, key=drawbacks)[1]
 
 
-def _settings_on(release: debian.Release, project: Project, applications: list[Application]) -> dict[str, Any]:
+def _settings_on(
+    release: debian.Release, project: Project, applications: list[Application], supported: Supported
+) -> dict[str, Any]:
     settings: dict[str, Any] = {DEBIAN_RELEASE.name: release.name}
     if not all(_runs_on(release, project, application) for application in applications):
         settings[PHP_SOURCE] = "sury"
-    shops = project.packages.values()
-    supported = next((shop.supported for shop in shops if shop.product), Supported())
-    if supported.mariadb and release.mariadb not in supported.mariadb:
-        offered = [series for series in supported.mariadb if series in MARIADB_ORG[release.name]]
-        if offered:
-            settings |= {database.SERIES.name: offered[-1], "database_source": "mariadb"}
-        else:
-            settings |= {database.SERIES.name: release.mariadb, ALLOW_UNLISTED: True}
+    offered = [series for series in supported.mariadb if preset_has_series(series, release)]
+    if offered and release.mariadb not in offered:
+        settings |= {database.SERIES.name: offered[-1], DATABASE_SOURCE: "mariadb"}
     if supported.opensearch and release.opensearch.partition(".")[0] not in supported.opensearch:
         settings[search.VERSION.name] = debian.BOOKWORM.opensearch
     related = {item.service for application in applications for item in application.relationships}
@@ -66,7 +72,3 @@ def _runs_on(release: debian.Release, project: Project, application: Application
         has_php = application.version == release.php
     states = (php.availability(name, release.php, from_source=False) for name in application.extensions)
     return has_php and php.Availability.UNAVAILABLE not in states
-
-
-SWITCHES = {"rabbitmq": rabbitmq.ENABLED, "solr": solr.ENABLED}
-MARIADB_ORG = {"bookworm": ("10.11", "11.4", "11.8"), "trixie": ("11.8",)}
