@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 # The node's package sources as they are for rotation_release, in a folder of their own. They are asked there before anything is
-# touched, and put in their place by the upgrade.
+# touched, and put in their place by the upgrade. php_source and database_source are checked and written from the inventory instead.
 - name: Write the package sources of the new release
   trivet.commerce.command:
     script: |
@@ -10,6 +10,7 @@
       mkdir -p {{ next_sources }}/sources.list.d {{ next_sources }}/lists/partial
       cd /etc/apt
       for file in sources.list sources.list.d/*.list sources.list.d/*.sources; do
+        case "$file" in */trivet-php.sources | */trivet-database.sources) continue ;; esac
         test ! -f "$file" || sed 's/\b{{ own }}\b/{{ rotation_release }}/g' "$file" >{{ next_sources }}/"$file"
       done
   changed_when: false

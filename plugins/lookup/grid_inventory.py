@@ -93,7 +93,7 @@ def relocate_keys(listing: dict[str, Any], inventory: Path) -> dict[str, str]:
     """Point each ``key_file`` in the listing to a file in the copied inventory. Return these files in base64."""
     model = module("trivet.model.package_sources")
     hosts = listing["_meta"]["hostvars"]
-    keys = {}
+    keys: dict[str, str] = {}
     for name in hosts:
         files = model.key_files(plain(hosts[name]), inventory)
         # Ansible reads every other file of the directory as an inventory.

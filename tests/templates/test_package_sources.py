@@ -35,6 +35,12 @@ def test_without_the_settings_their_files_are_removed(on_trixie: Environment, se
     assert sorted(plain["absent"]) == sorted(file["dest"] for file in configured["files"])
 
 
+def test_an_upgrade_gets_the_suite_of_the_next_release(production: Environment, settings: dict[str, Any]) -> None:
+    for argument, suite in (("", "bookworm"), (", release='trixie'", "trixie")):
+        expression = f"lookup('trivet.commerce.package_sources'{argument}).sources | map(attribute='suite') | list"
+        assert production.value("base", production.nodes[0], expression, **settings) == [suite, suite]
+
+
 def test_a_wrong_fingerprint_fails_a_plain_playbook(on_trixie: Environment, settings: dict[str, Any]) -> None:
     with pytest.raises(AnsibleError, match="nothing was changed"):
         sources(on_trixie, php_source={**settings["php_source"], "fingerprint": "AB" * 20})

@@ -8,9 +8,12 @@ from __future__ import annotations
 
 import os
 import time
+from collections.abc import Iterator
 
 import pytest
+import yaml
 
+from tests import package_repository
 from tests.failures.commands import Run, healthy, on, record, trivet
 from trivet.api import Environment, measured
 from trivet.api.shop import shop_for
@@ -24,15 +27,18 @@ KILLED_AFTER_SECONDS = 30.0
 
 
 @pytest.fixture(scope="module")
-def lab(tmp_path_factory: pytest.TempPathFactory) -> LabState:
-    """The lab on Debian 12, with the demo shop deployed."""
+def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabState]:
+    """The lab on Debian 12, with the demo shop deployed, and a source of its PHP for Debian 13."""
     name = os.environ.get("TRIVET_UPGRADE_LAB", "upgrade")
     trivet("lab", "down", name)
     trivet("lab", "up", name, "--like", "production", "--release", BOOKWORM.name, timeout=1800)
     trivet("converge", name, timeout=1800)
     project = shop_for(BOOKWORM.name, tmp_path_factory.mktemp("project") / "shop")
     trivet("deploy", name, str(project), "--yes", timeout=1800)
-    return LabState.load(name)
+    state = LabState.load(name)
+    with package_repository.serve() as settings:
+        (state.inventory / "group_vars/all/php.yml").write_text(yaml.safe_dump({"php_source": settings["php_source"]}))
+        yield state
 
 
 def test_a_killed_upgrade_is_resumed_and_no_request_fails(lab: LabState) -> None:

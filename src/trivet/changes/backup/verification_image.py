@@ -9,7 +9,7 @@ from trivet.containers.image import Recipe
 from trivet.errors import InputError
 from trivet.machines.scratch import image_of
 from trivet.model import Environment
-from trivet.model.package_sources import PHP_SOURCE, PRESETS, php_versions
+from trivet.model.package_sources import PHP_SOURCE, PRESETS, PackageSource, php_versions
 from trivet.node.contracts import debian
 from trivet.node.contracts.host import DEBIAN_RELEASE
 from trivet.node.contracts.php import loaded_extensions, packages_of
@@ -25,7 +25,9 @@ def verification_image(environment: Environment, backup: Backup) -> Recipe:
     series = ".".join(backup.database.version.split(".")[:2])
     own = debian.RELEASES[environment.terms[DEBIAN_RELEASE]]
     database_source, php_source = environment.database_source, environment.php_source
-    candidates = [(own, database_source)] if database_source and database_source.series == series else []
+    candidates: list[tuple[debian.Release, PackageSource | None]] = []
+    if database_source and database_source.series == series:
+        candidates.append((own, database_source))
     candidates += [(release, None) for release in debian.RELEASES.values() if release.mariadb == series]
     for release, source in candidates or [(debian.DEFAULT, None)]:
         if source and backup.instance and not backup.php and len(candidates) > 1:
