@@ -41,9 +41,19 @@ def project_settings(name: str) -> BuildSettings:
     Raises:
         InputError: the inventory of that environment is wrong.
     """
+    environment = first_environment(name)
+    return build_settings(environment, name) if environment else BuildSettings(project=name)
+
+
+def first_environment(project: str) -> Environment | None:
+    """The first environment that a branch of a project goes to; None if this machine has no inventory of any.
+
+    Raises:
+        InputError: the inventory of that environment is wrong.
+    """
     projects = read_settings().projects if FILE.is_file() else {}
-    for environment in projects[name].branches.values() if name in projects else ():
+    for environment in projects[project].branches.values() if project in projects else ():
         # Each brings its own to this machine, by its first converge.
         if has_inventory(environment):
-            return build_settings(load_environment(environment), name)
-    return BuildSettings(project=name)
+            return load_environment(environment)
+    return None

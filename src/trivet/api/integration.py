@@ -13,7 +13,7 @@ from pathlib import Path
 from socket import gethostname
 from typing import Any, TypeVar
 
-from trivet.api.build_settings import project_settings
+from trivet.api.build_settings import first_environment, project_settings
 from trivet.branches import router
 from trivet.branches.containers import APPLICATION, Containers, client
 from trivet.branches.life import Integration
@@ -21,6 +21,7 @@ from trivet.branches.live import as_environment
 from trivet.branches.names import environment_id
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
+from trivet.branches.versions import inherited_from
 from trivet.branches.waker import Waker
 from trivet.errors import InputError, RemoteError, TrivetError
 from trivet.machines.ansible import has_inventory, load_environment
@@ -81,7 +82,12 @@ def integration_here(kind: type[Kind]) -> Kind:
     if FILE.is_file():
         known = read_settings()
         settings = Settings(domain=known.domain, machines=known.machines)
-    return kind(environments_directory(), settings, project_settings)
+    return kind(environments_directory(), settings, project_settings, _inherited)
+
+
+def _inherited(project: str) -> dict[str, Any]:
+    environment = first_environment(project)
+    return inherited_from(environment) if environment else {}
 
 
 # -------------------------------------------------------------------- names

@@ -11,7 +11,8 @@ import trivet
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.changes.rotation.agents import READ, own_starter
 from trivet.node.agent import archive
-from trivet.node.contracts.host import AGENT_ARCHIVE
+from trivet.node.contracts.host import AGENT_ARCHIVE, AGENT_PROGRAM
+from trivet.paths import collection_root
 
 INSTALL = """
 base64 --decode >"$1.new"
@@ -21,6 +22,7 @@ sync --file-system "$1.new"
 mv "$1.new" "$1"
 systemctl try-restart --no-block trivet-cron.service
 """
+INSTALL_WRAPPER = 'cat >"$1.new"; chmod --reference="$1" "$1.new"; mv "$1.new" "$1"'
 
 
 def update_agent(containers: Containers, say: Callable[[str], None]) -> None:
@@ -32,5 +34,8 @@ def update_agent(containers: Containers, say: Callable[[str], None]) -> None:
     if containers.ask(APPLICATION, ["python3", "-I", "-S", "-c", READ]).strip() == own_starter():
         return
     say("  updating the agent")
+    # First: the archive's version decides whether this runs again.
+    wrapper = (collection_root() / "roles" / "agent" / "templates" / "trivet-agent.j2").read_text(encoding="utf-8")
+    containers.ask(APPLICATION, ["sh", "-ec", INSTALL_WRAPPER, "sh", str(AGENT_PROGRAM.default)], stdin=wrapper)
     packed = base64.b64encode(archive.build(Path(trivet.__file__).parent)).decode()
     containers.ask(APPLICATION, ["sh", "-ec", INSTALL, "sh", str(AGENT_ARCHIVE.default)], stdin=packed)

@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import IO, Any
 
 from trivet.branches.state import BranchEnvironment, bridge
 from trivet.containers import id_maps
@@ -311,7 +311,7 @@ class Containers:
         """Names of the devices of a container."""
         return run(self._incus("config", "device", "list", name)).split()
 
-    def ask(self, name: str, command: Sequence[str], *, stdin: str = "", seconds: float = 120.0) -> str:
+    def ask(self, name: str, command: Sequence[str], *, stdin: str | IO[bytes] = "", seconds: float = 120.0) -> str:
         """What a command of a container's root answers that must succeed.
 
         Raises:

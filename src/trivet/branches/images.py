@@ -25,13 +25,14 @@ from trivet.errors import InputError
 from trivet.machines.ansible import run_in_container
 from trivet.machines.lab.search_packages import SEARCH_DIRECTORY, ensure_search_package
 from trivet.model.grid import FIRST
+from trivet.model.package_sources import PackageSource
 from trivet.node.contracts.database import DATA_DIRECTORY, SOCKET
 from trivet.node.contracts.debian import Release
+from trivet.node.contracts.php import MAGENTO_EXTENSIONS
 from trivet.node.contracts.redis import DATA_DIRECTORY as REDIS_DIRECTORY
 from trivet.node.contracts.registry import BACKENDS
 from trivet.node.contracts.search import ENGINE, HTTP_PORT
 from trivet.paths import collection_root
-from trivet.release.build.recipe import MAGENTO_EXTENSIONS
 from trivet.release.project.services import Service
 
 Progress = Callable[[str], None]
@@ -169,9 +170,11 @@ def image_of(service: Service) -> ServiceImage:
     return KINDS[service.type]
 
 
-def ensure_service(image: ServiceImage, release: Release, member: str, progress: Progress) -> str:
+def ensure_service(
+    image: ServiceImage, release: Release, member: str, progress: Progress, sources: tuple[PackageSource, ...] = ()
+) -> str:
     """Have the template of a service on a machine of the grid; its name."""
-    recipe = _with_package(image, release, progress)
+    recipe = replace(_with_package(image, release, progress), package_sources=sources)
     name = _template(image.name, recipe.digest)
     with _alone(image.name, progress):
         if not _is_there(name):

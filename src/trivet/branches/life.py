@@ -5,8 +5,10 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from trivet.branches import isolation, memory
 from trivet.branches.code import Code
@@ -14,8 +16,7 @@ from trivet.branches.containers import BASE, REPLICA, Containers
 from trivet.branches.live import (
     Say,
     as_environment,
-    check_services,
-    debian_of,
+    check_before_build,
     opened_project,
     releases_seen,
 )
@@ -32,7 +33,8 @@ from trivet.branches.state import (
     Registry,
 )
 from trivet.branches.variables import hand_down, with_variables
-from trivet.changes.deploy.source import Opened, Source
+from trivet.branches.versions import check_php, for_branch, has_php, select_versions
+from trivet.changes.deploy.source import Source
 from trivet.changes.deploy.supported import check_database
 from trivet.containers import machine
 from trivet.errors import InputError
@@ -47,6 +49,7 @@ class Integration:
     Args:
         directory: keeps what is known of them, and the code of their releases.
         builds: the settings of a project's builds, by its name; the variables of a branch come to them.
+        inherited: the inventory variables that a project's branches take, such as ``php_source``, by its name.
     """
 
     def __init__(
@@ -54,14 +57,15 @@ class Integration:
         directory: Path,
         settings: Settings | None = None,
         builds: Callable[[str], BuildSettings] = lambda project: BuildSettings(project=project),
+        inherited: Callable[[str], Mapping[str, Any]] = lambda project: {},
     ) -> None:
         self.settings = settings or Settings()
-        self._builds = builds
+        self._builds, self._inherited = builds, inherited
         self.registry = Registry(directory)
         self.members = Members(self.settings.machines, directory)
         self.sleeping = Sleep(self.registry, self.members)
         self._code = Code(directory / "releases", self.registry, self.members)
-        self._making = Making(self.settings, self.registry, self.members, self.sleeping, self._code)
+        self._making = Making(self.settings, self.registry, self.members, self.sleeping, self._code, inherited)
 
     def push(
         self, project: str, branch: str, source: Source, say: Say, *, begin: Callable[[], None] = lambda: None
@@ -85,10 +89,14 @@ class Integration:
             else:
                 self.members.need(found)
             wanted = found or self._draft(project, branch)
+            wanted.inherited = dict(self._inherited(project))
             with opened_project(source, wanted, say) as opened:
-                self._settle_debian(wanted, opened)
-                check_services(opened, wanted.services)
-                settings = with_variables(self._builds(project), self.registry.lineage(wanted))
+                if wanted.state == ACTIVE:
+                    check_php(wanted, opened.application)
+                else:
+                    select_versions(wanted, opened.application)
+                settings = for_branch(with_variables(self._builds(project), self.registry.lineage(wanted)), wanted)
+                check_before_build(opened, wanted, settings, say)
                 limits = memory_of(item.type for item in opened.project.services)
                 lives = found is not None and found.state == ACTIVE
                 member = wanted.member if lives else self._making.placed(limits, None, say, wanted.id)
@@ -160,10 +168,10 @@ class Integration:
                 return self._anew(found, parent, say)
 
     def _anew(self, found: BranchEnvironment, origin: BranchEnvironment | None, say: Say) -> BranchEnvironment:
+        found.inherited = dict(self._inherited(found.project))
         with opened_project(Source.built(found.release), found, say) as opened:
-            found.debian = debian_of(opened.application).name
             release = opened.release(as_environment(found), BuildSettings(), say)
-            if origin is not None and origin.debian != found.debian:
+            if origin is not None and not has_php(replace(origin, inherited=found.inherited), opened.application):
                 say(f"W: {origin.branch} has another release of Debian: {found.branch} begins without its data")
                 origin = None
             member = (
@@ -189,22 +197,6 @@ class Integration:
             self.sleeping.awake(found)
             self._making.redeploy(found, say)
             return found
-
-    def _settle_debian(self, wanted: BranchEnvironment, opened: Opened) -> None:
-        """Give an environment that is to be made the release of Debian that its application asks for.
-
-        Raises:
-            InputError: it is there, and has another one.
-        """
-        debian = debian_of(opened.application)
-        if wanted.state == ACTIVE and debian != wanted.debian_release:
-            application = opened.application
-            raise InputError(
-                f"{application.file}: type is php:{application.version}, and {wanted.branch} has Debian "
-                f"{wanted.debian_release.version} with PHP {wanted.debian_release.php}",
-                f"trivet environment deactivate {wanted.branch}, and push again: it begins without data",
-            )
-        wanted.debian = debian.name
 
     def _draft(self, project: str, branch: str) -> BranchEnvironment:
         """An environment that is not there yet, to check a project against."""
@@ -237,6 +229,11 @@ class Integration:
                     raise InputError(
                         f"{branch} has Debian {found.debian_release.version}, and {origin.branch} has "
                         f"{origin.debian_release.version}: its services do not read those data"
+                    )
+                if origin.mariadb != found.mariadb:
+                    raise InputError(
+                        f"{branch} has MariaDB {found.mariadb}, and {origin.branch} has {origin.mariadb}",
+                        f"trivet environment delete {branch}, and trivet branch {branch} {origin.branch}",
                     )
                 if origin.services != found.services:
                     raise InputError(

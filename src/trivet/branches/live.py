@@ -8,33 +8,31 @@ import re
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from trivet.branches import solr
+from trivet.branches import packages, solr
 from trivet.branches.agent import update_agent
 from trivet.branches.code import Code
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.images import DATABASE, KINDS, REDIS, SOLR, USER, image_of
-from trivet.branches.state import APPLICATION_NUMBER, BranchEnvironment
+from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, MAKING, BranchEnvironment
+from trivet.branches.versions import installable_php, inventory_variables, php_source_of, versions_for_new
 from trivet.changes.deploy.compose import Composed, compose
 from trivet.changes.deploy.database import accounts_script
-from trivet.changes.deploy.source import Opened, Source
+from trivet.changes.deploy.preflight import require
+from trivet.changes.deploy.source import Opened, Source, release_store
 from trivet.changes.deploy.steps import complaint
 from trivet.errors import ChangeHalted, GridError, InputError
 from trivet.model import Environment, Node
 from trivet.node.contracts.application import HOOKS, RELEASES
-from trivet.node.contracts.debian import DEFAULT as DEBIAN
-from trivet.node.contracts.debian import RELEASES as DEBIAN_RELEASES
-from trivet.node.contracts.debian import Release as Debian
-from trivet.node.contracts.debian import release_where
-from trivet.node.contracts.host import DEBIAN_RELEASE
 from trivet.node.contracts.redis import DATA_DIRECTORY as REDIS_DIRECTORY
 from trivet.node.contracts.registry import terms_of
 from trivet.node.contracts.solr import ENABLED as SOLR_ENABLED
 from trivet.node.services.application.instance import Instance
-from trivet.release.build import Release
-from trivet.release.project.application import Application, Relationship
+from trivet.release.build import BuildSettings, Release
+from trivet.release.project.application import Relationship
 from trivet.release.project.services import Service
 from trivet.release.runtime.versions import check_versions
 
@@ -55,7 +53,7 @@ INTERNAL = "internal"
 
 def as_environment(branch: BranchEnvironment) -> Environment:
     """The environment as the rest of Trivet knows environments: one node, which is the application's container."""
-    address = branch.address(APPLICATION_NUMBER)
+    address, variables = branch.address(APPLICATION_NUMBER), inventory_variables(branch)
     return Environment(
         name=branch.branch,
         inventory=Path(branch.id),
@@ -63,8 +61,8 @@ def as_environment(branch: BranchEnvironment) -> Environment:
         gateways=(),
         size="6",
         domains=(branch.host,),
-        variables={"trivet_secrets": dict(branch.secrets), "trivet_application": {"user": USER}},
-        terms=terms_of({DEBIAN_RELEASE.name: branch.debian, SOLR_ENABLED.name: True}),
+        variables={**variables, "trivet_secrets": dict(branch.secrets), "trivet_application": {"user": USER}},
+        terms=terms_of({**variables, SOLR_ENABLED.name: True}),
     )
 
 
@@ -72,7 +70,36 @@ def opened_project(source: Source, branch: BranchEnvironment, say: Say) -> Abstr
     """A project for a branch environment. None is production, whatever its branch is called: the hosts of customers
     become hosts below its own.
     """
-    return source.opened(replace(as_environment(branch), name=branch.id), say)
+    keeps_containers = branch.state == ACTIVE or bool(source.releases and branch.state == MAKING)
+    return source.opened(
+        replace(as_environment(branch), name=branch.id),
+        say,
+        active_php=partial(_active_php, branch),
+        php_versions=installable_php(branch) if keeps_containers else versions_for_new(branch.inherited),
+    )
+
+
+def _active_php(branch: BranchEnvironment) -> str | None:
+    return release_store().php_of(branch.release) if branch.release else None
+
+
+def check_before_build(opened: Opened, branch: BranchEnvironment, settings: BuildSettings, say: Say) -> None:
+    """Compare a project with a branch, once the branch's Debian release is selected.
+
+    Raises:
+        InputError: With every reason why the branch cannot run it.
+    """
+    check_services(opened, branch)
+    require(
+        # A branch runs one application.
+        replace(opened.project, applications=(opened.application,)),
+        as_environment(branch),
+        opened.tree.directory,
+        say,
+        is_built=bool(opened.built),
+        active_php=partial(_active_php, branch),
+        build_variables={**settings.variables, **settings.secrets},
+    )
 
 
 def service_host(service: str) -> str:
@@ -86,31 +113,13 @@ def reach(item: Relationship, service: Service) -> tuple[str, int]:
     return service_host(service.id), KINDS[service.type].port
 
 
-def debian_of(application: Application) -> Debian:
-    """The release of Debian that has the application's PHP: all containers of its environment have that one.
-
-    Raises:
-        InputError: none has it.
-    """
-    if application.runtime != "php":
-        return DEBIAN
-    if (found := release_where(lambda release: release.php == application.version)) is None:
-        has = " or ".join(release.php for release in DEBIAN_RELEASES.values())
-        raise InputError(
-            f"{application.file}: type is php:{application.version}, and branch environments have PHP {has}"
-        )
-    return found
-
-
-def check_services(opened: Opened, there: Mapping[str, str]) -> None:
+def check_services(opened: Opened, branch: BranchEnvironment) -> None:
     """Refuse services that Integration does not have, or not so new, and a service that has become another.
-
-    Args:
-        there: those of the environment: type by name.
 
     Raises:
         InputError: naming the first.
     """
+    there = branch.services
     for service in opened.project.services:
         image = image_of(service)
         if image is SOLR and service.id not in there:
@@ -126,9 +135,8 @@ def check_services(opened: Opened, there: Mapping[str, str]) -> None:
                 f"services.yaml: {service.id} was {was} and is {service.type} now: its data would be lost",
                 "give the new service another name",
             )
-    debian = debian_of(opened.application)
     where = f"a branch environment with {opened.application.runtime}:{opened.application.version}"
-    check_versions(opened.project.services, terms_of({DEBIAN_RELEASE.name: debian.name}), where)
+    check_versions(opened.project.services, as_environment(branch).terms, where)
 
 
 def disks_of(opened: Opened) -> dict[str, int]:
@@ -255,7 +263,7 @@ class Live:
             self._asked("record", name)
             self._say(f"Opening application {instance.application} and its relationships")
             self._asked("serve", name)
-        except (GridError, ChangeHalted) as error:
+        except (GridError, ChangeHalted, InputError) as error:
             self._containers.tried(APPLICATION, ["trivet-agent", "release", "discard", name], seconds=120)
             if self._branch.release != release.name:
                 self._containers.hide_folder(APPLICATION, f"{CODE}{release.name}")
@@ -271,6 +279,7 @@ class Live:
         containers, described = self._containers, json.dumps(made.instance.to_dict())
         self._say("Preparing deployment")
         update_agent(containers, self._say)
+        self._install_php(described)
         code = self._code.unpacked(release, made.instance, self._branch.member)
         containers.show_folder(APPLICATION, f"{CODE}{release.name}", str(code), str(RELEASES.default / release.name))
         self._asked("mounts", stdin=described)
@@ -281,6 +290,16 @@ class Live:
         for name, cores in made.cores.items():
             solr.configure(containers, name, cores)
         self._need_pages(self._asked("prepare", stdin=described), health_page=None)
+
+    def _install_php(self, description: str) -> None:
+        """Install the PHP version and extensions of an instance that the container lacks."""
+        missing = self._asked("runtime", "--check", stdin=description)["missing"]
+        if not missing:
+            return
+        self._say(f"  installing {', '.join(missing)}")
+        release, source = self._branch.debian_release, php_source_of(self._branch)
+        with packages.delivered(self._containers, missing, release, source) as folder:
+            self._asked("runtime", "--packages", folder, stdin=description)
 
     def _hook(self, instance: Instance, hook: str) -> None:
         if hook not in instance.hooks:

@@ -4,11 +4,12 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from trivet.branches import images, memory
 from trivet.branches.code import Code
@@ -18,7 +19,6 @@ from trivet.branches.live import (
     Say,
     as_environment,
     composed,
-    debian_of,
     disks_of,
     name_names,
     opened_project,
@@ -38,6 +38,7 @@ from trivet.branches.state import (
     Registry,
 )
 from trivet.branches.variables import variables_of
+from trivet.branches.versions import database_origin, select_versions
 from trivet.changes.deploy.source import Opened, Source
 from trivet.errors import InputError
 from trivet.model.grid import FIRST, place
@@ -47,7 +48,16 @@ from trivet.release.build import BuildSettings, Release
 class Making:
     """The steps of which the verbs of Integration consist. Their caller has the environment's turn."""
 
-    def __init__(self, settings: Settings, registry: Registry, members: Members, sleep: Sleep, code: Code) -> None:
+    def __init__(
+        self,
+        settings: Settings,
+        registry: Registry,
+        members: Members,
+        sleep: Sleep,
+        code: Code,
+        inherited: Callable[[str], Mapping[str, Any]],
+    ) -> None:
+        self._inherited = inherited
         self._settings, self._registry, self._members = settings, registry, members
         self._sleep, self._code = sleep, code
 
@@ -91,8 +101,10 @@ class Making:
         before = self._registry.find(project, branch)
         if before is not None:
             self.remove_containers(before)
+        inherited = dict(self._inherited(project))
         check = partial(self.refuse_too_many, project, branch)
         made = self._registry.new(project, branch, self._settings.domain, origin, check, member)
+        made.inherited = inherited
         if before is not None:
             made.parent, made.variables, made.sensitive = (
                 made.parent or before.parent,
@@ -122,7 +134,7 @@ class Making:
         containers.ensure_project(outbound=self._settings.outbound)
         templates = [service.id for service in opened.project.services]
         made.services = {service.id: service.type for service in opened.project.services}
-        made.debian = debian_of(opened.application).name
+        select_versions(made, opened.application)
         self._registry.save(made)
         say(f"Creating environment {made.branch}: {', '.join([APPLICATION, *templates])}")
         with ThreadPoolExecutor(max_workers=4) as pool:
@@ -138,7 +150,8 @@ class Making:
         containers, kind = Containers(made), made.services[name]
         image = images.KINDS[kind]
         number = APPLICATION_NUMBER + 1 + list(made.services).index(name)
-        template = images.ensure_service(image, made.debian_release, made.member, lambda line: say(f"  {line}"))
+        release, sources = database_origin(made) if image is images.DATABASE else (made.debian_release, ())
+        template = images.ensure_service(image, release, made.member, lambda line: say(f"  {line}"), sources)
         containers.copy_template(template, name, number, image.limits, images.SERVE)
         if image is images.REDIS:
             lasting = kind.endswith("-persistent")
@@ -162,7 +175,9 @@ class Making:
         source, target = Containers(origin), Containers(made)
         self._members.ready(made)
         made.services, made.release, made.application = dict(origin.services), origin.release, origin.application
-        made.debian = origin.debian
+        made.debian, made.database_series = origin.debian, origin.database_series
+        # The copied release may need a source that the inventory no longer has.
+        made.inherited = {**origin.inherited, **made.inherited}
         self._registry.save(made)
         say(f"Copying the data of {origin.branch}")
         if made.member != origin.member:

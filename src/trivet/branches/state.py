@@ -59,6 +59,8 @@ class BranchEnvironment:
         replicated: moment of that copy; epoch seconds, 0 for none that is whole.
         replicated_releases: releases that the copy names.
         debian: name of the release of Debian that its containers have; those of older files have the first one.
+        database_series: MariaDB series of its database; empty for that of its Debian release.
+        inherited: the inventory variables that it has taken from the first environment of its project.
     """
 
     project: str
@@ -85,6 +87,13 @@ class BranchEnvironment:
     replicated: float = 0.0
     replicated_releases: list[str] = field(default_factory=list)
     debian: str = BOOKWORM.name
+    database_series: str = ""
+    inherited: dict[str, Any] = field(default_factory=dict)
+
+    @property
+    def mariadb(self) -> str:
+        """The MariaDB series of its database."""
+        return self.database_series or self.debian_release.mariadb
 
     @property
     def debian_release(self) -> Release:
@@ -131,7 +140,8 @@ class BranchEnvironment:
 
     def to_dict(self) -> dict[str, Any]:
         """What is told of it: no secrets, and no variables, which may be some."""
-        told = {key: value for key, value in asdict(self).items() if key not in ("secrets", "variables", "sensitive")}
+        private = ("secrets", "variables", "sensitive", "inherited")
+        told = {key: value for key, value in asdict(self).items() if key not in private}
         return {**told, "host": self.host}
 
     @classmethod

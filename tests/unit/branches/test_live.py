@@ -10,7 +10,6 @@ from trivet.branches.images import DATABASE, REDIS, SEARCH, image_of
 from trivet.branches.isolation import rules
 from trivet.branches.live import (
     as_environment,
-    debian_of,
     hosts_file,
     opened_project,
     reach,
@@ -18,6 +17,7 @@ from trivet.branches.live import (
     services_file,
 )
 from trivet.branches.state import BranchEnvironment, Registry
+from trivet.branches.versions import debian_of
 from trivet.changes.deploy.source import Source
 from trivet.errors import InputError
 from trivet.paths import collection_root
@@ -68,10 +68,10 @@ def test_an_environment_has_the_debian_of_its_php(tmp_path: Path, php: str, debi
     main = Registry(tmp_path / "environments").new("shop", "main", "shops.example", None)
     with opened_project(Source(project), main, lambda line: None) as opened:
         if debian:
-            assert debian_of(opened.application).name == debian
+            assert debian_of(opened.application, {}).name == debian
         else:
             with pytest.raises(InputError, match=r"php:8\.1, and branch environments have PHP 8\.2 or 8\.4"):
-                debian_of(opened.application)
+                debian_of(opened.application, {})
 
 
 def test_an_application_finds_a_service_in_its_container() -> None:

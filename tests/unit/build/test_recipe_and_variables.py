@@ -6,6 +6,7 @@ from __future__ import annotations
 import base64
 import json
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -67,7 +68,6 @@ def test_a_hook_that_uses_node_has_it(tmp_path: Path, line: str, wanted: bool) -
     [
         ("name: a\ntype: php:8.1\n", "write `type: php:8.2` or `type: php:8.4`, or set a `php_source`"),
         ("name: a\ntype: nodejs:22\n", "type: found `nodejs:22`"),
-        ("name: a\ntype: php:8.2\nruntime: {extensions: [nonsense]}\n", "runtime.extensions: found `nonsense`"),
     ],
 )
 def test_what_is_not_to_be_had_is_told(tmp_path: Path, text: str, said: str) -> None:
@@ -76,15 +76,29 @@ def test_what_is_not_to_be_had_is_told(tmp_path: Path, text: str, said: str) -> 
     assert said in error.value.message and ".magento.app.yaml" in error.value.message
 
 
-def test_another_php_comes_from_a_source_of_packages(tmp_path: Path) -> None:
-    settings = BuildSettings(php_source=PackageSource("http://packages.example.com/php", tmp_path / "key.gpg"))
-    app = application(tmp_path, text="name: a\ntype: php:8.1\n")
-    with pytest.raises(BuildError, match="php_source: there is no key"):
-        needs_of(app, settings)
-    (tmp_path / "key.gpg").touch()
-    needs = needs_of(app, settings)
-    assert "php8.1-cli" in needs.image.packages
-    assert needs.image.sources == (f"deb [signed-by={tmp_path}/key.gpg] http://packages.example.com/php trixie main",)
+@pytest.mark.parametrize(
+    ("version", "extension", "from_source"), [("8.1", "gmp", True), ("8.4", "gmp", False), ("8.4", "imap", True)]
+)
+def test_a_source_supplies_only_what_debian_lacks(
+    tmp_path: Path, version: str, extension: str, from_source: bool
+) -> None:
+    source = PackageSource("http://packages.example.com/php", tmp_path / "key.gpg")
+    app = application(tmp_path, text=f"name: a\ntype: php:{version}\nruntime: {{extensions: [{extension}]}}\n")
+    image = needs_of(app, BuildSettings(php_source=source)).image
+    assert image.release == "trixie" and {f"php{version}-cli", f"php{version}-{extension}"} <= set(image.packages)
+    assert image.package_sources == ((source,) if from_source else ())
+
+
+def test_an_extension_without_a_package_is_refused(tmp_path: Path) -> None:
+    with pytest.raises(BuildError, match=r"runtime\.extensions: found `nonsense`"):
+        needs_of(replace(application(tmp_path), extensions=("nonsense",)), BuildSettings())
+
+
+def test_the_built_in_recipe_gets_python_and_composer(tmp_path: Path) -> None:
+    app = application(
+        tmp_path, text="name: a\ntype: php:8.4\nbuild: {flavor: none}\nhooks: {build: trivet-magento build}"
+    )
+    assert uses_composer(app) and "python3" in needs_of(app, BuildSettings()).image.packages
 
 
 def test_the_environment_of_a_build(tmp_path: Path) -> None:

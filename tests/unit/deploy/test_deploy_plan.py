@@ -126,3 +126,9 @@ def test_a_node_of_an_earlier_trivet_is_converged_first() -> None:
     assert refusal.reason.startswith("prod-2: ")
     assert refusal.next_command == "trivet converge production"
     assert earlier_agents("production", {"prod-1": {"steps": STEPS}}) == ()
+
+
+def test_a_journal_without_the_step_runtime_resumes_where_it_ended() -> None:
+    lines = [{"kind": kind, "step": step} for step in ("ship", "prepare") for kind in ("begin", "end")]
+    assert Standing.of(lines).remaining(DEPLOY_STEPS)[0] == DeployStep.ASK
+    assert Standing.of(lines[:2]).remaining(DEPLOY_STEPS)[0] == DeployStep.RUNTIME

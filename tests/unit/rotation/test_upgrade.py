@@ -108,6 +108,23 @@ def test_the_plan_says_what_cannot_be_taken_back_and_what_changes_for_the_applic
     assert "OpenSearch 3.8.0 answers searches instead of 2.19.4" in told
 
 
+@pytest.mark.parametrize(
+    ("variables", "packages", "unavailable"),
+    [
+        ({}, {"php8.2-cli", "php8.2-gmp"}, "PHP 8.2"),
+        ({}, {"php8.4-cli", "php8.4-imap"}, "php8.4-imap"),
+        ({}, {"php8.4-cli", "php8.4-gmp"}, None),
+        ({"php_source": "sury"}, {"php8.2-cli", "php8.4-imap"}, None),
+    ],
+)
+def test_the_php_of_a_kept_release_must_be_available(
+    variables: dict[str, Any], packages: set[str], unavailable: str | None
+) -> None:
+    results = judge_upgrade(described(**variables), "trixie", BOOKWORM, frozenset(packages))
+    reasons = [item.reason for item in results if isinstance(item, Refusal)]
+    assert reasons == ([f"a kept release needs {unavailable}, which Debian 13 does not have"] if unavailable else [])
+
+
 def test_a_version_of_the_search_engine_that_is_set_stays() -> None:
     environment = described(search_version="2.19.4")
     assert not [told for told in judge_upgrade(environment, "trixie", BOOKWORM) if "OpenSearch" in str(told)]

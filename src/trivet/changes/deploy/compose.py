@@ -32,7 +32,7 @@ from trivet.release.project import Project, cron
 from trivet.release.project.application import Application
 from trivet.release.project.services import Service
 from trivet.release.project.variables import for_php
-from trivet.release.runtime import access, cache, nginx, php, places, routes, sites, variables
+from trivet.release.runtime import access, cache, nginx, php, places, routes, sites, stores, variables
 from trivet.release.runtime.access import Login, Reach, database_name, rights_of
 from trivet.release.runtime.generated import runs_magento, with_own_folders
 from trivet.release.runtime.mail import smtp_host
@@ -181,7 +181,13 @@ def _instance(
         archive_sha256=release.sha256,
         health_page=own.health_page,
         domain=environment.domain if is_first else _domain(given, application),
-        nginx="\n".join((routes.redirects(project.routes, environment.domains), nginx.server(mounted, where))),
+        nginx="\n".join(
+            (
+                routes.redirects(project.routes, environment.domains),
+                *stores.directives(own.stores, project.routes),
+                nginx.server(mounted, where),
+            )
+        ),
         mounts=tuple(
             Mount(
                 item.source,

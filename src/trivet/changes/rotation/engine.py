@@ -79,7 +79,7 @@ class Planner:
         history = changes(self._cluster.journals.summaries())
         refusals = self._refusals(change, view, history)
         if change.kind is Kind.UPGRADE:
-            judged = list(judge_upgrade(self._environment, change.release, view.releases))
+            judged = list(judge_upgrade(self._environment, change.release, view.releases, view.php_packages))
             refusals += [item for item in judged if isinstance(item, Refusal)]
             warnings += [item for item in judged if isinstance(item, str)]
         if balancer := self._environment.balancer:

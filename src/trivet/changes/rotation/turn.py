@@ -271,6 +271,8 @@ class Upgrade:
     environment: Environment
     before: Release
     after: Release
+    php_packages: frozenset[str] = frozenset()
+    """Those that the kept releases need, such as ``php8.2-gmp``."""
 
 
 def _nothing(_on: OnTurn) -> None:

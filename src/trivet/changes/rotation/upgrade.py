@@ -16,11 +16,14 @@ from trivet.node.contracts.debian import RELEASES
 from trivet.node.contracts.registry import SERVICES, present
 
 
-def judge_upgrade(environment: Environment, release: str, releases: Mapping[str, str]) -> Iterator[Refusal | str]:
+def judge_upgrade(
+    environment: Environment, release: str, releases: Mapping[str, str], php_packages: frozenset[str] = frozenset()
+) -> Iterator[Refusal | str]:
     """Why the nodes cannot go to a release one after the other; and notes, in words.
 
     Args:
         releases: the Debian that each node has, by its name.
+        php_packages: those that the kept releases need.
     """
     order = list(RELEASES)
     if newer := [name for name, has in releases.items() if order.index(has) > order.index(release)]:
@@ -36,5 +39,5 @@ def judge_upgrade(environment: Environment, release: str, releases: Mapping[str,
     absent = {*SERVICES} - {*present(environment.terms)}
     for service, turn in TURNS.items():
         if service not in absent:
-            yield from turn.judge_upgrade(Upgrade(environment, before, RELEASES[release]))
+            yield from turn.judge_upgrade(Upgrade(environment, before, RELEASES[release], php_packages))
     yield "a node that is upgraded stays so: have a backup that is proven"

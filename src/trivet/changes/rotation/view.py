@@ -47,6 +47,7 @@ class View:
         machines: what each machine is and has, as JSON data for the report.
         releases: the Debian that each node was set up with, by its name.
         without_search: nodes that answer, and whose search engine is in no cluster.
+        php_packages: those that the releases on the nodes need.
     """
 
     verdict: Verdict
@@ -60,6 +61,7 @@ class View:
     machines: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     releases: Mapping[str, str] = field(default_factory=dict)
     without_search: frozenset[str] = frozenset()
+    php_packages: frozenset[str] = frozenset()
 
     @property
     def state(self) -> State:
@@ -145,6 +147,7 @@ def view_of(environment: Environment, observation: Observation) -> View:
         strangers=tuple(word for name, facts in known.items() for word in _strange(environment, name, facts)),
         machines={name: _machine(facts) for name, facts in known.items()},
         releases=releases_of(observation),
+        php_packages=frozenset(name for facts in known.values() for name in facts.of(ApplicationFacts).php_packages),
         without_search=frozenset(
             name for name in order if name in known and not known[name].of(SearchFacts).in_cluster
         ),

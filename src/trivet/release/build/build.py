@@ -14,7 +14,7 @@ from typing import Any
 
 from trivet.errors import BuildError, TrivetError
 from trivet.node.contracts.php import loaded_extensions
-from trivet.release.build import verbatim
+from trivet.release.build import magento, verbatim
 from trivet.release.build.archive import Packed, Rules, pack, sha256_of
 from trivet.release.build.builder import INSIDE, builder
 from trivet.release.build.cache import cache_of
@@ -60,6 +60,7 @@ def release_name(tree_id: str, application: Application, settings: BuildSettings
         _slow_digest(settings.secrets),
         *([needs.nodejs_archive.version] if needs.nodejs_archive else []),
     ]
+    parts += magento.identity(application, settings)
     digest = hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
     return f"{application.name}-{digest[:ID_DIGITS]}"
 
@@ -218,7 +219,9 @@ def _built(order: _Order, cache: Path) -> dict[str, Any]:
             install_nodejs(work, needs.nodejs_archive)
         install_dependencies(work)
         install_packages(work)
+        magento.before_hook(work)
         _run_hook(work)
+        magento.after_hook(work)
         refuse_pointers(work, stand_ins)
         packed = _packed(work, order.folder / ARCHIVE, sbom.READ)
         debian = made.ask(sbom.DEBIAN_QUERY)

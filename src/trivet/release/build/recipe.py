@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from trivet.containers.image import Recipe
 from trivet.errors import BuildError
 from trivet.model.package_sources import php_versions
-from trivet.node.contracts import debian
+from trivet.node.contracts import debian, magento
 from trivet.node.contracts import php as table
 from trivet.node.contracts.php import BY_KEY as BY_KEY
 from trivet.node.contracts.php import MAGENTO_EXTENSIONS as MAGENTO_EXTENSIONS
@@ -27,7 +27,6 @@ TOOLS = (
     *("tini", "unzip", "xz-utils"),
 )
 USES_COMPOSER = re.compile(r"^[^#\n]*\bcomposer\b.*\b(install|update|require|create-project)\b", re.MULTILINE)
-USES_RECIPE = re.compile(r"^[^#\n]*\btrivet-magento\b", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -55,7 +54,7 @@ def uses_composer(application: Application) -> bool:
 
 def uses_recipe(application: Application) -> bool:
     """Whether the build hook calls ``trivet-magento``."""
-    return USES_RECIPE.search(application.hooks.get("build", "")) is not None
+    return magento.runs(application.hooks.get("build", ""), magento.BUILD)
 
 
 def extensions_of(application: Application) -> tuple[str, ...]:
@@ -73,11 +72,11 @@ def needs_of(application: Application, settings: BuildSettings) -> Needs:
     warnings: list[str] = []
     php = ""
     release = _release_of(application, settings)
-    sources: tuple[str, ...] = ()
+    sources: tuple[PackageSource, ...] = ()
     if application.runtime == "php":
         php = application.version
         source = _source_for(application, release, settings.php_source)
-        sources = (source.line,) if source else ()
+        sources = (source,) if source else ()
         warnings += _check_extensions(application, release, from_source=source is not None)
         # The base list is installed even where it is disabled: Debian's Composer depends on some of it.
         extensions = (*table.loaded_extensions(php, ()), *extensions_of(application))
@@ -100,7 +99,9 @@ def needs_of(application: Application, settings: BuildSettings) -> Needs:
         *([f"chroot $1 update-alternatives --set php /usr/bin/php{php}"] if sources else []),
     )
     parts = ["builder", release.name, *([f"php{php}"] if php else []), *(["nodejs"] if "npm" in packages else [])]
-    image = Recipe("-".join(parts), tuple(sorted(set(packages))), commands, sources, release.name)
+    image = Recipe(
+        "-".join(parts), tuple(sorted(set(packages))), commands, release=release.name, package_sources=sources
+    )
     return Needs(image, php, tuple(warnings), archive)
 
 
@@ -151,10 +152,6 @@ def _source_for(
     in_debian = (table.availability(name, version, from_source=False) for name in extensions_of(application))
     if version == release.php and Availability.UNAVAILABLE not in in_debian:
         return None
-    if not source.key.is_file():
-        raise BuildError(
-            f"php_source: there is no key {source.key}, with which the packages of {source.address} are signed"
-        )
     return source
 
 

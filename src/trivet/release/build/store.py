@@ -132,6 +132,14 @@ class Store:
             raise self._damaged(name, f"{ARCHIVE} has the checksum {found}, but {release.sha256} was built")
         return release
 
+    def php_of(self, name: str) -> str | None:
+        """The PHP version of a release, without reading its archive. None if it has none or cannot be read."""
+        try:
+            runtime, _, version = str(self._read(name).manifest.get("runtime")).partition(":")
+        except BuildError:
+            return None
+        return version if runtime == "php" else None
+
     def keep(self, most: int, in_use: Collection[str], seconds: float = 0.0) -> tuple[str, ...]:
         """Remove the oldest releases of each application.
 

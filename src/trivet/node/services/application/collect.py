@@ -14,6 +14,7 @@ from trivet.node.health.external import Deadline, NoAnswer, run
 from trivet.node.services.application import consumers
 from trivet.node.services.application.facts import ApplicationFacts
 from trivet.node.services.application.instance import current
+from trivet.node.services.application.php import packages_in_use
 from trivet.node.services.application.releases import RECORD
 
 
@@ -26,7 +27,9 @@ def collect(config: NodeConfig, deadline: Deadline) -> ApplicationFacts:
             if unit.startswith(UNIT) and state == "active"
         )
     )
-    found = ApplicationFacts(current=current(), running=running, consumers=len(consumers.running()))
+    found = ApplicationFacts(
+        current=current(), running=running, consumers=len(consumers.running()), php_packages=packages_in_use()
+    )
     # A program of its own: a volume that hangs must not hang the collector with it.
     path = config.terms[MOUNT] / STORE / RECORD
     try:

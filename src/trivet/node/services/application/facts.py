@@ -24,6 +24,8 @@ class ApplicationFacts(ServiceFacts):
     """Instances whose PHP-FPM runs: two while one takes over from the other."""
     consumers: int = 0
     """How many of Magento's queue consumers run."""
+    php_packages: tuple[str, ...] = ()
+    """The PHP packages that the instances on this node need, such as ``php8.2-gmp``."""
 
 
 FACTS = ApplicationFacts

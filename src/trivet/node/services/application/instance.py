@@ -16,6 +16,7 @@ from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import BUILT, HOME, INSTANCES, RELEASES, UNIT
 from trivet.node.contracts.host import AGENT_PROGRAM
+from trivet.node.contracts.magento import PROGRAM as MAGENTO_PROGRAM
 from trivet.node.health import formats
 from trivet.node.services.application.schedule import Cron
 
@@ -252,7 +253,7 @@ def write(instance: Instance, group: int) -> None:
     (staged / BIN).mkdir()
     (staged / BIN).chmod(0o755)
     (staged / BIN / "php").symlink_to(instance.php_program)
-    (staged / BIN / "trivet-magento").symlink_to(AGENT_PROGRAM.default)
+    (staged / BIN / MAGENTO_PROGRAM).symlink_to(AGENT_PROGRAM.default)
     shutil.rmtree(instance.directory, ignore_errors=True)
     staged.rename(instance.directory)
     _write_drop_in(instance)

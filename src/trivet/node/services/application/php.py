@@ -6,14 +6,16 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts import php as table
+from trivet.node.contracts.application import INSTANCES
 from trivet.node.contracts.web import PHP_VERSION
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.application.instance import SCAN_FOLDERS, Instance
+from trivet.node.services.application.instance import BIN, SCAN_FOLDERS, Instance
 
 ETC = Path("/etc/php")
 INVENTORY_FILE = Path("/etc/trivet/php-fpm/inventory.json")
@@ -60,6 +62,17 @@ def extensions_of(instance: Instance, inventory: InventoryPhp) -> tuple[str, ...
 def extension_of(path: Path) -> str:
     """The extension that a file such as ``20-gmp.ini`` loads."""
     return re.sub(r"^(\d+|z+)-", "", path.stem)
+
+
+def packages_in_use() -> tuple[str, ...]:
+    """The packages that the instances on this node need. Their links are cheaper to read than their descriptions."""
+    packages: set[str] = set()
+    for folder in INSTANCES.default.glob(f"*/{SCAN_FOLDERS['cli']}"):
+        # An instance may be removed meanwhile.
+        with suppress(OSError):
+            version = (folder.parent / BIN / "php").readlink().name.removeprefix("php")
+            packages.update((f"php{version}-cli", *table.packages_of(version, map(extension_of, folder.iterdir()))))
+    return tuple(sorted(packages))
 
 
 def link_settings(instance: Instance, inventory: InventoryPhp) -> None:

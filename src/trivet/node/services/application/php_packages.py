@@ -181,11 +181,9 @@ def follow_inventory(inventory: InventoryPhp) -> bool:
         _pin_default(inventory.version)
     etc = php.ETC / inventory.version
     enabled = set(map(php.extension_of, (etc / "fpm" / "conf.d").glob("*.ini")))
-    disabled = [
-        name
-        for name in table.loaded_extensions(inventory.version, inventory.extensions)
-        if name not in enabled and (etc / "mods-available" / f"{name}.ini").is_file()
-    ]
+    base = table.loaded_extensions(inventory.version, ())
+    added = set(table.loaded_extensions(inventory.version, inventory.extensions)).difference(base)
+    disabled = [name for name in sorted(added - enabled) if (etc / "mods-available" / f"{name}.ini").is_file()]
     if disabled:
         run_command(["phpenmod", "-v", inventory.version, *disabled], QUERY_SECONDS)
     return repointed or bool(disabled)

@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Brings Debian packages into a branch's container, which may have no network: this machine downloads them."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import tarfile
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+
+from trivet.branches.containers import APPLICATION, Containers
+from trivet.containers.locks import locked
+from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_packages
+from trivet.containers.shell import attempt
+from trivet.errors import GridError
+from trivet.model.package_sources import PackageSource
+from trivet.node.contracts.debian import Release
+
+APT_ROOTS = CACHE_DIRECTORY / "branch-apt"
+"""Has apt's state for each Debian release, so that package lists are downloaded only when they change."""
+DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
+FOLDER = "/var/tmp/trivet-packages"
+"""In the container."""
+SECONDS = 900.0
+
+
+@contextmanager
+def delivered(
+    containers: Containers, packages: Sequence[str], release: Release, source: PackageSource | None
+) -> Iterator[str]:
+    """Yield a folder of the application's container with these packages and the dependencies that it lacks.
+
+    Raises:
+        GridError: They cannot be downloaded or copied.
+        InputError: The key of the source cannot be verified.
+    """
+    status = containers.ask(APPLICATION, ["cat", "/var/lib/dpkg/status"])
+    extract = ["sh", "-ec", 'rm -rf "$1"; mkdir "$1"; tar --extract --directory "$1"', "sh", FOLDER]
+    try:
+        with tempfile.TemporaryFile() as stream:
+            with _downloaded(packages, status, release, source) as files, tarfile.open(fileobj=stream, mode="w") as tar:
+                for file in files:
+                    tar.add(file, file.name)
+            stream.seek(0)
+            containers.ask(APPLICATION, extract, stdin=stream, seconds=SECONDS)
+        yield FOLDER
+    finally:
+        containers.tried(APPLICATION, ["rm", "-rf", FOLDER])
+
+
+@contextmanager
+def _downloaded(
+    packages: Sequence[str], status: str, release: Release, source: PackageSource | None
+) -> Iterator[list[Path]]:
+    """Yield the files that apt would install on a system with this dpkg status."""
+    root = APT_ROOTS / release.name
+    with locked(APT_ROOTS / f"{release.name}.lock"):
+        environment = {
+            **os.environ,
+            **proxy_of_packages(),
+            "APT_CONFIG": str(_configure(root, status, release, source)),
+        }
+        # A repository that does not respond may not be the one with these packages.
+        update = attempt(["apt-get", "--error-on=any", "update"], environment=environment, timeout=SECONDS)
+        download = ["apt-get", "--yes", "--download-only", "--no-install-recommends", "--no-remove", "install", "--"]
+        result = attempt([*download, *packages], environment=environment, timeout=SECONDS)
+        if result.returncode != 0:
+            lines = (line for line in (result.stderr + update.stderr).splitlines() if line.startswith("E: "))
+            raise GridError(
+                f"cannot download {', '.join(packages)}: {'; '.join(list(lines)[:3])}",
+                "check php_source in the inventory of the project's first environment",
+            )
+        yield sorted((root / "var/cache/apt/archives").glob("*.deb"))
+
+
+def _configure(root: Path, status: str, release: Release, source: PackageSource | None) -> Path:
+    """Write apt's configuration below a folder, and return its main file."""
+    for folder in ("etc", "var/cache"):
+        shutil.rmtree(root / folder, ignore_errors=True)
+    for folder in ("etc/apt/apt.conf.d", "var/lib/apt/lists/partial", "var/cache/apt/archives/partial"):
+        (root / folder).mkdir(parents=True, exist_ok=True)
+    mirror, security = debian_mirror()
+    suites = ((mirror, release.name), (mirror, f"{release.name}-updates"), (security, f"{release.name}-security"))
+    files = {
+        "apt.conf": (
+            f'Dir "{root}";\nDir::State::Status "{root}/status";\n'
+            'Acquire::Languages "none";\nAPT::Get::List-Cleanup "false";\n'
+        ).encode(),
+        "status": status.encode(),
+        "etc/apt/sources.list": "".join(
+            f"deb [signed-by={DEBIAN_KEYRING}] {address} {suite} main\n" for address, suite in suites
+        ).encode(),
+    }
+    for name, content in (source.apt_files() if source else {}).items():
+        # Apt does not look for a key below its Dir.
+        prefixed = content.replace(b"Signed-By: /", f"Signed-By: {root}/".encode())
+        files[name.lstrip("/")] = prefixed if name.endswith(".sources") else content
+    for name, content in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_bytes(content)
+    return root / "apt.conf"

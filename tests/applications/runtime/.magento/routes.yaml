@@ -1,0 +1,5 @@
+"http://{default}/":
+    type: upstream
+    upstream: "runtime:http"
+    cache:
+        enabled: false

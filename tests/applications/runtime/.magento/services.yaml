@@ -1,0 +1,3 @@
+mysql:
+    type: mysql:10.11
+    disk: 512

@@ -1,0 +1,4 @@
+applications:
+    runtime:
+        health_page: /health.php
+        hold: never

@@ -1,0 +1,1 @@
+../../../../../inventories/common/group_vars/all/common.yml
