@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps that ``bin/demo`` runs for the demo shop and for a user's Magento."""
+
+from __future__ import annotations
+
+import os
+import time
+from pathlib import Path
+
+from trivet.api.changes import Change, Rotations, measured
+from trivet.api.deploy import PATIENCE_SECONDS, Deploys, Source, ready
+from trivet.api.probes import ProbeReport, at_entrances
+from trivet.api.verdict import State, looking
+from trivet.cli.change import show_times, stoppable
+from trivet.cli.deploy import show_times as show_deploy_times
+from trivet.cli.output import Output
+from trivet.cli.probe import run_probe, show_figures
+from trivet.cli.status import shown
+from trivet.cli.tell import tell
+from trivet.errors import ChangeHalted
+from trivet.model import Environment
+
+HEALTHY_SECONDS = 300
+TRIALS = (1.0, 1.0, 0.5, 0.25, 0.125)
+"""Shares of the rate that is wanted."""
+TRIAL_SECONDS, TRIAL_P95_MS = 9.0, 500.0
+
+
+def resize(environment: Environment, size: str, output: Output, rate: float) -> ProbeReport:
+    """Resize the nodes under load, and return the probe's report."""
+    change = Change.resize(environment, size)
+    with stoppable(output) as stop:
+        report, rotation = measured(
+            environment,
+            rate,
+            lambda listener: Rotations(environment, listener, stop).apply(change),
+            listener=lambda event: tell(output, event),
+            partial=lambda figures: show_figures(output, figures),
+        )
+    show_times(output, rotation)
+    show_figures(output, report)
+    return report
+
+
+def deploy_shop(environment: Environment, project: Path, output: Output, rate: float) -> ProbeReport:
+    """Bring the shop live as a release, from the folder of its project, while customers go on; what they saw."""
+    with (
+        Deploys(environment) as deploys,
+        ready(environment, deploys, Source.named(str(project)), lambda line: output.event("log", text=line)) as made,
+        stoppable(output, after_step=True) as stop,
+    ):
+        report, deployed = measured(
+            environment,
+            rate,
+            lambda listener: deploys.bound(listener, stop).apply(made.plan, made.composed, made.release),
+            patience=PATIENCE_SECONDS,
+            listener=lambda event: tell(output, event),
+            partial=lambda figures: show_figures(output, figures),
+        )
+    show_deploy_times(output, deployed)
+    show_figures(output, report)
+    return report
+
+
+def bearable_rate(environment: Environment, rate: float, output: Output, p95_ms: float = TRIAL_P95_MS) -> float:
+    """The rate at which the unchanged shop answers well. A cold one gets a second trial, a busy machine half the rate.
+
+    Raises:
+        ChangeHalted: there is none.
+    """
+    for number, share in enumerate(TRIALS):
+        if share < 1:
+            busy = f"this machine is busy (load {os.getloadavg()[0]:.0f} on {os.cpu_count()} cores)"
+            output.event("waiting", text=f"{busy}: trying {rate * share:.1f} requests/s")
+        report, is_whole = run_probe(at_entrances(environment, rate * share, TRIAL_SECONDS), output)
+        if not is_whole:
+            raise KeyboardInterrupt
+        if report.ok and report.total.latency_ms.p95 <= p95_ms:
+            return rate * share
+        if number == len(TRIALS) - 1:
+            show_figures(output, report)
+    raise ChangeHalted(
+        f"the shop does not answer well even at {rate * TRIALS[-1]:.1f} requests/s; nothing was changed yet",
+        f"end what else runs on this machine, or see trivet status {environment.label}",
+    )
+
+
+def wait_healthy(environment: Environment, output: Output, *, show: bool = True) -> None:
+    """Wait until the verdict is healthy, and show it.
+
+    Raises:
+        ChangeHalted: when it is not in time.
+    """
+    deadline = time.monotonic() + HEALTHY_SECONDS
+    with looking(environment) as look:
+        while True:
+            verdict = look()
+            if verdict.state == State.HEALTHY or time.monotonic() > deadline:
+                break
+            finding = next(f for f in verdict.findings if f.state != State.HEALTHY)
+            output.event("waiting", text=f"waiting: {finding.node or 'cluster'}: {finding.service}: {finding.reason}")
+            time.sleep(3)
+    if not output.json and (show or verdict.state != State.HEALTHY):
+        output.print(shown(environment, verdict))
+    if verdict.state != State.HEALTHY:
+        raise ChangeHalted(
+            f"{environment.name} is not healthy {HEALTHY_SECONDS} s after it was converged",
+            f"trivet status {environment.label}",
+        )
