@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from trivet.node.common.errors import AgentError
-from trivet.node.magento import env_php
+from trivet.node.magento import commands, env_php
 from trivet.node.magento.inputs import Inputs
 from trivet.node.services.application import recipes
 
@@ -48,6 +48,28 @@ def test_services_come_from_the_relationships():
     assert [(item["port"], item["database"]) for item in caches] == [(2, 1), (2, 2)]
     assert (values["session"]["redis"]["port"], values["queue"]["amqp"]["port"]) == (3, 4)
     assert values["lock"] == {"provider": "file", "config": {"path": "/app/var/locks"}}
+
+
+def test_the_default_port_is_left_out():
+    assert env_php._connection(endpoint(3306)[0])["host"] == "127.0.0.1"
+
+
+@pytest.mark.parametrize(
+    ("script", "error"),
+    [
+        ("echo 'a/b 1/9 ==> 11% 1 sec Compilation from source /a.less failed'", "failed: Compilation from source /a"),
+        ("echo 'Error happened during deploy process: why'", "deploy process: why"),
+        ("echo \"Module 'Acme_A':\"; exit 3", "exit code 3 after reaching Module 'Acme_A'"),
+    ],
+)
+def test_a_failure_is_reported_whatever_the_exit_code_is(script, error):
+    with pytest.raises(AgentError, match=error):
+        commands.run("sh", "-c", script, label="static", failure=commands.STATIC_FAILURE)
+
+
+def test_progress_lines_are_left_out(capsys):
+    commands.run("printf", "[Progress: 1 / 9]\nA... 1/9 [=>--]  11%% 1 sec\nDone\n", label="x")
+    assert capsys.readouterr().out == "Running x\nDone\n"
 
 
 def test_without_a_service_the_database_takes_its_place():

@@ -4,14 +4,19 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
+from typing import Any
 
 from trivet.node.common.errors import AgentError
 
 STATIC_FOLDER = Path("pub/static")
 PREPROCESSED_FOLDER = Path("var/view_preprocessed")
+PROGRESS = re.compile(r"^\[Progress: \d+ / \d+\]$| \d+/\d+ .*\d+% ")
+STATIC_FAILURE = re.compile("Compilation from source.* failed|Error happened during deploy process")
+"""With several jobs, ``setup:static-content:deploy`` exits with 0 although a job failed."""
 MOST_JOBS = 4
 """Processes that generate static content. Each needs some 300 MiB."""
 
@@ -21,24 +26,39 @@ def log(message: str) -> None:
     print(message, flush=True)
 
 
-def run(*argv: str, label: str = "", folder: Path = Path()) -> None:
-    """Run a program and pass its output through.
+def run(*argv: str, label: str = "", folder: Path = Path(), failure: re.Pattern[str] | None = None) -> None:
+    """Run a program and pass its output through, without the thousands of progress lines that Magento prints.
 
     Args:
         label: Names it in the log and in errors, where ``argv`` has a secret.
+        failure: Matches a line of output that means failure, whatever the exit code is.
 
     Raises:
         AgentError: It failed.
     """
     label = label or " ".join(argv)
     log(f"Running {label}")
-    if code := subprocess.run(argv, cwd=folder, stdin=subprocess.DEVNULL, check=False).returncode:
-        raise AgentError(f"{label} failed with exit code {code}")
+    last_module = reported = ""
+    streams: dict[str, Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    with subprocess.Popen(argv, cwd=folder, encoding="utf-8", errors="replace", **streams) as process:
+        for line in map(str.strip, process.stdout or ()):
+            if failure is not None and (match := failure.search(line)):
+                reported = reported or line[match.start() :]
+            if line.startswith("Module '"):
+                last_module = line.partition(":")[0]
+            elif line and not PROGRESS.search(line):
+                log(line)
+    if reported:
+        raise AgentError(f"{label} failed: {reported}")
+    if process.returncode != 0:
+        module = f" after reaching {last_module}" if last_module else ""
+        raise AgentError(f"{label} failed with exit code {process.returncode}{module}")
 
 
-def magento(command: str, *options: str) -> None:
+def magento(command: str, *options: str, failure: re.Pattern[str] | None = None) -> None:
     """Run a command of ``bin/magento``."""
-    run("php", "bin/magento", command, "--no-ansi", "--no-interaction", *options, label=f"bin/magento {command}")
+    argv = ("php", "bin/magento", command, "--no-ansi", "--no-interaction", *options)
+    run(*argv, label=f"bin/magento {command}", failure=failure)
 
 
 def generate_static_content(*options: str) -> None:
@@ -46,7 +66,8 @@ def generate_static_content(*options: str) -> None:
     clear(STATIC_FOLDER)
     clear(PREPROCESSED_FOLDER)
     jobs = min(len(os.sched_getaffinity(0)), MOST_JOBS)
-    magento("setup:static-content:deploy", "--force", "--no-html-minify", f"--jobs={jobs}", *options)
+    options = ("--force", "--no-html-minify", f"--jobs={jobs}", *options)
+    magento("setup:static-content:deploy", *options, failure=STATIC_FAILURE)
 
 
 def clear(folder: Path) -> None:
