@@ -141,6 +141,13 @@ def test_files_that_git_ignores_do_not_count(tmp_path):
     assert project.requirements["magento"].credentials == ("repo.magento.com",)
 
 
+def test_a_shop_in_an_ignored_folder_is_read_whole(tmp_path):
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    write(tmp_path, {".gitignore": "/downloads\n"})
+    project = check(shop(tmp_path / "downloads" / "shop"))
+    assert (project.errors, project.warnings) == ((), ())
+
+
 @pytest.mark.parametrize(
     ("files", "nodejs"),
     [

@@ -14,21 +14,19 @@ from trivet.node.contracts.contract import Port, Terms
 from trivet.node.contracts.registry import BACKENDS
 from trivet.release.project.application import Application, Relationship
 from trivet.release.project.check import Project
-from trivet.release.project.services import Service
+from trivet.release.project.services import DATABASES, DEFAULT_SCHEMA, Service
 from trivet.release.project.solr import core_of
 
 HOST = "127.0.0.1"
 REPLICA_SUFFIXES = ("-slave", "-replica")
 """What ends the name of a relationship, or of an endpoint, that only reads."""
-DEFAULT_SCHEMA = "main"
 LONGEST_NAME = 64
-_DATABASES = ("mysql", "mariadb")
 _REDIS = ("redis", "redis-persistent", "valkey", "valkey-persistent")
 _CACHES = ("redis", "valkey")
 """Names of a relationship to the cache that ece-tools looks for."""
 _SEARCH = ("opensearch", "elasticsearch")
 SCHEMES = {
-    **dict.fromkeys(_DATABASES, "mysql"),
+    **dict.fromkeys(DATABASES, "mysql"),
     **dict.fromkeys(_REDIS, "redis"),
     **dict.fromkeys(_SEARCH, "http"),
     "rabbitmq": "amqp",
@@ -140,7 +138,7 @@ def accesses(
         service = _service(project, item)
         if service is None or _reads(item) or twin in found:
             continue
-        if service.type in _DATABASES or (service.type in _REDIS and not _keeps_sessions(item, service)):
+        if service.type in DATABASES or (service.type in _REDIS and not _keeps_sessions(item, service)):
             twice = replace(item, name=twin)
             found[twin] = _access(project, application, twice, terms, logins, reach or on_node(terms), at)
     return found
@@ -154,7 +152,7 @@ def database_name(application: str, service: str, schema: str) -> str:
     Raises:
         InputError: it would be too long.
     """
-    words = [application, *([service] if service not in (*_DATABASES, "database") else [])]
+    words = [application, *([service] if service not in (*DATABASES, "database") else [])]
     name = re.sub(r"[^a-z0-9_]", "_", "_".join([*words, *([schema] if schema != DEFAULT_SCHEMA else [])]).lower())
     if len(name) > LONGEST_NAME:
         raise InputError(f"the database of schema {schema} of {application} would be called {name}, which is too long")
@@ -203,7 +201,7 @@ def _access(
         path=_path(application, item, service, terms),
         username=login.username,
         password=login.password,
-        query={"is_master": not _reads(item)} if service.type in _DATABASES else {},
+        query={"is_master": not _reads(item)} if service.type in DATABASES else {},
     )
 
 
@@ -220,7 +218,7 @@ def _keeps_sessions(item: Relationship, service: Service) -> bool:
 
 
 def _port(item: Relationship, service: Service) -> Port:
-    if service.type in _DATABASES:
+    if service.type in DATABASES:
         backend = "db_reader" if _reads(item) else "db_writer"
     elif service.type in _REDIS:
         instance = "session" if _keeps_sessions(item, service) else "cache"
@@ -237,7 +235,7 @@ def _path(application: Application, item: Relationship, service: Service, terms:
         return f"solr/{core_of(service.configuration, item.endpoint)}"
     if service.type == "rabbitmq":
         return terms[rabbitmq.VIRTUAL_HOST]
-    if service.type not in _DATABASES:
+    if service.type not in DATABASES:
         return None
     endpoint = (service.configuration.get("endpoints") or {}).get(item.endpoint) or {}
     schema = endpoint.get("default_schema") or next(iter(rights_of(service, item.endpoint)), DEFAULT_SCHEMA)

@@ -15,7 +15,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.release.project.application import Application
+from trivet.release.project.application import LARGEST_VARIABLE_BYTES, Application
 from trivet.release.project.check import Project
 from trivet.release.project.routes import Route
 from trivet.release.project.variables import for_code, for_processes
@@ -24,8 +24,6 @@ from trivet.release.runtime.places import HOME, mount_of
 from trivet.release.runtime.routes import concrete
 
 PREFIXES = ("MAGENTO_CLOUD_", "PLATFORM_")
-LARGEST_BYTES = 128 * 1024
-"""Of one variable with its name: what the kernel takes (``MAX_ARG_STRLEN``)."""
 
 
 def variables(
@@ -107,8 +105,8 @@ def _check(name: str, value: str) -> None:
     if "\0" in value:
         raise InputError(f"variable {name} has a byte of zero, which no variable can hold")
     size = len(name.encode()) + len(value.encode()) + 2
-    if size > LARGEST_BYTES:
-        raise InputError(f"variable {name} has {size} bytes; the kernel takes {LARGEST_BYTES}")
+    if size > LARGEST_VARIABLE_BYTES:
+        raise InputError(f"variable {name} has {size} bytes; the kernel takes {LARGEST_VARIABLE_BYTES}")
 
 
 def _encoded(data: Any) -> str:

@@ -14,9 +14,8 @@ from trivet.node.contracts import database, redis, search, solr
 from trivet.node.contracts.contract import Terms
 from trivet.node.contracts.debian import RELEASES, Release, release_where
 from trivet.node.contracts.host import DEBIAN_RELEASE
-from trivet.release.project.services import Service
+from trivet.release.project.services import DATABASES, Service
 
-DATABASES = ("mysql", "mariadb")
 SUFFIX = "-persistent"
 """Of the types of Redis and Valkey that keep their data."""
 

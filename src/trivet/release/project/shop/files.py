@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import posixpath
 import subprocess
 from pathlib import Path
@@ -25,6 +26,7 @@ class Files:
     """
 
     def __init__(self, directory: Path, root: str, report: Report) -> None:
+        self._directory = directory
         self._root = root.strip("/")
         self._report = report
         self._documents: dict[str, dict[str, Any]] = {}
@@ -73,9 +75,17 @@ class Files:
         return content
 
     def _is_ignored(self, path: str) -> bool:
+        # A repository that lies in an ignored folder of another one is built whole.
+        return self._git_ignores(path) and not self._git_ignores(str(self._directory.resolve()))
+
+    def _git_ignores(self, path: str) -> bool:
         # Exit code 1 means "not ignored", 128 "not a work tree". A tracked file is never reported.
-        command = ["git", "-c", "core.fsmonitor=false", "check-ignore", "--quiet", "--", path]
-        result = subprocess.run(command, cwd=self.folder, capture_output=True, check=False, timeout=GIT_SECONDS)
+        argv = ["git", "-c", "core.fsmonitor=false", "check-ignore", "--quiet", "--", path]
+        # In the hook of a push, these would name the bare repository.
+        environ = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
+        result = subprocess.run(
+            argv, cwd=self.folder, env=environ, capture_output=True, check=False, timeout=GIT_SECONDS
+        )
         return result.returncode == 0
 
 
