@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import html
 import json
 import os
 import re
@@ -30,6 +31,7 @@ from trivet.release.project.nodejs import uses_nodejs
 HERE = Path(__file__).parent
 MODULE, TABLE = "app/code/Trivet/Acceptance", "trivet_acceptance"
 GATEWAYS = range(Kind.PRODUCTION.node_count)
+ADMIN_PAGE = f"/{ADMINISTRATOR['ADMIN_URL']}/"
 OPERATION_COMPLETE, OPERATION_OPEN = 1, 4
 ADMIN_TOKEN = r"""
 require 'app/bootstrap.php';
@@ -128,7 +130,7 @@ def markers(lab: ShopLab) -> set[str]:
 
 
 def search(lab: ShopLab, text: str) -> str:
-    return lab.request(f"/catalogsearch/result/?{urlencode({'q': text})}").text
+    return html.unescape(lab.request(f"/catalogsearch/result/?{urlencode({'q': text})}").text)
 
 
 def place_order(lab: ShopLab, sku: str) -> int:
@@ -156,7 +158,7 @@ def place_order(lab: ShopLab, sku: str) -> int:
 
 def test_the_shop_is_installed(lab: ShopLab) -> None:
     assert len(markers(lab)) == 1
-    assert "login[username]" in lab.request(f"/{ADMINISTRATOR['ADMIN_URL']}/admin/auth/login/").text
+    assert "login[username]" in lab.request(ADMIN_PAGE).text
 
 
 def test_products_have_pages_and_the_search_finds_them(lab: ShopLab, products: list[SampleProduct]) -> None:
@@ -187,7 +189,7 @@ def test_a_consumer_that_the_cron_starts_processes_a_message(lab: ShopLab, admin
 
 
 def assert_static_files_are_served(lab: ShopLab) -> None:
-    for target in ("/", f"/{ADMINISTRATOR['ADMIN_URL']}/admin/auth/login/"):
+    for target in ("/", ADMIN_PAGE):
         pattern = rf'(?:href|src)="https://{re.escape(DOMAIN)}(/static/[^"]+\.(?:css|js))"'
         paths = re.findall(pattern, lab.request(target).text)
         assert paths, f"{target} links no static file"

@@ -111,7 +111,8 @@ def test_the_installed_shop_has_its_services_and_settings(lab: ShopLab) -> None:
     env = shop["env"]
     assert (env["MAGE_MODE"], env["backend"]["frontName"]) == ("production", ADMINISTRATOR["ADMIN_URL"])
     assert env["install"]["date"] and env["queue"]["amqp"]["password"] and env["cron_consumers_runner"]["cron_run"]
-    lab.run("touch", f"{env['lock']['config']['path']}/test")
+    # Magento creates this folder itself, so it must be in a writable mount.
+    lab.run("mkdir", "--parents", env["lock"]["config"]["path"])
     assert styles(lab).startswith("/* deploy */")
 
 

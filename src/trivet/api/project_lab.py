@@ -65,9 +65,9 @@ def require_deployable(project: Project, directory: Path) -> None:
         InputError: With every error.
     """
     if not project.ok:
-        problems = "\n".join(finding.text for finding in project.errors)
-        if AUTH_VARIABLE in problems:
-            # The check advises a command for an environment that does not exist yet.
+        # The check advises that command for an environment that does not exist yet.
+        problems = "\n".join(finding.text.partition("; run trivet variable set")[0] for finding in project.errors)
+        if any(BUILD_AUTH in finding.text for finding in project.errors):
             raise InputError(problems, f'export {AUTH_VARIABLE}="$(cat auth.json)", and run this command again')
         raise InputError(problems, f"trivet project check {directory}")
     if not any(packages.product for packages in project.packages.values()):

@@ -32,7 +32,7 @@ final class Shop
     public function query(string $statement, string ...$values): array
     {
         $access = $this->env['db']['connection']['default'];
-        [$host, $port] = explode(':', $access['host']);
+        [$host, $port] = explode(':', $access['host']) + [1 => 3306];
         $source = "mysql:host=$host;port=$port;dbname={$access['dbname']}";
         $this->database ??= new PDO($source, $access['username'], $access['password']);
         $prefix = $this->env['db']['table_prefix'];
