@@ -25,6 +25,7 @@ from tests.deploying import deploy, edit
 from tests.failures.commands import on, trivet
 from tests.package_repository import serve
 from trivet.api import Environment, measured
+from trivet.api.build_settings import build_settings
 from trivet.api.deploy import PATIENCE_SECONDS, DeployReport, Deploys, Source
 from trivet.branches.containers import Containers
 from trivet.branches.life import Integration
@@ -36,6 +37,8 @@ from trivet.machines.lab import LabState
 from trivet.machines.remote import Nodes
 from trivet.node.services.application.instance import Instance
 from trivet.paths import collection_root
+
+pytestmark = pytest.mark.piece(number=2)
 
 RATE = 10.0
 CRON_SECONDS = 150.0
@@ -136,7 +139,11 @@ def test_a_release_runs_on_a_php_that_debian_lacks(lab: LabState, tmp_path: Path
 
 def test_a_deploy_changes_php_under_load(lab: LabState, tmp_path: Path) -> None:
     description = Environment.load(lab.name).description
-    under_probe(lab, partial(deploy, description, project(tmp_path, "8.4", "bz2")))
+    source = project(tmp_path, "8.4", "bz2")
+    # Build first: the probe would only slow the build down.
+    with Source(source).opened(description, print) as opened:
+        opened.release(description, build_settings(description), print)
+    under_probe(lab, partial(deploy, description, source))
     assert_runs(lab, "8.4", {"bz2"}, {"gmp"})
     assert "bz2" not in on(lab.nodes[0].name, "php -m").split()
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import fcntl
 import re
+import subprocess
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -21,6 +22,7 @@ INTERFACES = ("cli", "fpm")
 ALTERNATIVES = ("php", "phar", "phar.phar")
 QUERY_SECONDS = 60.0
 INSTALL_SECONDS = 600.0
+"""For every call of apt: on a busy node, even a simulation can take minutes."""
 UNATTENDED = ("env", "DEBIAN_FRONTEND=noninteractive", "NEEDRESTART_SUSPEND=1")
 APT = (
     *(*UNATTENDED, "apt-get", "--yes", "--no-install-recommends", "--no-remove"),
@@ -105,7 +107,7 @@ def _install_from_repositories(packages: Sequence[str], present: dict[str, str])
         unreachable = f"; apt-get update failed too: {_reason(error)}"
     try:
         selection = [_matching_installed(package, present) for package in packages]
-        simulation = run_command([*APT, "--simulate", "install", "--", *selection], QUERY_SECONDS).stdout
+        simulation = run_command([*APT, "--simulate", "install", "--", *selection], INSTALL_SECONDS).stdout
         upgraded = UPGRADED_PHP.findall(simulation)
         if not upgraded:
             run_command([*APT, "install", "--", *selection], INSTALL_SECONDS)
@@ -123,6 +125,8 @@ def _install_from_repositories(packages: Sequence[str], present: dict[str, str])
 
 def _reason(error: AgentError) -> str:
     """Apt's own message, without the command line before it."""
+    if isinstance(error.__cause__, subprocess.TimeoutExpired):
+        return f"apt did not finish within {error.__cause__.timeout:.0f} s"
     return str(error).partition(": ")[2] or str(error)
 
 
@@ -134,7 +138,7 @@ def _matching_installed(package: str, present: dict[str, str]) -> str:
 
 def _offered(package: str) -> list[str]:
     """The versions of a package in apt's current lists."""
-    lines = run_command(["apt-cache", "madison", package], QUERY_SECONDS).stdout.splitlines()
+    lines = run_command(["apt-cache", "madison", package], INSTALL_SECONDS).stdout.splitlines()
     return [line.split("|")[1].strip() for line in lines if "|" in line]
 
 
