@@ -133,7 +133,8 @@ def create_key(home: Path, expires: str = "never") -> str:
     gpg = ("gpg", "--quiet", "--batch", "--homedir", home)
     _run(*gpg, "--passphrase", "", "--quick-generate-key", "Trivet test repository", "ed25519", "sign", expires)
     (home.parent / "key.asc").write_text(_run(*gpg, "--armor", "--export"))
-    fingerprint = re.findall(r"^fpr:+(\w+):", _run(*gpg, "--with-colons", "--list-keys"), re.MULTILINE)[0]
+    keys = _run(*gpg, "--with-colons", "--list-keys")
+    fingerprint = re.findall(r"^fpr:+(\w+):", keys, re.MULTILINE)[0]  # codespell:ignore fpr
     _run("gpgconf", "--homedir", home, "--kill", "gpg-agent")
     return fingerprint
 

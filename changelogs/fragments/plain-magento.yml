@@ -9,6 +9,7 @@ minor_changes:
   - "``magento_allow_unlisted_database: true`` adds the environment's MariaDB to Magento's list of databases."
   - "``stores`` in ``.trivet.yaml`` selects a store by host name."
   - Extensions that ``composer.lock`` requires are installed without being listed.
+  - "``bin/demo --project DIR`` and ``TRIVET_MAGENTO=DIR bin/test magento`` run your own Magento on a lab."
 bugfixes:
   - A MariaDB that Magento would refuse, and missing Composer credentials, are reported before the build.
   - A build needs no Composer credentials when ``vendor/`` is committed.

@@ -18,5 +18,5 @@ boxes:
   - {id: containers, at: [24, 494], size: [732, 42], text: ["containers", "Incus on this machine"]}
   - {id: model, at: [24, 544], size: [732, 42], text: ["model", "environments, nodes, sizes"]}
   - {id: shipped, at: [12, 616], size: [756, 88], look: frame, text: ["On every node, too"]}
-  - {id: node, at: [24, 648], size: [732, 42], look: accent, text: ["node", "agent, verdict, services, common, health, contracts"]}
+  - {id: node, at: [24, 648], size: [732, 42], look: accent, text: ["node", "agent, verdict, magento, services, common, health, contracts"]}
 arrows: []

@@ -26,6 +26,8 @@ VERSIONS = [name for contract in CONTRACTS for name in contract.names if re.full
 SEARCHED = ("roles", "playbooks", "plugins", "src/trivet")
 # Prose: documented defaults and pages.
 NOT_SEARCHED = ("argument_specs.yml", "README.md")
+VERSION_TABLES = ("src/trivet/release/project/shop/versions.py: ", "src/trivet/model/package_sources.py: PHP_VERSIONS")
+"""What Magento supports and what Trivet can run. These lists do not change with a contract's default."""
 COMMON_BELOW = 1024
 """Numbers below this, and round ones, mean other things as well: they count only where they stand as a port."""
 ROUND = 10000
@@ -98,7 +100,8 @@ def test_a_path_is_nowhere_else(place: Place) -> None:
 
 @pytest.mark.parametrize("name", VERSIONS, ids=lambda name: name.name)
 def test_a_version_is_nowhere_else(name: Name) -> None:
-    assert found(re.compile(rf"(?<![\w.:]){re.escape(name.default)}(?![\w.])"), SEARCHED) == []
+    lines = found(re.compile(rf"(?<![\w.:]){re.escape(name.default)}(?![\w.])"), SEARCHED)
+    assert [line for line in lines if not line.startswith(VERSION_TABLES)] == []
 
 
 def test_a_second_literal_would_be_found() -> None:

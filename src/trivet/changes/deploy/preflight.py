@@ -137,8 +137,8 @@ class _Comparison:
         report = Report()
         try:
             main = main_application(self.environment, self.project, only)
-        except InputError as error:
-            self._add_error(report, error)
+        except InputError as problem:
+            self._add_error(report, problem)
             return report
         others = [item for item in self.project.applications if item is not main and item.runtime == SERVED]
         others = [item for item in others if not only or item.name in built]

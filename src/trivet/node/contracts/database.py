@@ -72,6 +72,8 @@ OTHER_NEW_CLUSTER_FILE = Place(
     what="the same, in some versions of MariaDB 10.11",
 )
 
+CLIENT_DEFAULT_PORT = 3306
+"""The port that a client uses when it is given none."""
 WRITER = Backend(
     name="db_writer",
     servers=PORT,

@@ -12,6 +12,7 @@ from typing import Any
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
+from trivet.node.contracts.database import CLIENT_DEFAULT_PORT
 from trivet.node.contracts.magento import ENV_FILE
 from trivet.node.magento.inputs import Endpoint, Inputs
 
@@ -20,8 +21,6 @@ Values = dict[str, Any]
 KEPT = ("install", "cache_types", "downloadable_domains", "cron", "trivet")
 """Keys that Magento, an operator or an earlier deploy has set. All others are computed at every deploy."""
 SESSION_DATABASE, CACHE_DATABASE, PAGE_CACHE_DATABASE = 0, 1, 2
-MYSQL_PORT = 3306
-"""PHP's default."""
 MAX_MESSAGES = 1000
 FRONT_NAME = re.compile(r"[A-Za-z0-9_-]+")
 FILE_MODE = 0o640
@@ -145,7 +144,7 @@ def _front_name(inputs: Inputs, previous: Values) -> str:
 
 def _connection(database: Endpoint) -> Values:
     # With a port in the host, Magento cannot connect a second time: not after a fork, and not after a failover.
-    port = "" if database["port"] == MYSQL_PORT else f":{database['port']}"
+    port = "" if database["port"] == CLIENT_DEFAULT_PORT else f":{database['port']}"
     return {
         "host": f"{database['host']}{port}",
         "dbname": database["path"],

@@ -34,7 +34,7 @@ def platform_settings(project: Project, release_name: str | None) -> dict[str, A
                 f"{application.name} needs PHP {application.version}",
                 f"upgrade Magento: Trivet runs PHP {PHP_VERSIONS[0]} to {PHP_VERSIONS[-1]}",
             )
-    releases = [debian.RELEASES[release_name]] if release_name else list(reversed(debian.RELEASES.values()))
+    releases = [debian.RELEASES[release_name]] if release_name else list(debian.RELEASES.values())[::-1]
     supported = next((shop.supported for shop in project.packages.values() if shop.product), Supported())
     choices = [(release, _settings_on(release, project, applications, supported)) for release in releases]
 
