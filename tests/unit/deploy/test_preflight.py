@@ -51,7 +51,7 @@ def test_every_problem_is_reported_at_once_with_its_remedy(tmp_path):
     errors = messages(project.errors)
     assert len(project.errors) == 3
     assert "Magento 2.4.7-p7 needs php:8.3" in errors and "add `php_source: sury` to the inventory" in errors
-    assert 'database_series: "10.11"' in errors and "magento_allow_unlisted_database: true" in errors
+    assert 'Debian 12 with `database_series: "10.11"`' in errors and "magento_allow_unlisted_database: true" in errors
     assert "no credentials for repo.magento.com" in errors and "build:COMPOSER_AUTH" in errors
     assert "supports OpenSearch 2, and test has 3" in messages(project.warnings)
 

@@ -15,9 +15,11 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from trivet.errors import InputError
+from trivet.model.package_sources import DATABASE_SOURCE, preset_has_series
 from trivet.node.contracts.application import BUILT
 from trivet.node.contracts.contract import Switch, Terms
 from trivet.node.contracts.database import SERIES
+from trivet.node.contracts.debian import RELEASES
 from trivet.release.project.shop.versions import ALLOW_UNLISTED
 
 PROVIDER = r"Magento\Framework\DB\Adapter\SqlVersionProvider"
@@ -76,11 +78,14 @@ def refusal(taken: Taken | None, series: str, where: str, supported: Sequence[st
     """
     if taken is None or taken.replaced or any(_fits(pattern, series) for pattern in taken.patterns.values()):
         return None
-    example = f'{SERIES.name}: "{supported[-1]}"' if supported else SERIES.name
+    other_series = f"set `{SERIES.name}` and `{DATABASE_SOURCE}`"
+    if hosts := [item.version for item in RELEASES.values() if supported and preset_has_series(supported[-1], item)]:
+        settings = f'`{SERIES.name}: "{supported[-1]}"` and `{DATABASE_SOURCE}: mariadb`'
+        other_series = f"take Debian {' or '.join(hosts)} with {settings}"
     return InputError(
         f"this Magento accepts only {', '.join(taken.patterns)}, and {where} has MariaDB {series}",
-        f"set `{example}` in the inventory before the first converge, or set `{ALLOW_UNLISTED}: true` to run on"
-        f" {series} without the vendor's support (docs/how-to/magento.md#mariadb)",
+        f"set `{ALLOW_UNLISTED}: true` in the inventory to run on {series} without the vendor's support; or, before"
+        f" the first converge, {other_series} (docs/how-to/magento.md#mariadb)",
     )
 
 
