@@ -126,7 +126,7 @@ def _install(inputs: Inputs, database: ShopDatabase, values: Values) -> None:
     try:
         magento(
             "setup:install",
-            f"--base-url=http://{host}/",
+            f"--base-url=https://{host}/",
             f"--base-url-secure=https://{host}/",
             "--use-rewrites=1",
             "--use-secure=1",
