@@ -145,7 +145,7 @@ def world(server: ScratchDatabase, tmp_path: Path, monkeypatch: pytest.MonkeyPat
         server.sql(f"DROP DATABASE IF EXISTS {name}; CREATE DATABASE {name} CHARACTER SET utf8mb4")
         server.sql(SHOP + rows, name)
     production, staging = (
-        Here(server, name, SimpleNamespace(name=name, domain=f"{name}.de", terms=terms_of({})))
+        Here(server, name, SimpleNamespace(name=name, domain=f"{name}.de", terms=terms_of({}), database_source=None))
         for name in ("production", "staging")
     )
     return World(production, staging, tmp_path)

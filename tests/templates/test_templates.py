@@ -906,6 +906,7 @@ MOVED: dict[str, Any] = {
     "haproxy_certificate_renewal_days": 45,
     "nginx_port": 8181,
     "database_port": 3407,
+    "database_series": "11.8",
     "redis_cache_port": 7380,
     "redis_session_port": 7390,
     "redis_sentinel_port": 27379,

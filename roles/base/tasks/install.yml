@@ -32,7 +32,7 @@
         absent: "{{ __base_sources.absent }}"
       register: __base_sources_written
 
-    - name: Fetch the package lists of the changed sources
+    - name: Fetch the package lists of the changed sources # noqa: no-handler
       ansible.builtin.include_tasks: update_lists.yml
       when: __base_sources_written is changed
 

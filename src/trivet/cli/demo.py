@@ -33,14 +33,14 @@ app = typer.Typer(pretty_exceptions_enable=False, add_completion=False)
 
 @app.command()
 def demo(
+    context: typer.Context,
     down: Annotated[bool, typer.Option("--down", help="Remove the demo's lab and nothing else.")] = False,
     name: Annotated[str, typer.Option(help="Name of the lab.")] = "demo",
     release: Annotated[str | None, typer.Option(help="Debian of the nodes: trixie, the default, or bookworm.")] = None,
     size: Annotated[str, typer.Option(help="Size to go to from 6.")] = "12",
     rate: Annotated[
-        float | None,
-        typer.Option(help=f"Requests per second of the probe: {RATE:g}, or {demo_project.RATE:g} with --project."),
-    ] = None,
+        float, typer.Option(help=f"Requests per second of the probe; with --project, {demo_project.RATE:g} by default.")
+    ] = RATE,
     integration: Annotated[
         bool, typer.Option("--integration", help="Show how a change goes from a branch to production instead.")
     ] = False,
@@ -59,15 +59,15 @@ def demo(
         raise InputError("--release is for the demo of a production cluster, without --integration")
     if integration and project:
         raise InputError("--project is for the demo of a production cluster, without --integration")
-    if rate is not None and not rate > 0:
+    if not rate > 0:
         raise InputError(f"--rate must be above 0, not {rate:g}")
     output = output_for(json)
     if project and not down:
-        rate = demo_project.RATE if rate is None else rate
+        source = context.get_parameter_source("rate")
+        rate = demo_project.RATE if source is None or source.name == "DEFAULT" else rate
         raise typer.Exit(
             0 if demo_project.run(name, project, output, release=release, size=size, rate=rate) else FAILED
         )
-    rate = RATE if rate is None else rate
     warm = CACHE_DIRECTORY.exists()
     began = float(os.environ.get(BEGAN_VARIABLE) or time.time())
     with output.task("lab") as progress:

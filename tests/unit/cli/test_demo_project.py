@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import shutil
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -47,7 +48,7 @@ def repository(folder: Path, version: str = "2.4.8-p5", php: str = "~8.3.0||~8.4
 
 def requested_lab(project: Path) -> Environment:
     with pytest.raises(LabRequestedError) as raised:
-        demo.demo(project=project)
+        demo.demo(Mock(), project=project)
     return raised.value.args[0]
 
 
@@ -65,7 +66,7 @@ def test_credentials_come_from_the_environment(
 ) -> None:
     project = repository(tmp_path, dist={"url": "https://repo.magento.com/archives/base.zip"})
     with pytest.raises(InputError, match=r"no credentials for repo\.magento\.com") as raised:
-        demo.demo(project=project)
+        demo.demo(Mock(), project=project)
     assert "export COMPOSER_AUTH" in raised.value.next_command and not removed
     monkeypatch.setenv("COMPOSER_AUTH", AUTH)
     requested_lab(project)
@@ -84,7 +85,7 @@ def test_bad_input_removes_no_lab(removed: list[str], tmp_path: Path) -> None:
         ({"project": project, "integration": True}, "--integration"),
     ):
         with pytest.raises(InputError, match=message):
-            demo.demo(**options)
+            demo.demo(Mock(), **options)
     assert not removed
 
 

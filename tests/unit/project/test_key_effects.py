@@ -266,6 +266,7 @@ CASES: dict[str, dict[str, Case]] = {
         ),
         "*.configuration.properties": warns({"wait_timeout": 9}),
         "*.configuration.properties.max_allowed_packet": warns(16),
+        "*.configuration.properties.*": warns(9, "mysql", "wait_timeout"),
         "*.configuration.plugins": warns(["analysis-icu"]),
         "*.configuration.maxmemory_policy": warns("noeviction", "redis"),
         "*.configuration.vhosts": warns(["other"]),
@@ -361,7 +362,7 @@ def test_a_key_takes_effect_or_produces_a_warning(tmp_path: Path, file: str, pat
     changed = project_of(tmp_path / "with", case.before, edits_of(file, path, case.value, case.names), case.also)
     assert (without.errors, without.warnings, changed.errors) == ((), (), ())
     if case.effect is None:
-        named = path.removesuffix(".max_allowed_packet").rpartition(".")[2]
+        named = path.removesuffix(".max_allowed_packet").removesuffix(".*").rpartition(".")[2]
         assert [item.key.rpartition(".")[2] for item in changed.warnings] == [named]
         assert "nobody reads" not in changed.warnings[0].message
     else:

@@ -134,7 +134,7 @@ class Source:
                 for finding in project.errors:
                     say(f"   - {finding.text}")
                 command = f"trivet project check {self.directory} --environment {environment.label}"
-                raise InputError("Invalid configuration files, aborting build", command)
+                raise InputError(f"Invalid configuration files, aborting build: {project.errors[0].text}", command)
             chosen = main_application(environment, project, self.application)
             yield Opened(tree, project, chosen, self.releases, self._beside(project, chosen, say))
 

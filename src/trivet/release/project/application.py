@@ -359,6 +359,8 @@ def _mount(section: Section, key: str) -> Mount | None:
         return None
     if source == "service" and not mount.has("service"):
         mount.error("source", "`source: service` needs the key `service` with the id of a service")
+    if mount.has("service"):
+        mount.warning("service", "has no effect: `source: service` uses the shared volume")
     source_path = inside(mount.text("source_path", path))
     if source_path is None:
         mount.error("source_path", "the path leads out of the source")

@@ -104,7 +104,7 @@ RELATIONSHIP = (
 MOUNT = (
     Key("source", "`shared` for all nodes; `local`, `instance`, `storage`, `tmp`, `service`", refused="another"),
     Key("source_path", "folder within the source", refused="one that leads out"),
-    _ignored("service", "id of a network storage", "`source: service` uses the shared volume"),
+    Key("service", "id of a network storage; the shared volume takes its place, with a warning"),
 )
 HOOKS = (
     Key("build", "after the dependencies, without services; the code is writable"),
@@ -189,11 +189,7 @@ SERVICE = (
 CONFIGURATION = (
     Key("schemas", "databases of a MySQL; `main` without it"),
     Key("endpoints", "ways into it, by name"),
-    _ignored(
-        "properties",
-        "settings of a MySQL",
-        "set `database_max_allowed_packet_mib` or `database_extra_settings` in the inventory",
-    ),
+    Key("properties", "settings of a MySQL; the inventory decides them, so each is ignored with a warning"),
     _ignored("plugins", "of a search engine", "it has only the modules of its package"),
     _ignored("maxmemory_policy", "of a Redis", "set `redis_cache_policy` in the inventory"),
     _ignored("vcl", "of a Varnish", "the page cache has its own VCL"),
@@ -207,7 +203,7 @@ SOLR_CORE = (
     Key("core_properties", "lines of `core.properties`", refused="`name`, `dataDir` and the like; a missing configset"),
 )
 SOLR_ENDPOINT = (Key("core", "of a Solr: the core of its relationship", refused="one that is not there"),)
-PROPERTIES = (_ignored("max_allowed_packet", "megabytes", refused="not 1 to 100"),)
+PROPERTIES = (_ignored("max_allowed_packet", "megabytes", refused="not 1 to 100"), _ignored("*", "other settings"))
 ENDPOINT = (
     Key("default_schema", "the database of its relationship", refused="one that is not there"),
     Key("privileges", "`admin`, `rw` or `ro` by schema", refused="a schema or a right that is not there"),

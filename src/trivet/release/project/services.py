@@ -147,6 +147,9 @@ def _service(top: Section, name: str) -> Service | None:
     _check_version(section, kind, version, family)
     configuration = section.section("configuration")
     configuration.only(keys.CONFIGURATION)
+    if configuration.has("properties"):
+        advice = "set `database_max_allowed_packet_mib` or `database_extra_settings` in the inventory"
+        configuration.warning("properties", f"is ignored: {advice}")
     _check_family(section, configuration, kind)
     settings = plain(configuration.table)
     if kind in DATABASES:
