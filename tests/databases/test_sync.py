@@ -40,7 +40,7 @@ def test_everything_gets_there_and_nobodys_address(
     server.sql("CREATE DATABASE production; CREATE DATABASE staging")
     server.sql(SHOP, "production")
     production, staging = (
-        Here(server, name, SimpleNamespace(name=name, domain=f"{name}.de", terms=terms_of({})))
+        Here(server, name, SimpleNamespace(name=name, domain=f"{name}.de", terms=terms_of({}), database_source=None))
         for name in ("production", "staging")
     )
     world = World(production, staging, tmp_path)
