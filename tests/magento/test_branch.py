@@ -16,8 +16,10 @@ from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.changes.deploy.source import Source
 from trivet.containers.machine import prepare
+from trivet.errors import ChangeHalted
 
 PROJECT = "plain"
+STYLES = "/static/version1/frontend/shop.css"
 
 pytestmark = pytest.mark.piece(number=2)
 
@@ -56,4 +58,10 @@ def test_a_branch_has_the_data_and_key_of_its_parent_and_its_own_base_url(
     (stand_in / "app/code/Acme/Shop/view/frontend/templates/page.phtml").write_text("second\n")
     child = page(integration.push(PROJECT, "feature", Source(stand_in), print))
     assert (child["template"], child["base_url"]) == ("second", f"https://{feature.host}/")
-    assert asked(feature.address(1), feature.host, "/static/version1/frontend/shop.css")[0] == 200
+    assert asked(feature.address(1), feature.host, STYLES)[0] == 200
+
+    (stand_in / "app/code/Acme/Shop/view/frontend/web/shop.css").unlink()
+    with pytest.raises(ChangeHalted, match="setup:static-content:deploy failed"):
+        integration.push(PROJECT, "feature", Source(stand_in), print)
+    assert page(feature)["template"] == "second"
+    assert asked(feature.address(1), feature.host, STYLES)[0] == 200

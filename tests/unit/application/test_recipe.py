@@ -3,6 +3,7 @@
 
 import base64
 import json
+from contextlib import nullcontext
 from types import SimpleNamespace
 
 import pytest
@@ -137,3 +138,23 @@ def test_the_search_engine_fits_server_and_modules(server, modules, engine):
 def test_which_hooks_run_in_parts(hook, in_parts, whole):
     recipe = recipes.of(SimpleNamespace(hooks={"deploy": hook}))
     assert (recipe is not None, recipe is not None and recipe.is_whole_hook()) == (in_parts, whole)
+
+
+@pytest.mark.parametrize("fails", [False, True])
+@pytest.mark.parametrize("before", [{"old.css"}, {".previous/old.css", "partial.css"}])
+def test_static_content_is_replaced_only_if_its_generation_succeeds(tmp_path, monkeypatch, before, fails):
+    def magento(*_arguments, **_options):
+        assert [path.name for path in folder.iterdir()] == [".previous"]
+        (folder / "new.css").touch()
+        if fails:
+            raise AgentError("failed")
+
+    folder = tmp_path / commands.STATIC_FOLDER
+    for name in before:
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).touch()
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(commands, "magento", magento)
+    with pytest.raises(AgentError) if fails else nullcontext():
+        commands.generate_static_content()
+    assert [path.name for path in folder.iterdir()] == ["old.css" if fails else "new.css"]

@@ -7,6 +7,8 @@ import os
 import re
 import shutil
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -63,11 +65,38 @@ def magento(command: str, *options: str, failure: re.Pattern[str] | None = None)
 
 def generate_static_content(*options: str) -> None:
     """Replace the static content. Templates are minified on demand, so a changed template needs no new content."""
-    clear(STATIC_FOLDER)
     clear(PREPROCESSED_FOLDER)
     jobs = min(len(os.sched_getaffinity(0)), MOST_JOBS)
     options = ("--force", "--no-html-minify", f"--jobs={jobs}", *options)
-    magento("setup:static-content:deploy", *options, failure=STATIC_FAILURE)
+    with _emptied(STATIC_FOLDER):
+        magento("setup:static-content:deploy", *options, failure=STATIC_FAILURE)
+
+
+@contextmanager
+def _emptied(folder: Path) -> Iterator[None]:
+    """Empty a folder, and restore its content after a failure: in a branch, the active release still needs it."""
+    saved = folder / ".previous"
+    # If it exists, an earlier attempt was killed, and the folder has only that attempt's partial content.
+    if not saved.is_dir():
+        saved.mkdir(parents=True)
+        for path in _entries_except(saved):
+            path.rename(saved / path.name)
+    for path in _entries_except(saved):
+        remove(path)
+    try:
+        yield
+    except BaseException:
+        for path in _entries_except(saved):
+            remove(path)
+        for path in list(saved.iterdir()):
+            path.rename(folder / path.name)
+        saved.rmdir()
+        raise
+    remove(saved)
+
+
+def _entries_except(excluded: Path) -> list[Path]:
+    return [path for path in excluded.parent.iterdir() if path != excluded]
 
 
 def clear(folder: Path) -> None:

@@ -90,7 +90,8 @@ final class Console
         } elseif (!isset((require "{$this->shop->root}/app/etc/config.php")['scopes'])) {
             throw new RuntimeException("The default website isn't defined");
         }
-        $styles = file_get_contents("{$this->shop->root}/app/code/Acme/Shop/view/frontend/web/shop.css");
+        $styles = file_get_contents("{$this->shop->root}/app/code/Acme/Shop/view/frontend/web/shop.css")
+            ?: throw new RuntimeException('shop.css is missing');
         $stage = $this->shop->env ? 'deploy' : 'build';
         $this->write('pub/static/frontend/shop.css', "/* $stage */ $styles");
         $this->write('pub/static/deployed_version.txt', $options['content-version'] ?? (string) time());
