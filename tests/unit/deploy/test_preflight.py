@@ -69,6 +69,21 @@ def test_a_php_7_shop_fails_for_any_environment(tmp_path):
     assert "upgrade Magento" in messages(checked(shop(tmp_path, "2.3.7"), **AUTH).errors)
 
 
+@pytest.mark.parametrize("version", ["8.9", "9.4", "10.0"])
+def test_a_php_that_is_too_new_is_not_blamed_on_magento(tmp_path, version):
+    init_project(shop(tmp_path))
+    file = tmp_path / ".magento.app.yaml"
+    file.write_text(file.read_text().replace("php:8.4", f"php:{version}"))
+    errors = messages(checked(tmp_path, **AUTH).errors)
+    assert "change `type` in .magento.app.yaml: Trivet runs PHP" in errors and "upgrade Magento" not in errors
+
+
+@pytest.mark.parametrize("value", ["user:password", "auth.json", "[]", '"text"', '{"http-basic": {', "{'a': 1}"])
+def test_malformed_credentials_are_named_and_not_shown(tmp_path, value):
+    (error,) = checked(shop(tmp_path), trivet_variables={"build:COMPOSER_AUTH": value}).errors
+    assert "COMPOSER_AUTH is not a JSON object" in error.text and "password" not in error.text
+
+
 @pytest.mark.parametrize(
     ("vendor", "variables", "active", "accepted", "warning"),
     [

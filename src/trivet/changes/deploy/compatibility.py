@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from trivet.errors import InputError
@@ -82,7 +83,7 @@ def _php_problems(environment: Environment, project: Project, application: Appli
         yield InputError(
             f"{need}, and {environment.name} has php:{' and php:'.join(available)}"
             + (f"; PHP {version} is that of Debian {native.version}" if native else ""),
-            add_source if version in PHP_VERSIONS else f"upgrade Magento: Trivet runs PHP {PHP_VERSIONS[0]} and later",
+            add_source if version in PHP_VERSIONS else _unknown_php_remedy(version, application),
         )
         return
     from_source = source is not None and version in source.versions
@@ -91,6 +92,13 @@ def _php_problems(environment: Environment, project: Project, application: Appli
         needs_source = php.availability(name, version, from_source=True) is php.Availability.PACKAGED
         if needs_source and php.availability(name, version, from_source=from_source) is php.Availability.UNAVAILABLE:
             yield InputError(f"{application.file}: Debian has no extension `{name}` for PHP {version}", add_source)
+
+
+def _unknown_php_remedy(version: str, application: Application) -> str:
+    oldest, newest = PHP_VERSIONS[0], PHP_VERSIONS[-1]
+    is_older = [int(part) for part in re.findall(r"\d+", version)] < [int(part) for part in oldest.split(".")]
+    remedy = "upgrade Magento" if is_older else f"change `type` in {application.file}"
+    return f"{remedy}: Trivet runs PHP {oldest} to {newest}"
 
 
 def _relates_to(project: Project, application: Application, kind: str) -> str | None:

@@ -24,7 +24,6 @@ from trivet.release.build.credentials import AUTH_VARIABLE
 from trivet.release.build.recipe import uses_composer
 from trivet.release.project import Project, Report, check
 from trivet.release.project.application import Application
-from trivet.release.project.shop.files import mapping
 from trivet.release.project.shop.packages import LOCK, Packages, hosts_with_credentials
 from trivet.release.project.shop.repository import missing_extensions
 from trivet.release.project.shop.versions import ALLOW_UNLISTED
@@ -176,19 +175,26 @@ class _Comparison:
                 f"{lock}: {owner} requires the extension `{name}`, which the build will not have",
                 f"enable it, or declare `ext-{name}` under config.platform in composer.json",
             )
-        if missing := sorted(set(packages.private_hosts) - self._hosts_with_credentials(application)):
+        hosts = self._hosts_with_credentials(application)
+        set_credentials = (
+            f"run trivet variable set {self.environment.label} build:{AUTH_VARIABLE} --sensitive < auth.json"
+        )
+        if hosts is None:
             yield InputError(
-                f"{lock}: the build has no credentials for {', '.join(missing)}",
-                f"run trivet variable set {self.environment.label} build:{AUTH_VARIABLE} --sensitive < auth.json",
+                f"{lock}: {AUTH_VARIABLE} is not a JSON object, so Composer will not start", set_credentials
             )
+        elif missing := sorted(set(packages.private_hosts) - hosts):
+            yield InputError(f"{lock}: the build has no credentials for {', '.join(missing)}", set_credentials)
 
-    def _hosts_with_credentials(self, application: Application) -> set[str]:
+    def _hosts_with_credentials(self, application: Application) -> set[str] | None:
+        """None if the variable is malformed."""
         given = for_builds(variables_of(self.environment)) if self.build_variables is None else self.build_variables
         variables = {**application.environment, **{name.removeprefix(ENVIRONMENT): given[name] for name in given}}
         try:
-            return hosts_with_credentials(mapping(json.loads(variables.get(AUTH_VARIABLE) or "{}")))
-        except ValueError:
-            return set()
+            auth = json.loads(variables.get(AUTH_VARIABLE) or "{}")
+        except (ValueError, RecursionError):
+            return None
+        return hosts_with_credentials(auth) if isinstance(auth, dict) else None
 
     def _check_database(self, application: Application, packages: Packages, report: Report) -> None:
         series, lock = self.environment.terms[database.SERIES], _lock_of(application, packages)
