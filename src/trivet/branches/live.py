@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
 from dataclasses import replace
@@ -33,7 +32,7 @@ from trivet.node.contracts.solr import ENABLED as SOLR_ENABLED
 from trivet.node.services.application.instance import Instance
 from trivet.release.build import BuildSettings, Release
 from trivet.release.project.application import Relationship
-from trivet.release.project.services import Service
+from trivet.release.project.services import CONTAINER_ID, Service
 from trivet.release.runtime.versions import check_versions
 
 Say = Callable[[str], None]
@@ -46,7 +45,6 @@ UNITS = ("trivet-shared.service", "trivet-release.service", "nginx.service")
 """Of the application's container: the second has it serve the release that it served last."""
 SERVICES_FILE = "/etc/trivet/services"
 """Host and port of each service: crons begin when all of them answer."""
-CONTAINER = re.compile(r"[a-z](?:[a-z0-9-]{0,40}[a-z0-9])?")
 INTERNAL = "internal"
 """The domain of the containers of an environment among themselves, as the platform's."""
 
@@ -124,7 +122,7 @@ def check_services(opened: Opened, branch: BranchEnvironment) -> None:
         image = image_of(service)
         if image is SOLR and service.id not in there:
             solr.archive()
-        if not CONTAINER.fullmatch(service.id) or service.id == APPLICATION:
+        if not CONTAINER_ID.fullmatch(service.id):
             raise InputError(
                 f"services.yaml: {service.id} cannot name a container of Integration: use lower-case letters, digits "
                 f"and dashes, and not {APPLICATION}"

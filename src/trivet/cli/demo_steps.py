@@ -43,7 +43,7 @@ def resize(environment: Environment, size: str, output: Output, rate: float) -> 
 
 
 def deploy_shop(environment: Environment, project: Path, output: Output, rate: float) -> ProbeReport:
-    """Bring the shop live as a release, from the folder of its project, while customers go on; what they saw."""
+    """Deploy a project under the probe, and return the probe's report."""
     with (
         Deploys(environment) as deploys,
         ready(environment, deploys, Source.named(str(project)), lambda line: output.event("log", text=line)) as made,

@@ -30,7 +30,7 @@ from trivet.release.build import Release
 from trivet.release.build.recipe import extensions_of
 from trivet.release.project import Project, cron
 from trivet.release.project.application import Application
-from trivet.release.project.services import Service
+from trivet.release.project.services import DATABASES, Service
 from trivet.release.project.variables import for_php
 from trivet.release.runtime import access, cache, nginx, php, places, routes, sites, stores, variables
 from trivet.release.runtime.access import Login, Reach, database_name, rights_of
@@ -268,7 +268,6 @@ def _key(environment: Environment) -> str:
 
 
 REDIS = ("redis", "redis-persistent", "valkey", "valkey-persistent")
-DATABASES = ("mysql", "mariadb")
 
 
 def _logins(environment: Environment, project: Project, application: Application) -> dict[tuple[str, str], Login]:

@@ -149,7 +149,7 @@ VARIABLES = (
 )
 WEB = (
     Key("locations", "what answers for which paths", refused="one that begins without a slash"),
-    _ignored("commands", "the program that serves requests", "PHP-FPM serves them"),
+    _ignored("commands", "the program that handles requests", "PHP-FPM handles them"),
     _ignored("upstream", "how that program is reached", "nginx uses a socket of PHP-FPM"),
     Key("document_root", "older spelling of a location's root", Use.IGNORED),
     Key("passthru", "older spelling of a location's passthru", Use.IGNORED),
