@@ -154,9 +154,16 @@ class ShopLab:
 
 
 @contextmanager
-def shop_lab(default_name: str, project: Path, kind: Kind, folder: Path) -> Iterator[ShopLab]:
-    """Create a lab and remove it afterwards; or reuse and keep the one that TRIVET_MAGENTO_LAB names."""
-    lab = ShopLab(KEPT_LAB or default_name, project)
+def shop_lab(
+    default_name: str, project: Path, kind: Kind, folder: Path, *, suffix: str = "", grid: bool = False
+) -> Iterator[ShopLab]:
+    """Create a lab and remove it afterwards; or reuse and keep the one that TRIVET_MAGENTO_LAB names.
+
+    Args:
+        suffix: Ends the name of a test's second lab.
+        grid: Adds a grid machine, which also stores the backups.
+    """
+    lab = ShopLab((KEPT_LAB or default_name) + suffix, project)
     with ExitStack() as stack:
         like = folder / "shop"
         _write_inventory(like, project, kind, stack)
@@ -164,8 +171,9 @@ def shop_lab(default_name: str, project: Path, kind: Kind, folder: Path) -> Iter
             trivet("lab", "down", lab.name, "--yes")
             stack.callback(trivet, "lab", "down", lab.name, "--yes")
         exists = (labs_directory() / lab.name / STATE_FILE).exists()
-        trivet("lab", "up", lab.name, "--like", like)
-        stack.enter_context(_backup_store(lab.state))
+        trivet("lab", "up", lab.name, "--like", like, *(["--grid"] if grid else []))
+        if not grid:
+            stack.enter_context(_backup_store(lab.state))
         if not (exists and lab.is_live()):
             trivet("converge", lab.name)
             for name, value in ADMINISTRATOR.items():

@@ -159,6 +159,8 @@ target:
     web/unsecure/base_url: "{url}"
     web/secure/base_url: "{url}"
   after:
+    # The database has a checksum of the source's env.php and config.php. Magento serves no page while it differs.
+    - php bin/magento app:config:import --no-interaction
     - php bin/magento cache:flush
     - php bin/magento indexer:reindex
 media:

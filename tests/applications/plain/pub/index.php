@@ -10,6 +10,8 @@ http_response_code(500);
 $shop = new StandIn\Shop();
 $page = json_encode([
     'template' => trim(file_get_contents("$shop->root/app/code/Acme/Shop/view/frontend/templates/page.phtml")),
+    'php' => PHP_MAJOR_VERSION . '.' . PHP_MINOR_VERSION,
+    'gmp' => extension_loaded('gmp'),
     'compiled' => is_file("$shop->root/generated/metadata/global.php"),
     'static_version' => file_get_contents("$shop->root/pub/static/deployed_version.txt"),
     'store' => [$_SERVER['MAGE_RUN_TYPE'] ?? null, $_SERVER['MAGE_RUN_CODE'] ?? null],
