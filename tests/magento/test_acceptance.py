@@ -38,7 +38,8 @@ require 'app/bootstrap.php';
 $objects = Magento\Framework\App\Bootstrap::create(BP, $_SERVER)->getObjectManager();
 $objects->get(Magento\Framework\App\State::class)->setAreaCode('webapi_rest');
 $tokens = $objects->get(Magento\Integration\Model\AdminTokenService::class);
-echo "\n", $tokens->createAdminAccessToken($argv[1], $argv[2]);
+// The login sends a cookie, so nothing may be printed before.
+echo "\n" . $tokens->createAdminAccessToken($argv[1], $argv[2]);
 """
 """Logs in with the password. The REST endpoint for this may require a second factor."""
 

@@ -93,3 +93,10 @@ def test_a_size_of_the_table_is_scaled() -> None:
 
 def test_scale_is_a_fraction() -> None:
     assert 0 < fitting_scale() <= 1
+
+
+@pytest.mark.parametrize(("cpus", "gib", "other", "magento"), [(2, 24, 0.5, 1.0), (2, 12, 0.4, 0.8), (8, 64, 1.0, 1.0)])
+def test_a_magento_does_not_lose_memory_for_lack_of_cpus(monkeypatch, cpus, gib, other, magento):
+    monkeypatch.setattr("os.cpu_count", lambda: cpus)
+    monkeypatch.setattr("os.sysconf", {"SC_PAGE_SIZE": 2**30, "SC_PHYS_PAGES": gib}.get)
+    assert (fitting_scale(), fitting_scale(for_magento=True)) == (other, magento)

@@ -93,16 +93,20 @@ class LabStatus:
     urls: tuple[str, ...]
 
 
-def fitting_scale() -> float:
+def fitting_scale(*, for_magento: bool = False) -> float:
     """The largest scale at which three nodes of size 12 fit this machine, in steps of 0.05.
 
     Size 12 is what the first upscale goes to; memory limits are limits and not reservations, so three quarters
     of the machine's memory may be promised.
+
+    Args:
+        for_magento: Only the memory of size 6 must fit. Magento starts its cron groups in parallel, which takes
+            1 GiB: a node with half the memory of size 6 then stops responding.
     """
     cpus = os.cpu_count() or 1
     memory_mib = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") // 2**20
-    target = SIZES["12"]
-    factor = min(1.0, cpus / target.cpus, 0.75 * memory_mib / (3 * target.memory_mib))
+    target = SIZES["6" if for_magento else "12"]
+    factor = min(1.0, 0.75 * memory_mib / (3 * target.memory_mib), 1.0 if for_magento else cpus / target.cpus)
     return max(0.05, int(factor * 20) / 20)
 
 
@@ -242,7 +246,7 @@ class Lab:
             name=self.name,
             like=like.name,
             index=free_index({index for name, index in taken_indices().items() if name != self.name}),
-            scale=fitting_scale() if scale is None else scale,
+            scale=fitting_scale(for_magento=like.probe_contract == "magento") if scale is None else scale,
             size=like.size,
             nodes=[],
             gateways=[],
