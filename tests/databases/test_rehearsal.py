@@ -78,3 +78,15 @@ def test_rows_count_where_they_are_read(live, folder, monkeypatch):
     assert (column.seconds, key.seconds) == (1.0, pytest.approx(200, rel=0.3))
     with pytest.raises(AgentError, match=r"the change of large fails in a copy of it: .*Duplicate entry"):
         rehearsal.rehearse([Statement("large", "ALTER TABLE large ADD UNIQUE (data(2))")], live, folder)
+
+
+def test_a_key_that_is_dropped_and_added_again_is_no_change(live, folder):
+    for table in ("same", "changed", "larger"):
+        live.ask(f"CREATE TABLE {table} (id INT, CONSTRAINT {table}_up FOREIGN KEY (id) REFERENCES parent (id))")
+    statements = [Statement(table, f"ALTER TABLE {table} DROP FOREIGN KEY {table}_up") for table in ("same", "changed")]
+    for table, action in (("same", ""), ("changed", "ON DELETE CASCADE")):
+        key = f"CONSTRAINT {table}_up FOREIGN KEY (id) REFERENCES parent (id) {action}"
+        statements.append(Statement(table, f"ALTER TABLE {table} MODIFY id INT NULL, ADD {key}"))
+    statements.append(Statement("larger", "ALTER TABLE larger ADD COLUMN note TEXT"))
+    done = rehearsal.rehearse(statements, live, folder)
+    assert [one.statement.table for one in done] == ["changed", "changed", "larger"]

@@ -8,7 +8,7 @@ import math
 import shutil
 import subprocess
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -67,14 +67,41 @@ def rehearse(statements: Sequence[Statement], live: Database, folder: Path) -> l
     sizes = {name: (int(count), int(width)) for name, count, width in rows}
     with _server(folder, live.user) as copy:
         # Empty tables tell what a statement does. Rows are copied for those alone whose time depends on them.
-        if there := sorted({item.table for item in statements} & sizes.keys()):
-            copy.ask(live.dump(there, "--no-data"))
+        _copy_empty(statements, sizes, live, copy)
+        statements = _with_net_effect(statements, copy)
+        _copy_empty(statements, sizes, live, copy)
         done = [one for item in statements if (one := _tried(item, copy)) is not None]
         slow = {one.statement.table for one in done if _reads_rows(one.statement)} & sizes.keys()
         factors = {table: _sample(table, *sizes[table], live, copy) for table in sorted(slow)}
         return [
             _scaled(one, factors[one.statement.table], copy) if one.statement.table in slow else one for one in done
         ]
+
+
+def _copy_empty(statements: Sequence[Statement], existing: Collection[str], live: Database, copy: Database) -> None:
+    """Give the copy the statements' tables as the live database has them, without rows."""
+    if new := {item.table for item in statements}.difference(existing):
+        copy.ask(script([f"DROP TABLE IF EXISTS {', '.join(map(identifier, sorted(new)))}"]))
+    if tables := sorted({item.table for item in statements}.intersection(existing)):
+        copy.ask(live.dump(tables, "--no-data"))
+
+
+def _with_net_effect(statements: Sequence[Statement], copy: Database) -> Sequence[Statement]:
+    """The statements of the tables that differ after all of them have run.
+
+    On a MariaDB that it does not know, Magento takes every nullable column for changed. It drops the column's foreign
+    keys, and adds them again in a later statement.
+    """
+    tables = {item.table for item in statements}
+    before = _definitions(tables, copy)
+    try:
+        copy.ask(script([item.text for item in statements]))
+    except AgentError:
+        # Running them one by one names the table.
+        return statements
+    after = _definitions(tables, copy)
+    changed = {table for table in tables if effect_of(table, before.get(table, ""), after.get(table, ""))}
+    return [item for item in statements if item.table in changed]
 
 
 def _tried(statement: Statement, copy: Database) -> Rehearsed | None:
@@ -122,9 +149,14 @@ def _timed(statement: Statement, copy: Database) -> float:
 
 
 def _definition(table: str, copy: Database) -> str:
-    if table not in copy.ask("SHOW TABLES").split("\n"):
-        return ""
-    return copy.ask(f"SHOW CREATE TABLE {identifier(table)}")
+    return _definitions({table}, copy).get(table, "")
+
+
+def _definitions(tables: Collection[str], copy: Database) -> dict[str, str]:
+    """Of those that exist."""
+    existing = [table for table in copy.ask("SHOW TABLES").split("\n") if table in tables]
+    output = copy.ask("".join(f"SHOW CREATE TABLE {identifier(table)}; SELECT CHAR(0);" for table in existing))
+    return dict(zip(existing, output.split("\0\n"), strict=False))
 
 
 @contextlib.contextmanager
