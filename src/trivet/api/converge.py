@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from trivet.changes.run.recorded import recorded
@@ -17,11 +17,13 @@ from trivet.machines.ansible.tags import tags_of
 from trivet.machines.doctor import examine, refuse
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
+from trivet.node.contracts import application
 from trivet.node.contracts.gateway import MODE
 from trivet.node.contracts.host import AGENT_PROGRAM
-from trivet.node.contracts.registry import differences
+from trivet.node.contracts.registry import differences, secrets_of, terms_of
 from trivet.node.health import formats
 from trivet.node.health.config import NODE_FILE, given_terms
+from trivet.node.services.application.instance import CURRENT
 
 SITE = "site.yml"
 
@@ -35,6 +37,8 @@ def converge(
     limit: Sequence[str] = (),
     tags: Sequence[str] = (),
     listener: Listener = lambda event: None,
+    regenerate_secrets: Sequence[str] = (),
+    on_generated_secrets: Callable[[list[str]], None] = lambda names: None,
 ) -> PlaybookResult:
     """Bring every node to what the inventory says. Secrets are generated on the first run.
 
@@ -44,6 +48,8 @@ def converge(
         verbose: print what Ansible itself says, as it comes.
         limit: names of nodes or edges: the others are left as they are. Only in an environment that is set up.
         tags: names of roles, such as ``haproxy``: only these and ``grid`` run. Only in an environment that is set up.
+        regenerate_secrets: names of lost secrets that may be generated again, although the nodes use them.
+        on_generated_secrets: takes the names of the secrets that were generated.
 
     Raises:
         TrivetError: when the input is bad, a node is unreachable, another run has the lease, or a task fails.
@@ -53,7 +59,8 @@ def converge(
     _check_tags(tags)
     with Nodes(environment) as nodes:
         _check_reachable(nodes)
-        _check_identity(nodes)
+        identities = _identities(nodes)
+        _check_identity(environment, identities)
         has_agents = _have_agents(nodes)
         if (names or tags) and not has_agents:
             raise InputError(
@@ -65,7 +72,8 @@ def converge(
         if check:
             check_secrets(environment)
         else:
-            ensure_secrets(environment)
+            in_use = _secrets_in_use(nodes, identities)
+            ensure_secrets(environment, in_use=in_use, regenerate=regenerate_secrets, on_generated=on_generated_secrets)
         purpose = "converge" + " --check" * check + (f" --tags {','.join(tags)}" if tags else "")
         # A change that the grid machine runs would write the settings of its older inventory back.
         tags = (*tags, "grid") if tags else ()
@@ -89,14 +97,12 @@ def _check_reachable(nodes: Nodes) -> None:
         raise InputError(f"{nodes.environment.name}: not reachable over SSH: {', '.join(silent)}; nothing was touched")
 
 
-def _check_identity(nodes: Nodes) -> None:
+def _check_identity(environment: Environment, present: Mapping[str, dict[str, Any]]) -> None:
     """Refuse to make nodes that are set up into others: their peers would not know them after their next restart.
 
     Raises:
         InputError: when a node is another one's, or when the secrets that the nodes were set up with are not here.
     """
-    environment = nodes.environment
-    present = _identities(nodes)
     if present and not secrets_file(environment).exists():
         raise InputError(
             f"{', '.join(present)} of {environment.name} were set up already, and {secrets_file(environment)} is "
@@ -132,6 +138,15 @@ def _identities(nodes: Nodes) -> dict[str, dict[str, Any]]:
             if answer.code == 0 and isinstance(identity := json.loads(answer.output), dict):
                 found[answer.node] = identity
     return found
+
+
+def _secrets_in_use(nodes: Nodes, identities: Mapping[str, dict[str, Any]]) -> set[str]:
+    """Those of the services that a node has. That of the application counts from the first deploy on."""
+    used = {name for identity in identities.values() for name in secrets_of(terms_of(given_terms(identity)))}
+    active_release = ["ls", "--directory", str(application.INSTANCES.default / CURRENT)]
+    if used and not any(result.code == 0 for result in nodes.run_on(nodes.environment.nodes, active_release)):
+        used -= set(application.CONTRACT.secrets)
+    return used
 
 
 def _have_agents(nodes: Nodes) -> bool:

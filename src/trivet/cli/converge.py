@@ -33,6 +33,10 @@ def converge(
         list[str] | None,
         typer.Option("--tags", metavar="ROLE,…", help="Run these roles alone, such as haproxy,nginx. That is quicker."),
     ] = None,
+    regenerate_secret: Annotated[
+        list[str] | None,
+        typer.Option("--regenerate-secret", metavar="NAME", help="Generate a lost secret that the nodes already use."),
+    ] = None,
 ) -> None:
     """Apply the inventory to every node. Installs on bare Debian, repairs drift; running it again changes nothing.
 
@@ -46,7 +50,16 @@ def converge(
         raise InputError("--json prints JSON alone: leave --verbose out")
     environment = load_environment(env)
     roles = [tag.strip() for given in tags or () for tag in given.split(",")]
-    converge_environment(environment, output, check=check, diff=diff, verbose=verbose, limit=limit or (), tags=roles)
+    converge_environment(
+        environment,
+        output,
+        check=check,
+        diff=diff,
+        verbose=verbose,
+        limit=limit or (),
+        tags=roles,
+        regenerate_secrets=regenerate_secret or (),
+    )
 
 
 def converge_environment(
@@ -58,12 +71,23 @@ def converge_environment(
     verbose: bool = False,
     limit: Sequence[str] = (),
     tags: Sequence[str] = (),
+    regenerate_secrets: Sequence[str] = (),
 ) -> None:
     """Converge an environment and tell its progress."""
     started = time.monotonic()
     progress = RoleProgress(output, check=check, diff=diff, tasks=not verbose)
     result = api.converge(
-        environment, check=check, diff=diff, verbose=verbose, limit=limit, tags=tags, listener=progress
+        environment,
+        check=check,
+        diff=diff,
+        verbose=verbose,
+        limit=limit,
+        tags=tags,
+        listener=progress,
+        regenerate_secrets=regenerate_secrets,
+        on_generated_secrets=lambda names: output.event(
+            "secrets", names=names, text=f"generated secrets: {', '.join(names)}"
+        ),
     )
     seconds = round(time.monotonic() - started, 1)
     output.event(

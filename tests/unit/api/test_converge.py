@@ -16,10 +16,12 @@ import pytest
 from trivet.api import converge
 from trivet.changes.run.recorded import Recorded
 from trivet.errors import InputError
+from trivet.machines.ansible import secrets
 from trivet.machines.ansible.playbook import PlaybookResult
 from trivet.machines.doctor import Examination, Problem
 from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
+from trivet.node.contracts.registry import terms_of
 
 # The package's name "converge" is the function.
 converge_module = sys.modules["trivet.api.converge"]
@@ -45,6 +47,7 @@ class World:
         self.purposes: list[tuple[str, str, bool]] = []
         self.results: list[dict[str, Any]] = []
         self.agents = 0
+        self.is_deployed = False
         self.limits: list[tuple[str, ...]] = []
         self.problems: tuple[Problem, ...] = ()
 
@@ -75,6 +78,8 @@ class World:
     def run_on(self, nodes: Iterable[Node], command: Sequence[str], timeout: float = 30.0) -> list[RemoteResult]:
         if command[0] == "test":
             return [RemoteResult(node.name, int(count >= self.agents), "", "") for count, node in enumerate(nodes)]
+        if command[0] == "ls":
+            return [RemoteResult(node.name, int(not self.is_deployed), "", "") for node in nodes]
         if command[0] != "cat":
             return [RemoteResult(node.name, 0 if command == ["true"] else 1, "", "") for node in nodes]
         return [
@@ -87,7 +92,7 @@ class World:
 def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     world = World(tmp_path)
     monkeypatch.setattr(converge_module, "Nodes", lambda _environment: world)
-    monkeypatch.setattr(converge_module, "ensure_secrets", lambda _environment: world.done.append("secrets"))
+    monkeypatch.setattr(converge_module, "ensure_secrets", lambda *_given, **_options: world.done.append("secrets"))
     monkeypatch.setattr(converge_module, "check_secrets", lambda _environment: world.done.append("checked"))
     monkeypatch.setattr(converge_module, "run_playbook", world.playbook)
     monkeypatch.setattr(converge_module, "recorded", world.recorded)
@@ -211,3 +216,38 @@ def test_a_file_that_is_torn_or_older_refuses_nobody(world: World) -> None:
     world.identities = {"shop-1": "{", "shop-2": "[]", "shop-3": json.dumps({"environment": "shop"})}
     converge(world.environment)
     assert world.done == ["secrets", "playbook"]
+
+
+@pytest.mark.parametrize(
+    ("lost", "enabled", "is_deployed", "is_refused"),
+    [
+        ("backup_password", "backup_enabled", False, True),
+        ("backup_password", "metrics_enabled", False, False),
+        ("metrics_password", "metrics_enabled", False, True),
+        ("rabbitmq_erlang_cookie", "rabbitmq_enabled", False, True),
+        ("application_key", "backup_enabled", True, True),
+        ("application_key", "backup_enabled", False, False),
+        ("mesh_secret", "mesh_enabled", True, False),
+    ],
+)
+def test_a_lost_secret_that_the_nodes_use_is_not_replaced_silently(
+    world, monkeypatch, lost, enabled, is_deployed, is_refused
+):
+    everything = dict.fromkeys(("backup_enabled", "metrics_enabled", "rabbitmq_enabled", "mesh_enabled"), True)
+    world.environment = replace(world.environment, terms=terms_of(everything))
+    vault = {"trivet_secrets": {name: "old" for name in secrets.secret_names(world.environment) if name != lost}}
+    monkeypatch.setattr(secrets, "read_vault", lambda _path: vault)
+    monkeypatch.setattr(secrets, "write_vault", lambda _path, content: vault.update(content))
+    monkeypatch.setattr(converge_module, "ensure_secrets", secrets.ensure_secrets)
+    with_secrets(world)
+    world.set_up(settings={enabled: True})
+    world.is_deployed, generated = is_deployed, []
+    if is_refused:
+        with pytest.raises(InputError, match=f"lacks {lost}, which the nodes already use") as raised:
+            converge(world.environment)
+        assert f"--regenerate-secret {lost}" in raised.value.next_command
+        assert lost not in vault["trivet_secrets"] and world.done == []
+    with pytest.raises(InputError, match=f"it lacks {lost}"):
+        converge(world.environment, regenerate_secrets=["redis_password"])
+    converge(world.environment, regenerate_secrets=[lost] * is_refused, on_generated_secrets=generated.extend)
+    assert generated == [name for name, value in vault["trivet_secrets"].items() if value != "old"] == [lost]

@@ -6,7 +6,7 @@ from __future__ import annotations
 import os
 import secrets
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +23,12 @@ PLATFORM_SECRETS = ("redis_password", "agent_channel_secret")
 """What every environment needs; an application names its own."""
 ADDABLE = ("agent_channel_secret",)
 """Secrets of the nodes among themselves: an environment of an earlier release gets them when it converges."""
+RENEWABLE = ("mesh_secret",)
+"""Removing it from the vault is the documented way to renew it."""
+EFFECTS = {
+    "application_key": "changes the database passwords and PROJECT_ENTROPY at the next deploy",
+    "backup_password": "opens no existing backup",
+}
 
 
 def secret_names(environment: Environment) -> tuple[str, ...]:
@@ -41,26 +47,48 @@ def secrets_file(environment: Environment) -> Path:
     return folder / "group_vars" / "all" / "secrets.yml"
 
 
-def ensure_secrets(environment: Environment) -> bool:
-    """Generate the secrets when there is no file yet; check that none is missing otherwise, and add what may be.
+def ensure_secrets(
+    environment: Environment,
+    *,
+    in_use: Collection[str] = (),
+    regenerate: Collection[str] = (),
+    on_generated: Callable[[list[str]], None] = lambda _names: None,
+) -> bool:
+    """Generate the vault file if there is none, or add the secrets of new services. Return whether it changed.
 
-    Returns:
-        whether any were generated now.
+    Args:
+        in_use: The secrets that the nodes already use.
+        regenerate: Those among them that may be generated again.
+        on_generated: Takes the names of the generated secrets.
 
     Raises:
-        InputError: when the file lacks a secret or cannot be decrypted; names the file and the key.
+        InputError: The file cannot be decrypted, or lacks a secret that cannot be generated.
     """
     path = secrets_file(environment)
-    if not path.exists():
-        write_vault(path, {"trivet_secrets": {name: secrets.token_urlsafe(24) for name in secret_names(environment)}})
-        return True
-    present = read_vault(path)
-    addable = (*ADDABLE, *_of_services(environment))
-    check_secrets(environment, optional=addable)
-    added = {name: secrets.token_urlsafe(24) for name in addable if not present["trivet_secrets"].get(name)}
-    if added:
-        write_vault(path, {**present, "trivet_secrets": present["trivet_secrets"] | added})
-    return bool(added)
+    content: dict[str, Any] = {"trivet_secrets": {}}
+    addable = secret_names(environment)
+    if path.exists():
+        content, addable = read_vault(path), (*ADDABLE, *_of_services(environment))
+        check_secrets(environment, optional=addable)
+    missing = [name for name in addable if not content["trivet_secrets"].get(name)]
+    for name in regenerate:
+        if name not in missing:
+            raise InputError(
+                f"--regenerate-secret takes a secret that {path} lacks; it lacks {', '.join(missing) or 'none'}",
+                f"to replace a secret, remove it first: ansible-vault edit {path}",
+            )
+    if lost := [name for name in missing if name in in_use and name not in (*RENEWABLE, *regenerate)]:
+        effects = "; ".join(f"a new {name} {EFFECTS.get(name, 'would differ from the one in use')}" for name in lost)
+        options = " ".join(f"--regenerate-secret {name}" for name in (*regenerate, *lost))
+        raise InputError(
+            f"{path} lacks {', '.join(lost)}, which the nodes already use: {effects}; nothing was touched",
+            f"restore it from a copy of the vault; if it is lost: trivet converge {environment.label} {options}",
+        )
+    if missing:
+        generated = {name: secrets.token_urlsafe(24) for name in missing}
+        write_vault(path, {**content, "trivet_secrets": content["trivet_secrets"] | generated})
+        on_generated(missing)
+    return bool(missing)
 
 
 def check_secrets(environment: Environment, optional: tuple[str, ...] = ()) -> None:
@@ -83,6 +111,8 @@ def check_secrets(environment: Environment, optional: tuple[str, ...] = ()) -> N
     if missing:
         addable = missing[0] in (*ADDABLE, *_of_services(environment))
         command = f"trivet converge {environment.label}" if addable else f"ansible-vault edit {path}"
+        if missing[0] in EFFECTS:
+            command = f"if it was ever used, restore it from a copy of the vault; otherwise {command}"
         raise InputError(f"{path}: trivet_secrets.{missing[0]} is missing", command)
 
 
