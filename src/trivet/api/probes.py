@@ -9,12 +9,14 @@ from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
 from trivet.probe.arguments import mix_of
 from trivet.probe.capacity import Capacity, Step, climb
 from trivet.probe.contracts import CONTRACTS, DEFAULT, contract_named
+from trivet.probe.contracts.pages import PAGES
 from trivet.results import ResultKind
 from trivet.results import leave as leave_result
 
 __all__ = [
     "CONTRACTS",
     "DEFAULT",
+    "PAGES",
     "PATIENCE_SECONDS",
     "BackgroundProbe",
     "Capacity",

@@ -190,7 +190,7 @@ def make(
         raise typer.Exit(REFUSED if shown.refusals else 0)
     refuse(shown)
     if not yes:
-        typer.confirm("Do this?", abort=True)
+        typer.confirm(probe.question(environment, "Do this?"), abort=True)
     with stoppable(output) as stop:
         run(environment, output, rotations, lambda bound: bound.apply(change, shown), stop, probe)
 

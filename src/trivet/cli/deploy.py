@@ -70,7 +70,7 @@ def deploy(
     tree. The new release starts and is warmed beside the old one. Requests wait only when the new release says that its
     deploy hook changes the database. Until the switch, whatever fails is undone and the old release goes on serving.
 
-    Example: trivet deploy production ~/shop --probe 20
+    Example: trivet deploy production ~/shop --probe 20 --contract pages
     """
     environment = load_environment(env)
     output = output_for(json)
@@ -135,7 +135,7 @@ def _deploy(
             raise typer.Exit(REFUSED if made.plan.refusals else 0)
         refuse(made.plan)
         if not yes:
-            typer.confirm("Do this?", abort=True)
+            typer.confirm(beside.question(environment, "Do this?"), abort=True)
         _run(
             environment,
             output,
@@ -157,7 +157,7 @@ def rollback(
 
     No hook runs: the database stays as it is. The switch is the same as that of a deploy.
 
-    Example: trivet rollback production --probe 20
+    Example: trivet rollback production --probe 20 --contract pages
     """
     environment = load_environment(env)
     output = output_for(json)
@@ -165,7 +165,8 @@ def rollback(
     if json and not yes:
         raise InputError("with --json nobody can be asked: add --yes")
     if not yes:
-        typer.confirm(f"Have {environment.name} serve {instance or 'the release before'}?", abort=True)
+        question = f"Have {environment.name} serve {instance or 'the release before'}?"
+        typer.confirm(beside.question(environment, question), abort=True)
     with Deploys(environment) as deploys:
         _run(environment, output, deploys, lambda bound: bound.rollback(instance), beside)
 

@@ -16,6 +16,7 @@ from trivet.api.changes import Listener
 from trivet.api.probes import (
     CONTRACTS,
     DEFAULT,
+    PAGES,
     PATIENCE_SECONDS,
     BackgroundProbe,
     Capacity,
@@ -79,6 +80,13 @@ class Beside:
 
     def __bool__(self) -> bool:
         return bool(self.rate)
+
+    def question(self, environment: Environment, question: str) -> str:
+        """A confirmation prompt, with a warning if the probe will place orders."""
+        if not self or (self.contract or environment.probe_contract) == PAGES.name:
+            return question
+        warning = f"The probe will place real orders in {environment.name}; with --contract pages it only reads."
+        return f"{warning}\n{question}"
 
 
 NO_PROBE = Beside()

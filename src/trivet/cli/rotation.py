@@ -105,7 +105,7 @@ def resume(
     Waits for the lease of a dead runner, a minute and a half at most. A node that was not touched yet, or that serves
     again, is taken out from the beginning.
 
-    Example: trivet rotation resume production --probe 25
+    Example: trivet rotation resume production --probe 25 --contract pages
     """
     output = output_for(json)
     environment = load_environment(env)
@@ -164,9 +164,10 @@ def rollback(
     environment = load_environment(env)
     with Rotations(environment) as rotations:
         rotations.check_open()
-        _ask(output, yes, "Take it back on every node that it has touched?")
+        beside = Beside(probe, contract)
+        _ask(output, yes, beside.question(environment, "Take it back on every node that it has touched?"))
         with stoppable(output) as stop:
-            run(environment, output, rotations, Rotations.rollback, stop, Beside(probe, contract))
+            run(environment, output, rotations, Rotations.rollback, stop, beside)
 
 
 def _ask(output: Output, yes: bool, question: str) -> None:

@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Nobody places orders in production by copying an example, or without being asked."""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from tests.unit.environments import environment
+from trivet.cli.probe import Beside
+from trivet.model.application import Application
+from trivet.paths import collection_root
+
+
+def test_no_example_orders_in_production():
+    root = collection_root()
+    files = [root / "README.md", *(root / "docs").rglob("*.md"), *(root / "src/trivet/cli").glob("*.py")]
+    examples = [line for file in files for line in re.findall(r"trivet .*production.* --probe .*", file.read_text())]
+    assert examples and [line for line in examples if "--contract pages" not in line] == []
+
+
+@pytest.mark.parametrize(
+    ("probe", "default", "warns"),
+    [
+        (Beside(5), "magento", True),
+        (Beside(5), None, True),
+        (Beside(5, "magento"), "pages", True),
+        (Beside(5, "pages"), "magento", False),
+        (Beside(5), "pages", False),
+        (Beside(), "magento", False),
+    ],
+)
+def test_the_prompt_says_when_the_probe_orders(probe, default, warns):
+    target = replace(environment(), application=Application("magento", "/health_check.php", probe=default))
+    assert ("will place real orders" in probe.question(target, "Do this?")) is warns
