@@ -20,6 +20,10 @@ from trivet.node.services.application.instance import Instance
 from trivet.node.services.cache.keys import of_path
 
 shop = Shop()
+PERSONAL_PATHS = (
+    *("/customer/account", "/de/checkout/cart/", "/index.php/customer/account/", "/checkout"),
+    *("/index.php/de/customer", "/shop/de/checkout/onepage/", "/Customer/account/", "/fr/checkout"),
+)
 
 
 @pytest.fixture(scope="module")
@@ -43,6 +47,25 @@ def test_a_kept_page_tells_no_session_and_no_tags(nodes: list[Node]) -> None:
     shows(nodes, "/plain", "new")
 
 
+@pytest.mark.parametrize("target", ["/customer-service", "/help/checkout.html", "/search?from=/checkout/"])
+def test_a_page_that_only_resembles_a_personal_one_is_cached(nodes: list[Node], target: str) -> None:
+    shop.pages[target.partition("?")[0]] = lambda _: tagged("public", "a")
+    until(lambda: nodes[0].get(target).found == "HIT")
+
+
+@pytest.mark.parametrize("prefix", ["/static/", "/media/", "/rest/", "/soap/", "/downloadable/download/"])
+def test_every_bypass_path_avoids_varnish(nodes: list[Node], prefix: str) -> None:
+    shop.pages[f"{prefix}file"] = lambda headers: Page(str("X-Varnish" in headers), [PUBLIC])
+    assert [nodes[0].get(f"{prefix}file").text for _ in range(3)] == ["False"] * 3
+    assert shop.made(f"{prefix}file") == 3
+
+
+def test_a_client_cannot_choose_its_address(nodes: list[Node]) -> None:
+    names = ("Fastly-Client-IP", "CF-Connecting-IP", "True-Client-IP", "X-Real-IP", "X-Client-IP", "Client-IP")
+    seen = json.loads(nodes[0].get("/echo", {**dict.fromkeys(names, "10.0.0.1"), "Forwarded": "for=10.0.0.1"}).text)
+    assert {seen[name.lower()] for name in names} == {CLIENT} and "forwarded" not in seen
+
+
 def test_the_application_knows_the_customer_and_nothing_that_he_made_up(nodes: list[Node]) -> None:
     made_up = dict.fromkeys(("X-Trivet-Peer", "X-Trivet-Client", "X-Forwarded-For", "X-Original-URL"), "any")
     cookie = "cart=" + "x" * 30_000
@@ -61,7 +84,7 @@ def test_the_application_knows_the_customer_and_nothing_that_he_made_up(nodes: l
         ("/cookie", Page("", [PUBLIC, ("Set-Cookie", "a=b")]), {}, "sets a cookie"),
         ("/moved", Page("", [PUBLIC], 302), {}, "302"),
         ("/broken", Page("", [PUBLIC], 500), {}, "500"),
-        ("/customer/account", tagged("", "a"), {}, "cache_uncached_paths"),
+        *((path, tagged("", "a"), {}, "cache_uncached_paths") for path in PERSONAL_PATHS),
         ("/login", tagged("", "a"), {"Authorization": "Bearer a", "X-Magento-Cache-Id": "1"}, "Authorization"),
         ("/profiled", tagged("", "a"), {"X-Blackfire-Query": "a=1"}, "Blackfire"),
         ("/next", tagged("", "a", ("X-Trivet-Instance", "next")), {}, "another release"),

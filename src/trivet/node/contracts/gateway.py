@@ -74,6 +74,13 @@ BALANCER_HEALTH_PAGE = Name(
 BALANCER_CHECKS_BACKEND = Name(
     name="balancer_checks_backend", default="balancer_checks", what="of HAProxy: every check of the balancer passes it"
 )
+CLIENT_ADDRESS_HEADERS = Name(
+    name="client_address_headers",
+    default="Fastly-Client-IP CF-Connecting-IP True-Client-IP X-Real-IP X-Client-IP Client-IP X-Cluster-Client-IP",
+    what="that modules of Magento trust: HAProxy replaces their values by the client's address",
+    pattern=r"[\w -]+",
+    takes="names of headers",
+)
 BALANCER_PORTS = {HTTP_PORT.default: BALANCER_HTTP_PORT.default, HTTPS_PORT.default: BALANCER_HTTPS_PORT.default}
 """Where a balancer sends to on a node, by the port that it listens on."""
 PEERS_PORT = Port(
@@ -148,7 +155,7 @@ CONTRACT = Contract(
         BALANCER_HEALTH_PORT,
         BALANCER_PAGE_PORT,
     ),
-    names=(MODE, BALANCER_HEALTH_PAGE, BALANCER_CHECKS_BACKEND),
+    names=(MODE, BALANCER_HEALTH_PAGE, BALANCER_CHECKS_BACKEND, CLIENT_ADDRESS_HEADERS),
     times=(CERTIFICATE_RENEWAL_DAYS,),
     places=(
         HAPROXY_FILE,
