@@ -14,6 +14,7 @@ from tests.templates.test_application_nginx import Site, serving
 from trivet.paths import collection_root
 from trivet.release.project import check
 from trivet.release.runtime import nginx, stores
+from trivet.release.runtime.private import Protection
 
 SENT, DENIED = "sent", "denied"
 INDEX, GET, STATIC = "index.php", "get.php", "static.php"
@@ -111,7 +112,7 @@ def shop(daemons: Daemons, tmp_path_factory: pytest.TempPathFactory) -> Iterator
     site.write("app/setup/index.php")
     by_host = stores.directives(project.own(application.name).stores, project.routes)
     try:
-        with serving(site, "\n".join([nginx.server(application, site.places), *by_host])):
+        with serving(site, "\n".join([nginx.server(application, site.places, Protection()), *by_host])):
             yield site
     finally:
         shutil.rmtree(site.outside)

@@ -317,6 +317,7 @@ CASES: dict[str, dict[str, Case]] = {
         "applications.*.env": Case({"a": 1}, before={(APP, "hooks", "deploy"): "trivet-magento deploy"}),
         "applications.*.stores": Case({"outlet.{default}": "outlet"}),
         "applications.*.nodejs": Case("20", built),
+        "applications.*.public": Case(["/feeds/"], before={("bin/magento", "makes it a Magento"): 1}),
     },
     CLEANING: {
         "like": Case("magento", sanitized),

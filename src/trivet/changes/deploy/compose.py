@@ -37,6 +37,7 @@ from trivet.release.runtime.access import Login, Reach, database_name, rights_of
 from trivet.release.runtime.generated import runs_magento, with_own_folders
 from trivet.release.runtime.mail import smtp_host
 from trivet.release.runtime.places import Places
+from trivet.release.runtime.private import Protection
 
 MASTER_FILE, POOL_FILE = "/etc/trivet/php-fpm/master.conf", "/etc/trivet/php-fpm/pool.conf"
 """Written by the role ``php_fpm``: what a master and its pool get of their node."""
@@ -170,7 +171,9 @@ def _instance(
     user = str(environment.variables["trivet_application"]["user"])
     cached = given.reach is None and environment.terms[CACHE_ENABLED]
     of_php = for_php(custom)
+    protection = None
     if runs_magento(application, given.files, release.parts):
+        protection = Protection(own.public)
         of_php = {**of_php, **php.MAGENTO_INI}
         of_process = cache.magento_variables(of_process) if cached else of_process
     made = Instance(
@@ -185,7 +188,7 @@ def _instance(
             (
                 routes.redirects(project.routes, environment.domains),
                 *stores.directives(own.stores, project.routes),
-                nginx.server(mounted, where),
+                nginx.server(mounted, where, protection),
             )
         ),
         mounts=tuple(

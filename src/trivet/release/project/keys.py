@@ -267,6 +267,7 @@ OWN_APPLICATION = (
     Key("static", "built-in recipe: `auto` (default), or `deploy` to generate static content with the database"),
     Key("stores", "built-in recipe: store view code by host name; `website:CODE` for a website"),
     Key("env", "built-in recipe: values that are merged into `env.php` last"),
+    Key("public", "starts of paths that a Magento serves although they count as private", refused="`/`, a pattern"),
 )
 
 CLEANING = (

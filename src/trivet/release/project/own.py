@@ -39,6 +39,7 @@ class Own:
         static: when the built-in recipe generates static content.
         stores: ``CODE``, ``store:CODE`` or ``website:CODE`` by host name, written as in the routes.
         env: values that the built-in recipe merges into ``env.php``.
+        public: prefixes of URL paths that are exempt from the rules for a Magento's private files.
     """
 
     health_page: str = "/health_check.php"
@@ -48,6 +49,7 @@ class Own:
     static: str = STATIC_AUTO
     stores: Mapping[str, str] = field(default_factory=dict)
     env: Mapping[str, Any] = field(default_factory=dict)
+    public: tuple[str, ...] = ()
 
     @property
     def hold_command(self) -> str | None:
@@ -56,7 +58,7 @@ class Own:
 
     def to_dict(self) -> dict[str, Any]:
         """Plain data, ready for JSON."""
-        return {**asdict(self), "warm_up": list(self.warm_up)}
+        return {**asdict(self), "warm_up": list(self.warm_up), "public": list(self.public)}
 
 
 def read_own(table: Table | None, applications: Sequence[str], report: Report) -> dict[str, Own]:
@@ -91,7 +93,11 @@ def _own(section: Section) -> Own:
         static=section.text("static", Own.static),
         stores=_stores(section.section("stores")),
         env=_env(section.section("env")),
+        public=section.texts("public", ()),
     )
+    for prefix in own.public:
+        if not re.fullmatch(r"/[^\x00-\x1f\x7f*?]+", prefix):
+            section.error("public", f"`{prefix}` must be the start of a path, such as `/media/import/feeds/`")
     if own.static not in STATIC_MODES:
         section.error("static", f"`{own.static}` must be {' or '.join(STATIC_MODES)}{near(own.static, STATIC_MODES)}")
     if not own.health_page.startswith("/"):

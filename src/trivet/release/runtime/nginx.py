@@ -17,6 +17,7 @@ import re
 from functools import cache, partial
 
 from trivet.release.project.application import Application
+from trivet.release.runtime import private
 from trivet.release.runtime.directives import block, literal, word
 from trivet.release.runtime.locations import Answers, Area, Rule, areas, target
 from trivet.release.runtime.places import Places
@@ -50,20 +51,24 @@ PARAMETERS = (
 )
 
 
-def server(application: Application, places: Places) -> str:
+def server(application: Application, places: Places, protection: private.Protection | None = None) -> str:
     """The directives that answer for an application, to stand inside of a ``server`` block.
 
     They need ``$trivet_https`` (``on`` or empty) from the ``http`` block, and take ``fastcgi_read_timeout``,
     ``fastcgi_send_timeout`` and ``client_max_body_size`` from what stands around them.
 
+    Args:
+        protection: Given for a Magento.
+
     Raises:
         InputError: a root leads out of the application, or a value cannot be written for nginx.
     """
-    return "\n".join([*_Server(application, places).lines(), ""])
+    return "\n".join([*_Server(application, places, protection).lines(), ""])
 
 
 class _Server:
-    def __init__(self, application: Application, places: Places) -> None:
+    def __init__(self, application: Application, places: Places, protection: private.Protection | None) -> None:
+        self._protection = protection
         self._php = application.runtime == "php"
         self._home = places.home
         self._socket = places.socket
@@ -78,6 +83,7 @@ class _Server:
             *(self._fastcgi() if self._php else self._http()),
             "",
             *block(f"location ~ {word(HIDDEN)}", ["return 404;"]),
+            *(self._protection.lines(self._areas, self._home) if self._protection else []),
             *answers,
             # What no location names.
             "",
@@ -183,9 +189,19 @@ class _Server:
         jump = self._jump(area, answers)
         if area.built is not None:
             # ece-tools makes links of what the build kept for a mount; they are links inside of the namespace.
-            body = [f"root {literal(area.built)};", *_static(answers), f"try_files $trivet_file {jump};"]
+            body = [f"root {literal(area.built)};", *self._static(answers), f"try_files $trivet_file {jump};"]
             jump = self._name(body)
-        return [*lines, *_static(answers), f"try_files $trivet_file {jump};"]
+        return [*lines, *self._static(answers), f"try_files $trivet_file {jump};"]
+
+    def _static(self, answers: Answers) -> list[str]:
+        headers = [f"add_header {literal(name)} {literal(value)};" for name, value in answers.headers.items()]
+        if self._protection:
+            # A browser applies every Content-Security-Policy, but takes only the first X-Content-Type-Options.
+            own = {name.lower() for name in answers.headers} - {"content-security-policy"}
+            headers += [
+                f"add_header {name} {value};" for name, value in private.HEADERS.items() if name.lower() not in own
+            ]
+        return [f"expires {answers.expires};", *headers, "gzip_static on;"]
 
     def _jump(self, area: Area, answers: Answers) -> str:
         """What ``try_files`` ends with."""
@@ -211,6 +227,7 @@ class _Server:
 
     def _run(self, root: str, name: str, file: str, info: str, answers: Answers) -> list[str]:
         return [
+            *([private.GET_GUARD] if self._protection and name.endswith(private.GET) else []),
             *_set(root, name, file, info),
             *([f"client_max_body_size {answers.largest_request};"] if answers.largest_request else []),
             *_buffering("fastcgi", answers),
@@ -230,11 +247,6 @@ def _set(root: str, name: str, file: str, info: str) -> list[str]:
         f"set $trivet_script_file {word(file)};",
         f"set $trivet_path_info {word(info)};",
     ]
-
-
-def _static(answers: Answers) -> list[str]:
-    headers = [f"add_header {literal(name)} {literal(value)};" for name, value in answers.headers.items()]
-    return [f"expires {answers.expires};", *headers, "gzip_static on;"]
 
 
 def _buffering(kind: str, answers: Answers) -> list[str]:

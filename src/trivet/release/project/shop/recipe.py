@@ -70,12 +70,9 @@ web:
       expires: 1y
       headers:
         X-Frame-Options: SAMEORIGIN
-        X-Content-Type-Options: nosniff
+      # Trivet itself denies the private folders, scripts and dumps: docs/how-to/magento.md
       rules:
-        '(?i)^/media/(customer|customer_address|custom_options|downloadable|import)/|^/media/theme_customization/.*\.xml':
-          allow: false
-          passthru: false
-        '(?i)\.(php\d?|phtml|phar|htaccess|htpasswd)$|\.sql(\.\w+)?$|\.git':
+        '(?i)\.(htaccess|htpasswd)$|\.git':
           allow: false
           passthru: false
         '(?i)\.(zip|gz|gzip|bz2|csv|xml|txt)$':

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What nginx refuses for every Magento, whatever its ``web.locations`` say. Pure."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from trivet.release.runtime.directives import block, word
+from trivet.release.runtime.locations import Area
+
+MEDIA = "pub/media"
+PRIVATE_FOLDERS = ("customer", "customer_address", "custom_options", "downloadable", "import")
+SCRIPTS_AND_DUMPS = r"\.(?:php\d?|pht|phtml|phar)(?:/|\z)|\.(?:sql|dump)(?:\.\w+)*\z"
+ACTIVE_CONTENT = r"\.(?:x?html?|shtml|svgz?|xml|xsl)\z"
+GET = "/get.php"
+HEADERS = {"X-Content-Type-Options": "$trivet_nosniff", "Content-Security-Policy": "$trivet_sandbox"}
+"""For static files. nginx omits a header whose value is empty."""
+GET_GUARD = r'if ($request_uri ~ "^[^?]*\.\.") { return 403; }'
+"""``get.php`` removes ``..`` from the path as it was sent, and so reads another file than nginx has checked."""
+
+
+@dataclass(frozen=True)
+class Protection:
+    """The rules for one application.
+
+    Attributes:
+        public: Prefixes of URL paths that the project has exempted.
+    """
+
+    public: Sequence[str] = ()
+
+    def lines(self, areas: Sequence[Area], home: str) -> list[str]:
+        """The directives. They must precede the locations of the areas."""
+        served = [area for area in areas if area.folder is not None]
+        media = posixpath.join(home, MEDIA)
+        denied = [f"{prefix}/" for name in PRIVATE_FOLDERS for prefix in _prefixes(served, f"{media}/{name}")]
+        denied += [rf"{prefix}/.*\.xml" for prefix in _prefixes(served, f"{media}/theme_customization")]
+        denied += [f"{re.escape(area.prefix)}/.*(?:{SCRIPTS_AND_DUMPS})" for area in served if area.built is not None]
+        # It would take the file from the rest of the path.
+        denied.append(f"{re.escape(GET)}/")
+        lines = ['set $trivet_nosniff "";', 'set $trivet_sandbox "";']
+        if uploads := "|".join(dict.fromkeys(_prefixes(served, media))):
+            lines.append(f"if ($uri ~ {self._pattern(f'(?:{uploads})/')}) {{ set $trivet_nosniff nosniff; }}")
+            active = self._pattern(f"(?:{uploads})/.*{ACTIVE_CONTENT}")
+            lines.append(f"if ($uri ~ {active}) {{ set $trivet_sandbox sandbox; }}")
+        for pattern in dict.fromkeys(denied):
+            lines += block(f"location ~ {self._pattern(pattern)}", ["return 403;"])
+        return lines
+
+    def _pattern(self, path: str) -> str:
+        exempt = f"(?!{'|'.join(map(re.escape, self.public))})" if self.public else ""
+        return word(f"(?s)^{exempt}(?i){path}")
+
+
+def _prefixes(areas: Sequence[Area], folder: str) -> Iterator[str]:
+    """Patterns of the URL paths below which the files of a folder are served."""
+    for area in areas:
+        if f"{folder}/".startswith(f"{area.path}/"):
+            yield re.escape(area.prefix + folder.removeprefix(area.path))
+        elif area.path.startswith(f"{folder}/"):
+            yield re.escape(area.prefix)
