@@ -11,7 +11,7 @@ boxes:
   - {id: branches, at: [24, 294], size: [236, 42], text: ["branches", "a branch is an environment"]}
   - {id: chaos, at: [270, 294], size: [236, 42], text: ["chaos", "the failure suite"]}
   - {id: metrics, at: [516, 294], size: [240, 42], text: ["metrics", "how fast, and why"]}
-  - {id: changes, at: [24, 344], size: [732, 42], text: ["changes", "sync, backup, scaling, deploy, rotation, run, report"]}
+  - {id: changes, at: [24, 344], size: [732, 42], text: ["changes", "load, sync, backup, scaling, deploy, rotation, run, report"]}
   - {id: machines, at: [24, 394], size: [482, 42], text: ["machines", "providers, doctor, inside, lab, remote, ansible, scratch"]}
   - {id: probe, at: [516, 394], size: [240, 42], text: ["probe", "the load, and what it saw"]}
   - {id: release, at: [24, 444], size: [732, 42], text: ["release", "build, runtime, project"]}

@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -56,6 +57,13 @@ Begin = Callable[..., Server]
 @pytest.fixture
 def begin(tmp_path: Path) -> Iterator[Begin]:
     """Starts a server with a name."""
+    with servers(tmp_path) as started:
+        yield started
+
+
+@contextmanager
+def servers(tmp_path: Path) -> Iterator[Begin]:
+    """Starts servers in a folder, and stops them at the end."""
     assert shutil.which("mariadbd"), "apt-get install mariadb-server (bin/test does it)"
     running = []
 
@@ -75,8 +83,10 @@ def begin(tmp_path: Path) -> Iterator[Begin]:
             time.sleep(0.1)
         return server
 
-    yield started
-    for process in running:
-        process.terminate()
-    for process in running:
-        process.wait()
+    try:
+        yield started
+    finally:
+        for process in running:
+            process.terminate()
+        for process in running:
+            process.wait()

@@ -216,11 +216,12 @@ def test_a_missing_product_image_is_resized_on_request(lab: ShopLab, products: l
 
 
 def test_private_media_are_not_served(lab: ShopLab) -> None:
-    private = ("customer", "downloadable", "import", "custom_options")
+    private = ("customer", "customer_address", "downloadable", "import", "custom_options")
     script = 'for name; do mkdir -p "pub/media/$name" && echo confidential >"pub/media/$name/trivet.jpg"; done'
     lab.run("sh", "-ec", script, "sh", "wysiwyg", *private)
     assert "confidential" in lab.request("/media/wysiwyg/trivet.jpg").text
-    for path in (*(f"/media/{folder}/trivet.jpg" for folder in private), "/app/etc/env.php"):
+    by_get_php = ("/get.php/media/custom_options/trivet.jpg", "/media/custom.._options/trivet.jpg")
+    for path in (*(f"/media/{folder}/trivet.jpg" for folder in private), *by_get_php, "/app/etc/env.php"):
         response = lab.request(path)
         assert response.status in (403, 404) and b"confidential" not in response.body, path
 
@@ -266,6 +267,21 @@ def test_a_backup_is_verified_and_restored(lab: ShopLab, products: list[SamplePr
     lab.change("restore", "--backup", backup, "--database", lab.sql("SELECT DATABASE()")[0])
     assert [lab.request(f"/rest/V1/orders/{order}", headers=admin).status for order in (saved, later)] == [200, 404]
     place_order(lab, products[2].sku)
+
+
+def test_a_dump_with_default_options_is_loaded(lab: ShopLab, products: list[SampleProduct], tmp_path: Path) -> None:
+    orders, triggers = f"SELECT COUNT(*) FROM {table(lab).removesuffix(TABLE)}sales_order", "SHOW TRIGGERS"
+    before = (lab.sql(orders), len(lab.sql(triggers)))
+    # Without table locks on the source. The dump itself has those of the default options.
+    command = ["mariadb-dump", "--skip-lock-tables", lab.sql("SELECT DATABASE()")[0]]
+    dump = subprocess.run(["incus", "exec", lab.state.nodes[2].name, "--", *command], capture_output=True, check=True)
+    assert b"LOCK TABLES" in dump.stdout
+    (tmp_path / "shop.sql").write_bytes(dump.stdout)
+    place_order(lab, products[0].sku)
+    trivet("db", "load", lab.name, tmp_path / "shop.sql", "--replace", "--yes")
+    assert (lab.sql(orders), len(lab.sql(triggers))) == before
+    place_order(lab, products[1].sku)
+    trivet("db", "previous", lab.name, "--remove", "--yes")
 
 
 @pytest.mark.usefixtures("products")

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from tests.branches.conftest import asked
+from tests.magento.lab import trivet
 from trivet.branches.life import Integration
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
@@ -39,6 +40,15 @@ def page(environment: BranchEnvironment) -> dict[str, Any]:
     status, body = asked(environment.address(1), environment.host)
     assert status == 200, body
     return json.loads(body)
+
+
+def test_a_dump_replaces_the_database_of_a_branch_and_is_undone(integration: Integration, stand_in: Path) -> None:
+    branch = integration.push(PROJECT, "main", Source(stand_in), print)
+    dump = trivet("db", "dump", branch.id, "--file", "-").stdout.replace(f"https://{branch.host}/", "https://loaded/")
+    trivet("db", "load", branch.id, "--replace", "--yes", stdin=dump)
+    assert page(branch)["base_url"] == "https://loaded/"
+    trivet("db", "previous", branch.id, "--restore", "--yes")
+    assert page(branch)["base_url"] == f"https://{branch.host}/"
 
 
 def test_a_branch_has_the_data_and_key_of_its_parent_and_its_own_base_url(

@@ -1,36 +1,66 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Loads a dump: into the database that serves, or beside it and then in its place."""
+"""Loads a dump into a database of an application, and manages what the last load has replaced."""
 
 from __future__ import annotations
 
-import itertools
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
-from dataclasses import dataclass
+import hashlib
+import shutil
+import tempfile
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
 from typing import IO
 
-from trivet.api.dumps import plain, without_definers
+from trivet.api.dumps import plain
 from trivet.api.inside import Inside
+from trivet.changes.load import previous
+from trivet.changes.load.dump import Dump, Summary, Target
+from trivet.changes.load.plan import Plan
+from trivet.changes.load.previous import Previous
+from trivet.changes.load.run import Connection, TableLoad, run_script
 from trivet.changes.run.recorded import recorded
-from trivet.changes.sync.foreign import ForeignDump
+from trivet.changes.sync.exchange import Contents, contents_question
 from trivet.changes.sync.run import writer_of
-from trivet.changes.sync.target import OnNode, TargetDatabase
-from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
+from trivet.changes.sync.server import Machine, OnNode
+from trivet.containers.locks import locked
+from trivet.errors import InputError
 from trivet.machines.remote import Nodes
-from trivet.node.common.sql import identifier
 from trivet.node.health.facts import LeaseMode
-from trivet.signals import ended_by_signals, shielded
+from trivet.paths import made, state_directory
+from trivet.signals import ended_by_signals
+
+__all__ = ["Load", "Loaded", "Plan", "Previous", "PreviousDatabase", "seekable"]
+
+Count = Callable[[int], None]
+"""Takes the number of bytes read so far."""
+
+
+@dataclass
+class Loaded:
+    """The result of a load.
+
+    Attributes:
+        changes: How often each change was made to the dump, by description.
+        removed_tables: Those that the database no longer has.
+        previous: The databases that keep what was replaced.
+    """
+
+    tables: int = 0
+    changes: Counter[str] = field(default_factory=Counter)
+    removed_tables: list[str] = field(default_factory=list)
+    previous: list[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True, slots=True)
 class Load:
-    """How a dump gets into a database of an application.
+    """A dump and its target.
 
     Attributes:
-        name: of the dump's file, for messages.
-        replace: the dump takes the place of the whole database, in one moment or not at all.
-        partial: it may lack its end.
-        say: takes a line when a step of a replacement begins.
+        name: Of the dump's file, for messages.
+        replace: Also remove the tables that the dump lacks.
+        partial: The dump may lack its end.
+        progress: Takes a line when a step starts.
     """
 
     inside: Inside
@@ -38,98 +68,157 @@ class Load:
     name: str
     replace: bool = False
     partial: bool = False
-    say: Callable[[str], None] = lambda _line: None
+    progress: Callable[[str], None] = lambda _line: None
 
     def __post_init__(self) -> None:
-        """Refuse a database that the application has not, or that cannot be replaced."""
+        """Refuse a database that the application does not have."""
         self.inside.client(self.relationship, terminal=False)
-        if self.replace and self.inside.node.door is not None:
-            raise InputError("the database of a branch cannot be replaced as a whole", "leave --replace out")
 
     @property
     def database(self) -> str:
         """Its name on the server."""
-        return str(self.inside.relationships[self.relationship]["path"])
+        return Connection(self.inside, self.relationship).database
 
-    def examine(self, stream: IO[bytes], count: Callable[[int], None]) -> None:
-        """Read a dump to its end, and touch nothing.
-
-        Raises:
-            InputError: it cannot be loaded.
-        """
-        for _line in self._lines(self._dump(), stream, count):
-            pass
-
-    def run(self, stream: IO[bytes], count: Callable[[int], None]) -> ForeignDump:
-        """Load it; what it had.
-
-        Args:
-            count: takes how many bytes were read so far.
+    def examine(self, stream: IO[bytes], count: Count) -> list[Plan]:
+        """Read a seekable dump to its end, and change nothing. Return a plan for each database that it fills.
 
         Raises:
-            TrivetError: the dump is faulty, or the server refuses a line of it.
+            InputError: It cannot be loaded.
         """
-        dump = self._dump()
-        lines = self._lines(dump, stream, count)
-        if not self.replace:
-            self.inside.load(self.relationship, lines)
-            return dump
-        with (
-            ended_by_signals(),
-            Nodes(self.inside.environment) as nodes,
-            recorded(nodes, "load", f"load {self.name}", mode=LeaseMode.NO_CHANGE) as run,
-        ):
-            self.put_in_place(TargetDatabase(OnNode(nodes, writer_of(nodes)), self.database), lines, run.lease.check)
-        return dump
+        plans = [self._examine(stream, count, self.database)]
+        plans += [self._examine(stream, count, name) for name in sorted(plans[0].summary.databases - {self.database})]
+        return plans
 
-    def put_in_place(self, target: TargetDatabase, lines: Iterable[bytes], check: Callable[[], None]) -> None:
-        """Have a database be what SQL makes, or stay as it is. The SQL has the application's rights alone.
+    def run(self, stream: IO[bytes], count: Count, plans: Sequence[Plan] | None = None) -> Loaded:
+        """Load it. With ``replace``, the stream need not be seekable.
 
         Args:
-            check: raises when another run has the environment by now.
+            plans: The result of :meth:`examine`, if that has run.
+
+        Raises:
+            TrivetError: The dump is faulty, the server refuses a statement, or the verification fails.
         """
-        try:
-            with target.beside_for(str(self.inside.relationships[self.relationship]["username"])) as beside:
-                self.say("loading the tables beside the database")
-                self._fill(beside, lines)
-                check()
-                self.say("putting them in its place, with their triggers and views")
-                extras = target.take_extras()
-            with shielded():
-                self._exchange(target, extras)
-                target.forget()
-        except LeaseHeld:
-            # What is beside the database by now may be another run's.
-            raise
-        except BaseException:
-            if not target.kept:
-                with suppress(TrivetError):
-                    target.forget()
-            raise
+        if plans is None:
+            plans = [self._plan(self.database)] if self.replace else self.examine(stream, count)
+        loaded = Loaded()
+        for plan in plans:
+            if stream.seekable():
+                stream.seek(0)
+            with ended_by_signals(), plain(stream, count, self.name) as sql:
+                self._run(plan, sql, loaded)
+        return loaded
 
-    def _fill(self, database: str, lines: Iterable[bytes]) -> None:
-        try:
-            # In the dump's first line, so that the server counts lines as the file does.
-            self.inside.load(self.relationship, itertools.chain([f"USE {identifier(database)}; ".encode()], lines))
-        except RemoteError as error:
-            raise RemoteError(
-                f"{self.name}: {error.message}", "the database is as it was: mend the cause, and load it again"
-            ) from error
+    def _run(self, plan: Plan, sql: IO[bytes], loaded: Loaded) -> None:
+        connection = self._connections()[plan.target.name]
+        is_script = plan.is_script and not self.replace
+        one_transaction = is_script and not plan.summary.rolls_back
+        dump = Dump(sql, self.name, plan.target, partial=self.partial, one_transaction=one_transaction)
+        if is_script:
+            run_script(connection, plan, dump)
+        else:
+            with _exclusive(connection, f"load {self.name}") as (machine, check_lease):
+                plan = TableLoad(connection, machine, self.progress, check_lease).run(plan, dump)
+            loaded.removed_tables += plan.removed_tables
+            loaded.previous.append(previous.name_of(connection.database))
+        loaded.tables += len(dump.summary.rows)
+        loaded.changes += dump.summary.changes
 
-    def _exchange(self, target: TargetDatabase, extras: str) -> None:
-        target.exchange("")
-        try:
-            self.inside.load(self.relationship, without_definers(extras.encode().splitlines(keepends=True)))
-        except BaseException:
-            target.take_back()
-            raise
-
-    def _dump(self) -> ForeignDump:
-        own = [item["path"] for item in self.inside.relationships.values() if item["scheme"] == "mysql"]
-        return ForeignDump(self.name, () if self.replace else own, partial=self.partial)
-
-    def _lines(self, dump: ForeignDump, stream: IO[bytes], count: Callable[[int], None]) -> Iterator[bytes]:
+    def _examine(self, stream: IO[bytes], count: Count, database: str) -> Plan:
+        plan = self._plan(database)
+        stream.seek(0)
         with plain(stream, count, self.name) as sql:
-            yield from without_definers(dump.fitted(sql))
-        if self.replace and not dump.tables:
-            raise InputError(f"{self.name} makes no table: the database would be empty", "leave --replace out")
+            dump = Dump(sql, self.name, plan.target, partial=self.partial)
+            for _block in dump.blocks():
+                pass
+        plan = replace(plan, summary=dump.summary)
+        plan.check()
+        return plan
+
+    def _plan(self, database: str) -> Plan:
+        connections = self._connections()
+        live = Contents.read(self.inside.ask(connections[database].relationship, contents_question(database)))
+        target = Target(database)
+        if not self.replace:
+            target = Target(database, {*live.tables, *live.views}, self.database, connections.keys())
+        return Plan(self.name, target, live, Summary(), self.replace, self.partial)
+
+    def _connections(self) -> dict[str, Connection]:
+        """The application's databases by name, each with a relationship that can write."""
+        names = [name for name, item in self.inside.relationships.items() if item["scheme"] == "mysql"]
+        names.sort(key=lambda name: (name == self.relationship, not name.endswith("-slave")))
+        return {item.database: item for item in (Connection(self.inside, name) for name in names)}
+
+
+@dataclass(frozen=True, slots=True)
+class PreviousDatabase:
+    """What the last load into a database has replaced."""
+
+    inside: Inside
+    relationship: str
+
+    def __post_init__(self) -> None:
+        """Refuse a database that the application does not have."""
+        self.inside.client(self.relationship, terminal=False)
+
+    @property
+    def _connection(self) -> Connection:
+        return Connection(self.inside, self.relationship)
+
+    def find(self) -> Previous | None:
+        """None if there is none."""
+        with Nodes(self.inside.environment) as nodes:
+            return previous.find(_server_machine(self._connection, nodes), self._connection.database)
+
+    def remove(self) -> None:
+        """Drop it, if it exists."""
+        with _exclusive(self._connection, "remove the previous database") as (machine, _check):
+            previous.remove(machine, self._connection.database)
+
+    def restore(self) -> None:
+        """Swap it with the tables that replaced it. A second call undoes the first.
+
+        Raises:
+            InputError: There is none, or it is incomplete.
+        """
+        with ended_by_signals(), _exclusive(self._connection, "restore the previous database") as (machine, _check):
+            previous.restore(machine, self._connection.database)
+
+
+@contextmanager
+def seekable(stream: IO[bytes]) -> Iterator[IO[bytes]]:
+    """A pipe as a temporary file. It is not in ``/tmp``, which Debian 13 keeps in memory.
+
+    Raises:
+        InputError: There is no space for it.
+    """
+    folder = made(state_directory())
+    with tempfile.TemporaryFile(dir=folder) as file:
+        try:
+            shutil.copyfileobj(stream, file)
+            file.flush()
+        except OSError as error:
+            raise InputError(f"standard input cannot be stored in {folder}: {error}", "give a file") from error
+        yield file
+
+
+@contextmanager
+def _exclusive(connection: Connection, purpose: str) -> Iterator[tuple[Machine, Callable[[], None]]]:
+    """Yield the server's machine, and a check that no other run has taken the environment."""
+    environment = connection.inside.environment
+    with Nodes(environment) as nodes:
+        if connection.inside.node.door is None:
+            with recorded(nodes, "load", purpose, mode=LeaseMode.NO_CHANGE) as run:
+                yield _server_machine(connection, nodes), run.lease.check
+        else:
+            # A branch environment has no lease.
+            name = hashlib.sha256(str(environment.inventory).encode()).hexdigest()[:16]
+            with locked(made(state_directory()) / f"load-{name}.lock"):
+                yield _server_machine(connection, nodes), lambda: None
+
+
+def _server_machine(connection: Connection, nodes: Nodes) -> Machine:
+    node = connection.inside.node
+    if node.door is None:
+        return OnNode(nodes, writer_of(nodes))
+    service = str(connection.inside.relationships[connection.relationship]["service"])
+    return OnNode(nodes, replace(node, door=replace(node.door, program=(*node.door.program[:-1], service))))

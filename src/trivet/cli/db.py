@@ -8,7 +8,8 @@ import gzip
 import os
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict
 from pathlib import Path
 from typing import IO, Annotated
 
@@ -17,18 +18,20 @@ import typer
 from trivet.api.dumps import is_production
 from trivet.api.inside import DumpChoice, enter
 from trivet.api.integration import located
-from trivet.api.load import Load
+from trivet.api.load import Load, Plan, PreviousDatabase, seekable
 from trivet.cli.arguments import Inner, Json, Yes
 from trivet.cli.inside import ApplicationName, NodeName
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
+from trivet.model import Environment
 
 MIB = 1024 * 1024
 TOLD_EVERY_SECONDS = 5.0
+SHOWN_TABLES = 20
 OURS = 0o600
 """A dump has customers in it."""
 
-app = typer.Typer(no_args_is_help=True, help="The application's database: SQL, dumps, and their way back.")
+app = typer.Typer(no_args_is_help=True, help="The application's database: SQL, dumps and loads.")
 
 Relationship = Annotated[
     str, typer.Option("--relationship", "-r", metavar="NAME", help="Which one, by its name in the application's file.")
@@ -106,7 +109,7 @@ def load(
         Path, typer.Argument(metavar="[FILE]", help="A dump, also by gzip or zstd; `-` is standard input.")
     ] = Path("-"),
     replace: Annotated[
-        bool, typer.Option("--replace", help="Replace the whole database, in one moment or not at all.")
+        bool, typer.Option("--replace", help="Also remove the tables that the dump does not have.")
     ] = False,
     partial: Annotated[bool, typer.Option("--partial", help="Take a dump that lacks its last lines.")] = False,
     relationship: Relationship = "database",
@@ -115,14 +118,13 @@ def load(
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Run a dump in the database: each table that it has takes the place of the one of that name.
+    """Load a dump: each of its tables replaces the table of that name.
 
-    Other tables stay. Broken off, the tables up to there are replaced. With --replace other tables go, and a load
-    that is broken off changes nothing. Dump first what you may want back.
+    It is loaded into a scratch database, verified, and swapped in at once. A failure changes nothing. What it
+    replaces is kept: see `trivet db previous`. SQL that creates and drops no table runs in the database itself.
 
-    A file is read to its end first, and refused if it is cut off. A dump of another server is made to fit: its
-    definers, database name, MySQL 8 collations and MyISAM tables.
-    Production is never asked about: it needs --yes.
+    A truncated dump is refused. A dump of another server is translated: definers, database name, collations, engines.
+    Production needs --yes.
 
     Example: trivet db load staging shop.sql.gz --replace
     """
@@ -130,34 +132,99 @@ def load(
     output = output_for(json)
     from_file = str(file) != "-"
     if from_file and not file.is_file():
-        raise InputError(f"{file} is no file")
+        raise InputError(f"{file} is not a file")
     inside = enter(environment, node, application=application)
     source = str(file) if from_file else "standard input"
     loading = Load(inside, relationship, source, replace, partial, lambda line: output.event("progress", text=line))
     name = f"the database {loading.database} of {environment.name}"
     what = f"{'all ' if replace else ''}tables in {name}"
     if not yes:
-        if is_production(environment):
-            raise InputError(f"this would replace {what}, which is production", "add --yes if you mean it")
-        if json or not from_file or not sys.stdin.isatty():
-            raise InputError(f"nobody can be asked whether to replace {what}", "add --yes")
-        typer.confirm(f"Replace {what} by those of {file}?", abort=True)
+        _require_prompt(environment, f"replace {what}", can_ask=from_file and not json)
     unit = f"of {file.stat().st_size / MIB:.0f} MiB" if from_file else "MiB"
-    began = time.monotonic()
-    with file.open("rb") if from_file else contextlib.nullcontext(sys.stdin.buffer) as given:
-        if from_file:
-            loading.examine(given, _Progress(output, f"{unit} checked"))
-            given.seek(0)
-        tell = _Progress(output, unit)
-        found = loading.run(given, tell)
-    seconds = time.monotonic() - began
+    with contextlib.ExitStack() as stack:
+        given = stack.enter_context(file.open("rb")) if from_file else sys.stdin.buffer
+        plans = None
+        if from_file or not replace:
+            given = given if from_file else stack.enter_context(seekable(given))
+            plans = loading.examine(given, _Progress(output, f"{unit} checked"))
+        if not yes:
+            for line in (line for plan in plans or () for line in _consequences(plan)):
+                output.print(line)
+            typer.confirm(f"Replace {what} by those of {file}?", abort=True)
+        started, progress = time.monotonic(), _Progress(output, unit)
+        loaded = loading.run(given, progress, plans)
+    seconds = time.monotonic() - started
     if json:
-        told = {"tables": found.tables, "changes": found.changes}
-        output.data({"database": name, "bytes": tell.count, "seconds": round(seconds, 1), **told})
+        output.data({"database": name, "bytes": progress.count, "seconds": round(seconds, 1), **vars(loaded)})
         return
-    for change, number in found.changes.items():
+    for change, number in loaded.changes.items():
         output.print(f"{change}: {number}")
-    output.print(f"{name}: loaded {tell.count / MIB:.1f} MiB in {seconds:.0f} s, {found.tables} tables")
+    if loaded.removed_tables:
+        output.print(f"removed {_listed(loaded.removed_tables)}")
+    output.print(f"{name}: loaded {progress.count / MIB:.1f} MiB in {seconds:.0f} s, {loaded.tables} tables")
+    if loaded.previous:
+        output.print(f"the replaced tables are kept; to restore or remove them: trivet db previous {env}")
+
+
+def _consequences(plan: Plan) -> Iterator[str]:
+    database = plan.target.name
+    if plan.is_script:
+        yield f"{plan.name} creates no table, so it runs directly in {database}, and no previous version is kept"
+    elif plan.removed_tables:
+        yield f"{database} loses {_listed(plan.removed_tables)}"
+        if not plan.summary.is_verifiable:
+            yield f"{plan.name} has no last line that shows whether it is complete"
+
+
+def _listed(tables: Sequence[str]) -> str:
+    more = f" and {len(tables) - SHOWN_TABLES} more" if len(tables) > SHOWN_TABLES else ""
+    return f"{len(tables)} tables that the dump does not have: {', '.join(tables[:SHOWN_TABLES])}{more}"
+
+
+def _require_prompt(environment: Environment, action: str, *, can_ask: bool) -> None:
+    if is_production(environment):
+        raise InputError(f"this would {action}, which is production", "add --yes if you mean it")
+    if not can_ask or not sys.stdin.isatty():
+        raise InputError(f"there is no terminal to confirm that this should {action}", "add --yes")
+
+
+@app.command("previous")
+def previous(
+    env: Inner,
+    restore: Annotated[bool, typer.Option("--restore", help="Swap it with the tables that replaced it.")] = False,
+    remove: Annotated[bool, typer.Option("--remove", help="Drop it, to free its disk space.")] = False,
+    relationship: Relationship = "database",
+    application: ApplicationName = "",
+    yes: Yes = False,
+    json: Json = False,
+) -> None:
+    """Show, restore or remove what the last `db load` has replaced.
+
+    It is kept until you remove it, or until the next load has been verified. A second --restore undoes the first.
+
+    Example: trivet db previous staging --restore
+    """
+    if restore and remove:
+        raise InputError("--restore and --remove exclude each other")
+    environment, output = located(env), output_for(json)
+    database = PreviousDatabase(enter(environment, application=application), relationship)
+    if restore or remove:
+        action = f"{'restore' if restore else 'remove'} the previous database of {environment.name}"
+        if not yes:
+            _require_prompt(environment, action, can_ask=not json)
+            typer.confirm(f"{action[0].upper()}{action[1:]}?", abort=True)
+        (database.restore if restore else database.remove)()
+    found = database.find()
+    if json:
+        output.data({"previous": found and asdict(found)})
+    elif found is None:
+        output.print(f"{environment.name} has no previous database")
+    elif restore:
+        output.print(f"restored; {found.database} now has the loaded tables\nnext: trivet redeploy {env}")
+    else:
+        size = f"{len(found.tables)} tables, about {found.size_bytes / MIB:.0f} MiB"
+        output.print(f"{found.database}: {size}, replaced at {found.replaced_at or 'an unknown time'}")
+        output.print(f"next: trivet db previous {env} --restore, or --remove")
 
 
 class _Progress:

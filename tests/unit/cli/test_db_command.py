@@ -17,9 +17,10 @@ from trivet.errors import InputError
 
 
 @pytest.fixture
-def loaded(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
+def loaded(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[bytes]:
     """What reached the database of an environment that is called as its ENV."""
     taken: list[bytes] = []
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     given = environment()
     relationships = {"database": {"scheme": "mysql", "path": "shop"}}
     monkeypatch.setattr(db, "located", lambda name: replace(given, name=name))
@@ -27,6 +28,7 @@ def loaded(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
         db, "enter", lambda found, _node, **_options: Inside(found, found.nodes[0], "shop-0", {}, relationships)
     )
     monkeypatch.setattr(Inside, "load", lambda _self, _relationship, lines: taken.extend(lines))
+    monkeypatch.setattr(Inside, "ask", lambda *_arguments: "table\titem\ntable\tsale\n")
     return taken
 
 
@@ -48,14 +50,14 @@ def test_production_is_never_asked_about(loaded: list[bytes], tmp_path: Path) ->
 
 def test_who_cannot_be_asked_says_it_before(loaded: list[bytes]) -> None:
     assert "the database shop of staging" in refused("staging", given=b"SELECT 1;").message
-    assert "is no file" in refused("staging", "/nowhere").message
+    assert "is not a file" in refused("staging", "/nowhere").message
     assert loaded == []
 
 
 def test_a_dump_comes_by_a_pipe(loaded: list[bytes]) -> None:
     packed = gzip.compress(b"SELECT 1;\nSELECT 2;\n")
     result = CliRunner().invoke(db.app, ["load", "staging", "--yes"], input=packed)
-    assert result.exit_code == 0 and loaded == [b"SELECT 1;\n", b"SELECT 2;\n"]
+    assert result.exit_code == 0 and b"\nSELECT 1;\nSELECT 2;\n" in b"".join(loaded)
     assert "the database shop of staging: loaded" in result.output
 
 
@@ -68,3 +70,12 @@ def test_nothing_is_loaded_of_a_file_whose_end_is_faulty(loaded: list[bytes], tm
     dump.write_text("SELECT 1;")
     assert "makes no table" in refused("staging", str(dump), "--yes", "--replace").message
     assert loaded == []
+
+
+def test_the_prompt_names_the_tables_that_would_be_removed(loaded, tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr(db, "_require_prompt", lambda *_arguments, **_options: None)
+    (dump := tmp_path / "dump.sql").write_text("CREATE TABLE item (id INT);")
+    result = CliRunner().invoke(db.app, ["load", "staging", str(dump), "--replace"], input="n\n")
+    assert "shop loses 1 tables that the dump does not have: sale" in result.output
+    assert "no last line that shows whether it is complete" in result.output
+    assert result.exit_code == 1 and loaded == []

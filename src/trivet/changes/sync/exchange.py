@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from trivet.changes.sync.foreign_keys import MovedKey
+from trivet.changes.sync.server import END
 from trivet.node.common.sql import identifier, literal
 from trivet.node.services.database.tables import ALL
 
@@ -18,8 +20,7 @@ NEXT, BEFORE = "__next", "__before"
 """What the names of the new and of the old database end with, beside the one that serves."""
 LOCK_SECONDS = 30
 """How long the exchange waits for transactions that have one of the tables."""
-END = "-- end"
-"""Last line of a script: one that comes without it came in part."""
+SESSION = f"SET SESSION lock_wait_timeout = {LOCK_SECONDS}, foreign_key_checks = 0;"
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,25 +67,31 @@ def drop(name: str) -> str:
     return f"DROP DATABASE IF EXISTS {identifier(name)}"
 
 
-def exchange(serving: str, old: Contents, away: str, new: Sequence[str], source: str) -> str:
+def exchange(
+    serving: str, old: Contents, away: str, new: Sequence[str], source: str, keys: Sequence[MovedKey] = ()
+) -> str:
     """A script after which a database has the tables of another one, without triggers and views.
 
     Args:
         serving: the database.
-        old: what it has.
+        old: what leaves it.
         away: the empty database that its tables go to.
         new: tables that come.
         source: the database that they come from.
+        keys: foreign keys that would otherwise refer to another database afterwards.
     """
     moves = [
         f"{identifier(serving)}.{identifier(name)} TO {identifier(away)}.{identifier(name)}" for name in old.tables
     ]
     moves += [f"{identifier(source)}.{identifier(name)} TO {identifier(serving)}.{identifier(name)}" for name in new]
     lines = [
-        f"SET SESSION lock_wait_timeout = {LOCK_SECONDS};",
+        SESSION,
+        *(item.key.drop(item.before) for item in keys),
         *(f"DROP TRIGGER {identifier(serving)}.{identifier(name)};" for name in old.triggers),
+        *(f"DROP VIEW {identifier(serving)}.{identifier(name)};" for name in old.views if name in new),
         *([f"RENAME TABLE {', '.join(moves)};"] if moves else []),
-        *(f"DROP VIEW {identifier(serving)}.{identifier(name)};" for name in old.views),
+        *(item.key.add(item.after) for item in keys),
+        *(f"DROP VIEW {identifier(serving)}.{identifier(name)};" for name in old.views if name not in new),
         END,
     ]
     return "\n".join(lines) + "\n"

@@ -20,7 +20,8 @@ from trivet.changes.sync.dumps import DefinersRemoved, without_definers
 from trivet.changes.sync.own import condition, leave, merge, settings
 from trivet.changes.sync.plan import SyncPlan
 from trivet.changes.sync.schema import broken_views
-from trivet.changes.sync.target import OnNode, TargetDatabase
+from trivet.changes.sync.server import OnNode
+from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import LeaseHeld, TrivetError
 from trivet.machines.inside.application import DumpChoice, Inside, first
 from trivet.machines.inside.streams import Sink

@@ -147,17 +147,21 @@ class Inside:
         with output_of(command, f"the dump of {relationship} on {self.node.name}") as stream:
             copy(stream, target, tell)
 
-    def load(self, relationship: str, lines: Iterable[bytes]) -> None:
+    def load(self, relationship: str, lines: Iterable[bytes], *, schema: str = "", user: str = "") -> None:
         """Run SQL such as that of a dump, with the application's own account.
 
         Args:
             lines: the SQL, in pieces of any size.
+            schema: another database of the same server.
+            user: another account with the same password.
 
         Raises:
             InputError: the application has no such database.
             RemoteError: it was refused; what came before the refused statement is done.
         """
-        command = self._database("load", relationship, (), terminal=False)
+        command = self._database(
+            "load", relationship, [f"--user={user}"] if user else [], terminal=False, schema=schema
+        )
         fed(command, lines, f"the database {relationship} of {self.node.name}")
 
     def _reader(self, relationship: str) -> str:
@@ -296,15 +300,22 @@ class Inside:
         return number
 
     def _database(
-        self, client: str, relationship: str, words: Sequence[str], *, terminal: bool, only: Sequence[str] = ()
+        self,
+        client: str,
+        relationship: str,
+        words: Sequence[str],
+        *,
+        terminal: bool,
+        only: Sequence[str] = (),
+        schema: str = "",
     ) -> NodeCommand:
         databases = [name for name, item in self.relationships.items() if item["scheme"] == "mysql"]
         if relationship not in databases:
             raise InputError(
                 f"{self.environment.name} has no database {relationship}; it has {', '.join(databases) or 'none'}"
             )
-        tables = [f"--table={name}" for name in only]
-        asked = [*_agent(self.application), "database", *tables, client, relationship, "--", *words]
+        options = [*(f"--table={name}" for name in only), *([f"--schema={schema}"] if schema else [])]
+        asked = [*_agent(self.application), "database", *options, client, relationship, "--", *words]
         return node_command(self.node, asked, terminal=terminal)
 
     def need_mount(self, name: str) -> str:

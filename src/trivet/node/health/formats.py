@@ -51,6 +51,7 @@ JOURNAL = Format()
 LAB = Format()
 NODE_SETTINGS = Format()
 """Of all that a converge writes for the agent."""
+PREVIOUS_DATABASE = Format()
 RELEASE = Format()
 SERVED_INSTANCE = Format()
 

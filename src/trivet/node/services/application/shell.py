@@ -28,7 +28,10 @@ IN_FRAGMENTS = (
 """A transaction goes to the other nodes piece by piece: commits would wait there for a large one that comes at once."""
 CLIENTS: Mapping[str, Sequence[str]] = {
     "sql": ("mariadb",),
-    "load": ("mariadb", "--batch", "--binary-mode", "--max-allowed-packet=1G", f"--init-command={IN_FRAGMENTS}"),
+    "load": (
+        *("mariadb", "--batch", "--binary-mode", "--max-allowed-packet=1G", f"--init-command={IN_FRAGMENTS}"),
+        *("--local-infile=0", "--skip-reconnect"),
+    ),
     # One snapshot, and nothing that needs more than the rights on the application's own schema.
     "dump": (
         *("mariadb-dump", "--single-transaction", "--quick", "--no-tablespaces", "--hex-blob", "--skip-lock-tables"),
@@ -56,6 +59,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     database.add_argument("client", choices=CLIENTS)
     database.add_argument("relationship")
     database.add_argument("--table", action="append", default=[], help="of a dump: this one, not all")
+    database.add_argument("--schema", default="", help="use this database instead of the relationship's")
     database.add_argument("words", nargs="*")
     database.set_defaults(run=run_database)
 
@@ -117,8 +121,8 @@ def run_database(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoRetu
     os.setgid(account.pw_gid)
     os.setuid(account.pw_uid)
     program, *rest = CLIENTS[args.client]
-    words = [program, f"--defaults-file=/proc/self/fd/{options}", *rest, *args.words, str(access["path"]), *args.table]
-    become(words)
+    schema = args.schema or str(access["path"])
+    become([program, f"--defaults-file=/proc/self/fd/{options}", *rest, *args.words, schema, *args.table])
 
 
 def become(words: Sequence[str]) -> NoReturn:

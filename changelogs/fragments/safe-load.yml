@@ -1,0 +1,24 @@
+---
+minor_changes:
+  - >-
+    ``trivet db load`` loads into a scratch database, verifies it and swaps it in, with or without ``--replace``, and also for
+    branches. ``trivet db previous`` restores or removes what it replaced.
+  - "``trivet converge`` prints the secrets that it generates. ``--regenerate-secret NAME`` replaces a lost one."
+  - The prompt of a change says when its probe will place orders.
+breaking_changes:
+  - >-
+    ``trivet db load`` refuses a file that creates tables and also changes others, because a failure could not be undone.
+    Split it, or run it with ``trivet db sql``.
+security_fixes:
+  - >-
+    Every Magento denies its private media folders, and scripts and dumps in mounts, from its next deploy on. List exceptions
+    under ``public`` in ``.trivet.yaml``.
+  - Cart and account pages are not cached after a store code or ``/index.php``.
+  - >-
+    HAProxy replaces ``Fastly-Client-IP``, ``CF-Connecting-IP`` and similar headers by the client's address. Behind a CDN, set
+    ``haproxy_cdn_networks``.
+bugfixes:
+  - "``trivet db load --replace`` of a dump with ``use NAME;`` no longer empties the database."
+  - "``trivet db load`` accepts an ordinary mysqldump while backups are on, and refuses truncated Adminer and Navicat dumps."
+  - "``trivet converge`` no longer replaces a missing ``backup_password`` or ``application_key`` silently."
+  - With the page cache, ``/static/`` bypasses Varnish.

@@ -1,0 +1,375 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads a dump, rewrites it for the target database, and records what it must leave there. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field
+from typing import IO
+
+from trivet.changes.load import names, rows, translate
+from trivet.changes.load.markers import Markers, source_database
+from trivet.changes.load.reader import BLOCK_BYTES, Kind, Part, Reader
+from trivet.changes.load.tokens import Statement
+from trivet.errors import InputError
+
+REPLICATION = "lines on the old server's replication left out"
+_SERVER_COMMANDS = (
+    *(("CHANGE", word) for word in ("MASTER", "REPLICATION")),
+    *((verb, word) for verb in ("START", "STOP", "RESET") for word in ("SLAVE", "REPLICA", "ALL", "MASTER")),
+    ("FLUSH",),
+)
+_SERVER_VARIABLES = frozenset({"GLOBAL", "PERSIST", "SQL_LOG_BIN"})
+_ROUTINES = ("VIEW", "TRIGGER", "PROCEDURE", "FUNCTION", "EVENT")
+_CREATE_OPTIONS = (
+    *("OR", "REPLACE", "ONLINE", "IGNORE", "TEMPORARY", "AGGREGATE"),
+    *("ALGORITHM", "=", "UNDEFINED", "MERGE", "TEMPTABLE"),
+)
+
+
+@dataclass(frozen=True)
+class Target:
+    """Where a dump goes.
+
+    Attributes:
+        tables: Its tables and views that stay unless the dump replaces them.
+        default: The database that gets what names none of ``databases``.
+        databases: Those that ``USE`` selects. Statements for another one than ``name`` are skipped.
+    """
+
+    name: str
+    tables: Collection[str] = ()
+    default: str = ""
+    databases: Collection[str] = ()
+
+    def receives(self, database: str) -> bool:
+        """Whether what a dump has for a database goes here."""
+        return self.name == (database if database in self.databases else self.default or self.name)
+
+
+@dataclass
+class Summary:
+    """What a dump has, as far as it was read.
+
+    Attributes:
+        rows: The least number of rows of each table that it leaves.
+        renamed: The tables among them that it may have renamed.
+        triggers: The table of each trigger, by name.
+        dropped: The kind and name of what it drops, whether it creates that again or not.
+        changes: How often each change was made to it, by description.
+        trigger_writes: The line of a trigger that writes to a table, by the table's name.
+        mentioned: The target's tables that its views and triggers may use.
+        target_use: The line and name of its first other use of a table that it does not create.
+        databases: Those of ``Target.databases`` that it selects.
+        is_verifiable: Whether its last lines show that it is complete.
+    """
+
+    statements: int = 0
+    rows: dict[str, int] = field(default_factory=dict)
+    renamed: set[str] = field(default_factory=set)
+    views: set[str] = field(default_factory=set)
+    triggers: dict[str, str] = field(default_factory=dict)
+    dropped: set[tuple[str, str]] = field(default_factory=set)
+    changes: Counter[str] = field(default_factory=Counter)
+    trigger_writes: dict[str, int] = field(default_factory=dict)
+    mentioned: set[str] = field(default_factory=set)
+    target_use: tuple[int, str] | None = None
+    databases: set[str] = field(default_factory=set)
+    defines_tables: bool = False
+    rolls_back: bool = False
+    is_verifiable: bool = False
+
+
+class Dump:
+    """One pass over a dump. Every statement stays on its line, so the server's errors name lines of the file.
+
+    Args:
+        name: Of its file, for messages.
+        partial: It may lack its end.
+        one_transaction: Remove its own transaction control.
+    """
+
+    def __init__(
+        self, stream: IO[bytes], name: str, target: Target, *, partial: bool = False, one_transaction: bool = False
+    ) -> None:
+        self.summary = Summary()
+        self._reader = Reader(stream, name)
+        self._name = name
+        self._target = target
+        self._partial = partial
+        self._one_transaction = one_transaction
+        self._markers = Markers()
+        self._remaining = set(target.tables)
+        self._sources: set[str] = set()
+        self._aliases = {target.name}
+        self._is_selected = target.receives("")
+        self._line = 1
+        self._last_head = (b"", b"", "", False)
+
+    def blocks(self) -> Iterator[bytes]:
+        """The rewritten SQL. It ends with the delimiter ``;`` in effect.
+
+        Raises:
+            InputError: The dump is not SQL, is empty or truncated, or has several databases.
+        """
+        block, line = bytearray(), 1
+        for part in self._reader:
+            self._line = part.line
+            if text := self._rewritten(part):
+                block += b"\n" * (part.line - line) + text
+                line = part.line + text.count(b"\n")
+            if len(block) >= BLOCK_BYTES:
+                yield bytes(block)
+                block.clear()
+        if self._markers.is_open and not self._partial:
+            raise self._truncated(f"it ends in line {self._line}, without the last lines of a dump")
+        if not self.summary.statements and not self.summary.databases:
+            raise InputError(f"{self._name} is empty", "dump the database again")
+        self.summary.is_verifiable = self._markers.is_recognized and not self._partial
+        yield bytes(block) + b"\nDELIMITER ;\n"
+
+    def _truncated(self, evidence: str) -> InputError:
+        remedy = "dump or copy it again; add --partial if you shortened it yourself"
+        return InputError(f"{self._name} is cut off: {evidence}", remedy)
+
+    def _rewritten(self, part: Part) -> bytes:
+        if part.kind is Kind.DELIMITER:
+            return part.text
+        if part.kind is Kind.COMMENT:
+            self._markers.see(part.text)
+            if not self.summary.rows and (source := source_database(part.text)):
+                self._aliases.add(source)
+            return b""
+        if part.kind is Kind.MESSAGE:
+            self._check_message(part.text.decode(errors="replace")[:200])
+            return b""
+        if not part.delimiter:
+            return self._last_statement(part)
+        text = self._insert(part.text) or self._statement(part.text)
+        return text and text + part.delimiter
+
+    def _check_message(self, message: str) -> None:
+        # With any other error, mysqldump has stopped, or has skipped something because of --force.
+        is_harmless = "tablespaces" in message or not any(word in message for word in ("rror", "Couldn't"))
+        if not is_harmless and not self._partial:
+            raise InputError(
+                f"{self._name}, line {self._line}: the dump program has failed: {message}",
+                "fix that, and dump the database again; add --partial to load the rest",
+            )
+        self.summary.changes[f"message of the dump program skipped ({message})"] += 1
+
+    def _last_statement(self, part: Part) -> bytes:
+        """A script may omit its last delimiter, but a dump does not."""
+        is_script = not self.summary.defines_tables and not self._markers.is_recognized
+        if part.kind is Kind.STATEMENT and is_script and (part.text.endswith(b"\n") or not self.summary.statements):
+            text = self._statement(part.text)
+            if not self.summary.defines_tables:
+                return text and text + b"\n" + self._reader.delimiter
+        elif self._partial:
+            self.summary.changes[f"incomplete statement in line {part.line} skipped"] += 1
+            return b""
+        raise self._truncated(f"it ends inside the statement that starts in line {part.line}")
+
+    def _insert(self, text: bytes) -> bytes:
+        """The fast path for plain rows; nothing for any other statement."""
+        length, escapes = rows.head_length(text), self._reader.backslash_escapes
+        if not length or not self._is_selected:
+            return b""
+        if text[:length] != self._last_head[0]:
+            head = Statement(text[:length], escapes)
+            index = head.after(1, *names.INSERT_OPTIONS)
+            if not self._is_insert_head(head, index):
+                return b""
+            table = self._defined_name(head, index)
+            names.remove_qualifiers(head, self._aliases, ())
+            self._last_head = (text[:length], head.text, table, head.has(0, "INSERT", "INTO"))
+        _, rewritten, table, is_plain = self._last_head
+        if (count := rows.count_rows(text[length:], escapes)) is None:
+            return b""
+        self.summary.statements += 1
+        self._note_use(table)
+        if table in self.summary.rows:
+            # REPLACE and INSERT IGNORE may add nothing.
+            self.summary.rows[table] = self.summary.rows[table] + count if is_plain else 0
+        return rewritten + text[length:]
+
+    @staticmethod
+    def _is_insert_head(head: Statement, index: int) -> bool:
+        last, after_name = len(head) - 1, names.name_at(head, index)[2]
+        has_columns_only = all(token.is_name or token.word in "(,)" for token in list(head)[after_name:])
+        return head[last].word in ("VALUES", "VALUE") and after_name <= last and has_columns_only
+
+    def _statement(self, text: bytes) -> bytes:
+        statement = Statement(text, self._reader.backslash_escapes)
+        if not len(statement) or self._is_for_the_old_server(statement):
+            return b""
+        verb = statement[0].word
+        if verb == "SET":
+            self._markers.see(text)
+            if not self._set(statement):
+                return b""
+        elif not self._is_selected:
+            return b""
+        elif verb in ("COMMIT", "UNLOCK", "START") or (verb == "BEGIN" and not statement.has(1, "NOT")):
+            # UNLOCK TABLES commits.
+            return b"" if self._one_transaction else b"COMMIT" if verb == "UNLOCK" else text
+        elif verb not in ("CREATE", "ALTER", "DROP") or not self._definition(statement):
+            self._other(statement)
+        self.summary.statements += 1
+        self.summary.changes.update(translate.collations(statement))
+        self._learn_alias(statement)
+        if count := names.remove_qualifiers(statement, self._aliases, {*self.summary.rows, *self.summary.views}):
+            self.summary.changes["database names removed from qualified names"] += count
+        return statement.text
+
+    def _is_for_the_old_server(self, statement: Statement) -> bool:
+        # A table lock is not replicated, and MariaDB refuses it in a streaming transaction with a binary log.
+        # InnoDB ignores DISABLE KEYS, but all members of the cluster would stop for it.
+        if statement.has(0, "LOCK") or (statement.has(0, "ALTER") and statement.has(len(statement) - 1, "KEYS")):
+            return True
+        if any(statement.has(0, *command) for command in _SERVER_COMMANDS):
+            self.summary.changes[REPLICATION] += 1
+            return True
+        index = statement.after(1, "OR", "REPLACE")
+        if statement.has(0, "USE"):
+            self._name_database(statement[1].value)
+            self._is_selected = self._target.receives(statement[1].value)
+        elif statement[0].word in ("CREATE", "ALTER", "DROP") and statement[index].word in ("DATABASE", "SCHEMA"):
+            name = statement[statement.after(index + 1, "IF", "NOT", "EXISTS")]
+            if name.word not in ("DEFAULT", "CHARACTER", "CHARSET", "COLLATE", "COMMENT"):
+                self._name_database(name.value)
+        else:
+            return False
+        return True
+
+    def _name_database(self, name: str, *, is_counted: bool = True) -> None:
+        if name in self._target.databases:
+            self.summary.databases.add(name)
+            return
+        self._sources.add(name)
+        self._aliases.add(name)
+        if len(self._sources) > 1:
+            raise InputError(
+                f"{self._name}, line {self._line}: it has several databases ({', '.join(sorted(self._sources))})",
+                "dump the shop's alone: mysqldump --single-transaction NAME",
+            )
+        if is_counted:
+            self.summary.changes[f"lines that name the database {name} left out"] += 1
+
+    def _set(self, statement: Statement) -> bool:
+        """Follow the SQL mode. Return whether the statement is kept."""
+        # An assignment to a user variable has one `@`, and only reads a setting.
+        starts = [1, *(index + 1 for index, token in enumerate(statement) if (token.word, token.depth) == (",", 0))]
+        for start in starts:
+            if statement.has(start, "@") and not statement.has(start + 1, "@"):
+                continue
+            index = statement.after(start, "@", "SESSION", "LOCAL", ".")
+            if statement[index].word in _SERVER_VARIABLES:
+                self.summary.changes[REPLICATION] += 1
+                return False
+            if statement.has(index, "SQL_MODE"):
+                value = statement[statement.after(index + 1, ":", "=")].value
+                self._reader.backslash_escapes = "NO_BACKSLASH_ESCAPES" not in value.upper()
+            if statement.has(index, "AUTOCOMMIT") and self._one_transaction and len(starts) == 1:
+                return False
+        return True
+
+    def _definition(self, statement: Statement) -> bool:
+        """Record a ``CREATE``, ``ALTER`` or ``DROP``. Return whether it needs no further look at its tables."""
+        verb, index = statement[0].word, statement.after(1, *_CREATE_OPTIONS)
+        if statement.has(index, "DEFINER"):
+            index = translate.remove_definer(statement, index)
+        index = statement.after(index, *_CREATE_OPTIONS, "SQL", "SECURITY", "DEFINER", "INVOKER")
+        kind, first = statement[index].word, statement.after(index + 1, "IF", "NOT", "EXISTS")
+        is_table = kind in ("TABLE", "TABLES", "SEQUENCE")
+        if is_table and verb != "DROP":
+            self.summary.changes.update(translate.table_definition(statement))
+        if statement.has(index - 1, "TEMPORARY") or not (is_table or kind in _ROUTINES):
+            return False
+        if verb == "DROP":
+            if first == index + 1:
+                # The scratch database is empty.
+                statement.replace(statement[index], f"{kind} IF EXISTS")
+            self._drop(statement, "TABLE" if is_table else kind, first)
+            return True
+        name = self._defined_name(statement, first)
+        if not is_table:
+            self._routine(statement, kind, name)
+            return True
+        if verb == "CREATE" and not (statement.has(first - 1, "EXISTS") and name in self._remaining):
+            self.summary.defines_tables = True
+            self._remaining.discard(name)
+            if not statement.has(first - 1, "EXISTS") or name not in self.summary.rows:
+                self.summary.rows[name] = 0
+        return False
+
+    def _defined_name(self, statement: Statement, index: int) -> str:
+        database, name, _ = names.name_at(statement, index)
+        if database in self._target.databases and database != self._target.name:
+            return f"{database}.{name}"
+        if database and database not in self._aliases:
+            self._sources |= self._aliases - {self._target.name}
+            self._name_database(database, is_counted=False)
+        return name
+
+    def _drop(self, statement: Statement, kind: str, index: int) -> None:
+        while True:
+            name = self._defined_name(statement, index)
+            self.summary.dropped.add((kind, name))
+            if kind == "TABLE":
+                self.summary.defines_tables = True
+                self._remaining.discard(name)
+                self.summary.rows.pop(name, None)
+                self.summary.triggers = {key: table for key, table in self.summary.triggers.items() if table != name}
+            elif kind == "VIEW":
+                self.summary.views.discard(name)
+            elif kind == "TRIGGER":
+                self.summary.triggers.pop(name, None)
+            index = names.name_at(statement, index)[2] + 1
+            if not statement.has(index - 1, ","):
+                return
+
+    def _routine(self, statement: Statement, kind: str, name: str) -> None:
+        self.summary.mentioned |= self._remaining.intersection(token.value for token in statement if token.is_name)
+        if kind == "VIEW":
+            self.summary.views.add(name)
+        elif kind == "TRIGGER":
+            self._learn_alias(statement)
+            on = next((index for index, token in enumerate(statement) if token.word == "ON"), len(statement))
+            self.summary.triggers[name] = names.name_at(statement, on + 1)[1]
+            for database, table in names.written_tables(statement):
+                key = f"{database}.{table}" if database and database not in self._aliases else table
+                self.summary.trigger_writes.setdefault(key, self._line)
+
+    def _other(self, statement: Statement) -> None:
+        """Lower the expectations for a statement whose effect on the tables is not known."""
+        verb, summary = statement[0].word, self.summary
+        words = {token.word for token in statement}
+        for table in names.used_tables(statement, self._aliases):
+            self._note_use(table)
+        summary.rolls_back |= verb == "ROLLBACK"
+        named = summary.rows.keys() & {token.value for token in statement if token.is_name}
+        if verb == "RENAME" or (verb == "ALTER" and "RENAME" in words):
+            summary.renamed |= named
+        elif verb in ("ROLLBACK", "CALL", "BEGIN") or (verb == "DELETE" and any(summary.rows[name] for name in named)):
+            # Foreign keys can cascade a deletion to any table.
+            summary.rows = dict.fromkeys(summary.rows, 0)
+        elif verb in ("DELETE", "TRUNCATE", "REPLACE") or (verb == "ALTER" and words & {"PARTITION", "IGNORE"}):
+            summary.rows |= dict.fromkeys(named, 0)
+
+    def _note_use(self, table: str) -> None:
+        if table in self._remaining and self.summary.target_use is None:
+            self.summary.target_use = (self._line, table)
+
+    def _learn_alias(self, statement: Statement) -> None:
+        """Without a header or ``USE``, the source database shows only where it qualifies a table of the dump."""
+        if len(self._aliases) > 1:
+            return
+        for index in range(len(statement)):
+            database, name, after = names.name_at(statement, index)
+            is_table = statement.has(after, ".") or names.is_table_position(statement, index)
+            is_known = database in self.summary.rows or database in self._target.databases
+            if database and is_table and name in self.summary.rows and not is_known:
+                self._aliases.add(database)
+                return

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the last load has replaced. It stays on the server until it is removed, or the next load replaces it."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from typing import Any
+
+from trivet.changes.sync.exchange import LONGEST_NAME, Contents, drop, exchange, names_beside
+from trivet.changes.sync.foreign_keys import split_keys
+from trivet.changes.sync.server import Machine, Server
+from trivet.changes.sync.target import Swap, TargetDatabase
+from trivet.errors import InputError
+from trivet.node.common.sql import identifier, literal
+from trivet.node.health import formats
+from trivet.signals import shielded
+
+SUFFIX = "__previous"
+RECORD = "trivet_previous"
+"""A table of that database, with one row that describes the swap."""
+
+
+@dataclass(frozen=True, slots=True)
+class Previous:
+    """The previous version of a database.
+
+    Attributes:
+        database: Its name on the server.
+        replaced_at: In ISO 8601; empty if the swap did not finish.
+        size_bytes: MariaDB's estimate.
+    """
+
+    database: str
+    tables: tuple[str, ...]
+    replaced_at: str
+    size_bytes: int
+
+
+def name_of(database: str) -> str:
+    """The name of a database's previous version."""
+    return database[: LONGEST_NAME - len(SUFFIX)] + SUFFIX
+
+
+def record(database: str, swap: Swap) -> str:
+    """SQL that stores what :func:`restore` needs."""
+    document = {
+        "format": formats.PREVIOUS_DATABASE.number,
+        "replaced_at": datetime.now(UTC).isoformat(timespec="seconds"),
+        "outgoing": swap.outgoing,
+        "incoming": swap.incoming,
+        "definitions": swap.definitions,
+    }
+    table = f"{identifier(database)}.{RECORD}"
+    return (
+        f"CREATE OR REPLACE TABLE {table} (id INT PRIMARY KEY, document LONGTEXT) ENGINE=InnoDB;\n"
+        f"INSERT INTO {table} VALUES (1, {literal(json.dumps(document))});\n"
+    )
+
+
+def find(machine: Machine, database: str) -> Previous | None:
+    """The previous version of a database; None if there is none."""
+    server, name = Server(machine), name_of(database)
+    source = f"information_schema.TABLES WHERE TABLE_SCHEMA = {literal(name)}"
+    sizes = {table: int(size or 0) for table, size in server.rows("TABLE_NAME, DATA_LENGTH + INDEX_LENGTH", source)}
+    if not sizes:
+        return None
+    has_record = sizes.pop(RECORD, None) is not None
+    times = server.rows("JSON_VALUE(document, '$.replaced_at')", f"{identifier(name)}.{RECORD}") if has_record else []
+    return Previous(name, tuple(sorted(sizes)), times[0][0] if times else "", sum(sizes.values()))
+
+
+def remove(machine: Machine, database: str) -> None:
+    """Drop it, if it exists."""
+    Server(machine).sql(drop(name_of(database)))
+
+
+def restore(machine: Machine, database: str) -> None:
+    """Undo the last load. The tables that it had loaded become the previous version, so this can be undone too.
+
+    Raises:
+        InputError: There is no previous version, or it is incomplete.
+    """
+    if (found := find(machine, database)) is None:
+        raise InputError(f"{database} has no previous version: only `trivet db load` keeps one")
+    scratch = names_beside(database)[0]
+    target = TargetDatabase(machine, database, (found.database, scratch))
+    document = _document(target.server, found)
+    live, replaced = target.contents(database), {*document["incoming"], *found.tables}
+    leaving = replace(live, tables=tuple(name for name in live.tables if name in replaced))
+    with shielded():
+        target.exchange(f"{target.drop_routines()}\n{document['definitions']}", leaving, found.tables)
+        keys = split_keys(target.server, scratch, leaving.tables, found.database)
+        script = exchange(found.database, Contents(), scratch, leaving.tables, scratch, keys)
+        target.server.script(f"{script}{record(found.database, target.swap)}{drop(scratch)};")
+
+
+def _document(server: Server, found: Previous) -> dict[str, Any]:
+    rows = server.rows("document", f"{identifier(found.database)}.{RECORD}") if found.replaced_at else [["{}"]]
+    try:
+        document = dict(formats.PREVIOUS_DATABASE.checked(json.loads(rows[0][0])))
+    except formats.LaterFormat as error:
+        raise InputError(f"{found.database}: {error}") from error
+    if "outgoing" not in document or set(document["outgoing"]) != set(found.tables):
+        raise InputError(f"{found.database} is incomplete, so it cannot be restored", "trivet restore --help")
+    return document

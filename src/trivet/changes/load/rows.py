@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads ``INSERT … VALUES`` without tokenizing its values, which are nearly all of a dump. Pure."""
+
+from __future__ import annotations
+
+import re
+from array import array
+from itertools import accumulate
+from operator import countOf
+
+MAX_HEAD_BYTES = 300_000
+"""Enough for InnoDB's 1,017 columns with the longest names."""
+
+_START = re.compile(rb"(?i)(?:INSERT|REPLACE)\b")
+_VALUES = re.compile(rb"(?i)VALUES?\s*(?=\()")
+_STEPS = bytes.maketrans(b"()", b"\x01\xff")
+_NOT_PARENTHESES = bytes(set(range(256)) - set(b"()"))
+
+
+def head_length(text: bytes) -> int:
+    """The length of what probably precedes the first row; 0 for another kind of statement."""
+    match = _VALUES.search(text, 0, MAX_HEAD_BYTES) if _START.match(text) else None
+    return match.end() if match else 0
+
+
+def outside_strings(values: bytes, backslash_escapes: bool) -> bytes:
+    """The rows without their single-quoted strings."""
+    if backslash_escapes:
+        values = values.replace(b"\\\\", b"").replace(b"\\'", b"")
+    return b"".join(values.split(b"'")[::2])
+
+
+def count_rows(values: bytes, backslash_escapes: bool) -> int | None:
+    """The number of rows after ``VALUES``; None if there is a subquery, a comment or a clause."""
+    rest = outside_strings(values, backslash_escapes)
+    if any(mark in rest for mark in (b'"', b"`", b"#", b"--", b"/*")):
+        return None
+    if any(word in rest.upper() for word in (b"DUPLICATE", b"SELECT", b"RETURNING")):
+        return None
+    return countOf(accumulate(array("b", rest.translate(_STEPS, _NOT_PARENTHESES))), 0)

@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs a load. The live database is afterwards complete or unchanged."""
+
+from __future__ import annotations
+
+import io
+import itertools
+import re
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from dataclasses import dataclass, replace
+
+from trivet.changes.load import previous, scratch, verify
+from trivet.changes.load.dump import Dump, Target
+from trivet.changes.load.plan import Plan
+from trivet.changes.sync.exchange import Contents, drop, names_beside
+from trivet.changes.sync.server import Machine
+from trivet.changes.sync.target import TargetDatabase
+from trivet.errors import LeaseHeld, RemoteError, TrivetError
+from trivet.machines.inside.application import Inside
+from trivet.node.common.sql import literal
+from trivet.signals import shielded
+
+DUMP_SESSION = b"SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', foreign_key_checks = 0;\n"
+"""As the header of mysqldump sets it. Magento's admin store has the id 0."""
+SCRIPT_SESSION = b"SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO'), autocommit = %d;\n"
+UNCHANGED = "the database is unchanged; fix the cause, and load it again"
+SHOWN_PROBLEMS = 5
+
+
+@dataclass(frozen=True)
+class Connection:
+    """A database of an application.
+
+    Attributes:
+        relationship: Its name in the application's file.
+    """
+
+    inside: Inside
+    relationship: str
+
+    @property
+    def database(self) -> str:
+        """Its name on the server."""
+        return str(self.inside.relationships[self.relationship]["path"])
+
+    @property
+    def user(self) -> str:
+        """The application's account."""
+        return str(self.inside.relationships[self.relationship]["username"])
+
+    def run(self, name: str, session: bytes, blocks: Iterable[bytes], remedy: str, **login: str) -> None:
+        """Run SQL after one line of session settings, which an error's line number does not count."""
+        try:
+            self.inside.load(self.relationship, itertools.chain([session], blocks), **login)
+        except RemoteError as error:
+            message = re.sub(r"(?<= at line )\d+", lambda line: str(int(line[0]) - 1), error.message, count=1)
+            raise RemoteError(f"{name}: {message}", remedy) from error
+
+
+def run_script(connection: Connection, plan: Plan, dump: Dump) -> None:
+    """Run SQL that defines no table in the live database: in one transaction, unless it has its own rollback."""
+    session = SCRIPT_SESSION % plan.summary.rolls_back
+    remedy = "its changes to rows are undone, up to its last CREATE, ALTER, DROP or TRUNCATE; fix the cause"
+    if plan.summary.rolls_back:
+        remedy = "what it has committed stays; fix the cause"
+    connection.run(plan.name, session, itertools.chain(dump.blocks(), [b"COMMIT;\n"]), remedy)
+
+
+@dataclass(frozen=True)
+class TableLoad:
+    """Loads tables through a scratch database.
+
+    Attributes:
+        machine: Where the server that takes the writes runs.
+        check_lease: Raises if another run has taken the environment.
+    """
+
+    connection: Connection
+    machine: Machine
+    progress: Callable[[str], None]
+    check_lease: Callable[[], None]
+
+    def run(self, plan: Plan, dump: Dump) -> Plan:
+        """Load, verify and swap. Return the plan with what was really read and replaced.
+
+        Raises:
+            TrivetError: The live database is unchanged.
+        """
+        name = self.connection.database
+        target = TargetDatabase(self.machine, name, (names_beside(name)[0], previous.name_of(name)))
+        try:
+            self.progress("loading into a scratch database")
+            scratch.create(target, plan.placeholders)
+            # Views resolve only while their definer exists.
+            with scratch.loading_account(target, self.connection.user) as user:
+                self.connection.run(plan.name, DUMP_SESSION, dump.blocks(), UNCHANGED, schema=target.source, user=user)
+                plan = replace(plan, summary=dump.summary, live=target.contents(name))
+                plan.check()
+                self.progress("verifying the scratch database")
+                loaded = self._verify(target, plan)
+                definitions = scratch.take_definitions(target, plan.placeholders)
+            self.check_lease()
+            self.progress("swapping it with the live database")
+            with shielded():
+                self._swap(target, plan, loaded, definitions)
+                target.server.sql(drop(target.source))
+        except LeaseHeld:
+            # The scratch database may now be another run's.
+            raise
+        except BaseException:
+            # After a failed undo, the scratch database may have tables that someone has written to.
+            if not target.kept:
+                with suppress(TrivetError):
+                    target.server.sql(drop(target.source))
+            raise
+        return plan
+
+    def _verify(self, target: TargetDatabase, plan: Plan) -> Contents:
+        loaded = target.contents(target.source)
+        databases = {
+            item["path"] for item in self.connection.inside.relationships.values() if item["scheme"] == "mysql"
+        }
+        problems = [
+            *verify.missing_objects(target, target.source, plan.summary),
+            *verify.wrong_tables(target, plan.summary, plan.placeholders),
+            *verify.broken_triggers(plan.summary, {*loaded.tables, *loaded.views}, databases),
+        ]
+        _require_none(plan, problems)
+        return replace(loaded, tables=tuple(table for table in loaded.tables if table not in plan.placeholders))
+
+    def _swap(self, target: TargetDatabase, plan: Plan, loaded: Contents, definitions: str) -> None:
+        source = f"information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = {literal(target.name)}"
+        triggers = dict(map(tuple, target.server.rows("TRIGGER_NAME, EVENT_OBJECT_TABLE", source)))
+        target.exchange("", plan.leaving(triggers, loaded), loaded.tables, record=previous.record)
+        try:
+            # With the application's account, which becomes their definer.
+            blocks = Dump(io.BytesIO(definitions.encode()), plan.name, Target(target.name)).blocks()
+            self.connection.run(f"the triggers and views of {plan.name}", DUMP_SESSION, blocks, UNCHANGED)
+            _require_none(plan, list(verify.missing_objects(target, target.name, plan.summary)))
+        except BaseException:
+            target.take_back()
+            raise
+
+
+def _require_none(plan: Plan, problems: list[str]) -> None:
+    if problems:
+        more = f"; and {len(problems) - SHOWN_PROBLEMS} more" if len(problems) > SHOWN_PROBLEMS else ""
+        raise RemoteError(f"{plan.name} failed verification: {'; '.join(problems[:SHOWN_PROBLEMS])}{more}", UNCHANGED)
