@@ -18,6 +18,11 @@ security_fixes:
     HAProxy replaces ``Fastly-Client-IP``, ``CF-Connecting-IP`` and similar headers by the client's address. Behind a CDN, set
     ``haproxy_cdn_networks``.
 bugfixes:
+  - The gateway works on an interface with a dot in its name, such as ``eth0.100``.
+  - "``git push`` accepts old history with zero-padded file modes or malformed authors and dates."
+  - "``RemoteCommand``, ``LocalCommand`` and ``RequestTTY`` in the SSH configuration no longer break commands."
+  - A Magento on an unlisted MariaDB no longer runs ``setup:upgrade`` at every deploy.
+  - "``trivet sync`` imports Magento's configuration files into the target's new database."
   - "``trivet db load --replace`` of a dump with ``use NAME;`` no longer empties the database."
   - "``trivet db load`` accepts an ordinary mysqldump while backups are on, and refuses truncated Adminer and Navicat dumps."
   - "``trivet converge`` no longer replaces a missing ``backup_password`` or ``application_key`` silently."

@@ -35,6 +35,10 @@ FIRST_WEB_NODE_ID = 11
 GROUPS_OUT_OF_SERVICE = ("trivet_web_joining", "trivet_web_leaving")
 
 
+UNATTENDED_SSH = ("-o", "RemoteCommand=none", "-o", "PermitLocalCommand=no")
+"""Overrides the settings of an operator's SSH client that would replace a command, or add to its output."""
+
+
 @dataclass(frozen=True, slots=True)
 class Door:
     """The way into a node that has no SSH: a program that runs commands in it.

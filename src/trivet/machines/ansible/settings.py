@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 from trivet.errors import InputError, TrivetError
+from trivet.model.environment import UNATTENDED_SSH
 from trivet.paths import cache_directory, collections_path, configuration_directory, labs_directory, made
 
 # Where Ansible looks: https://docs.ansible.com/ansible/latest/reference_appendices/config.html
@@ -24,7 +25,10 @@ INVENTORY_PLUGINS = (
 )
 VARS_PLUGINS = ("trivet.commerce.former_names", "trivet.commerce.preload")
 
-SSH_ARGUMENTS = "-o ControlMaster=auto -o ControlPersist=120s -o PreferredAuthentications=publickey"
+SSH_ARGUMENTS = (
+    "-o ControlMaster=auto -o ControlPersist=120s -o PreferredAuthentications=publickey -o RequestTTY=no "
+    + " ".join(UNATTENDED_SSH)
+)
 LONGEST_FOLDER = 75
 """A socket's path has at most 107 characters; Ansible and OpenSSH add up to 30."""
 QUIET = {"ANSIBLE_VERBOSITY": "0", "ANSIBLE_DEBUG": "False"}

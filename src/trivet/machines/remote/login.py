@@ -10,7 +10,7 @@ import shlex
 from collections.abc import Sequence
 
 from trivet.errors import InputError
-from trivet.model.environment import Node
+from trivet.model.environment import UNATTENDED_SSH, Node
 
 CONNECT_SECONDS = 5
 LOGIN_SHELL = ("bash", "--login")
@@ -29,7 +29,7 @@ def ssh_command(node: Node, *own: str) -> list[str]:
         own: options that hold before the inventory's: of one that is given twice, ssh takes the first.
     """
     command = [
-        "ssh", "-T", *own,
+        "ssh", "-T", *own, *UNATTENDED_SSH,
         "-o", "BatchMode=yes",
         "-o", f"ConnectTimeout={CONNECT_SECONDS}",
         "-o", "ServerAliveInterval=3", "-o", "ServerAliveCountMax=3",
