@@ -274,8 +274,8 @@ def test_a_dump_with_default_options_is_loaded(lab: ShopLab, products: list[Samp
     before = (lab.sql(orders), len(lab.sql(triggers)))
     # Without table locks on the source. The dump itself has those of the default options.
     command = ["mariadb-dump", "--skip-lock-tables", lab.sql("SELECT DATABASE()")[0]]
-    dump = subprocess.run(["incus", "exec", lab.state.nodes[2].name, "--", *command], capture_output=True, check=True)
-    assert b"LOCK TABLES" in dump.stdout
+    dump = subprocess.run(["incus", "exec", lab.state.nodes[2].name, "--", *command], capture_output=True, check=False)
+    assert dump.returncode == 0 and b"LOCK TABLES" in dump.stdout, dump.stderr
     (tmp_path / "shop.sql").write_bytes(dump.stdout)
     place_order(lab, products[0].sku)
     trivet("db", "load", lab.name, tmp_path / "shop.sql", "--replace", "--yes")

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Callable
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import cast
@@ -22,6 +23,7 @@ from trivet.machines.doctor import Machine
 from trivet.machines.remote import Nodes
 from trivet.machines.remote.result import UNREACHABLE_EXIT_CODE, RemoteResult
 from trivet.model import Environment, Node
+from trivet.model.size import size_named
 
 # SSH goes by a name; the other nodes know the address.
 NODE = Node("node-2", 2, "192.0.2.12", {"ansible_host": "node-2.example"})
@@ -190,3 +192,16 @@ def test_a_restart_of_the_services_needs_no_provider(monkeypatch: pytest.MonkeyP
     NodeSteps(bare, cast(Nodes, None), cast(Looks, None), bare.nodes[0], restart, "owner", print)
     with pytest.raises(TrivetError, match="trivet_provider_command"):
         live.check(dataclasses.replace(restart, reboot=True).needs_machines)
+
+
+@pytest.mark.parametrize(("limit", "halts"), [(60.0, False), (0.0, True)])
+def test_a_resized_machine_may_be_slow_to_accept_ssh(world: World, monkeypatch, limit: float, halts: bool) -> None:
+    timeout = RemoteResult.unreached(NODE.name, "Connection timed out during banner exchange")
+    results = iter([timeout, timeout, RemoteResult(NODE.name, 0, "4\n7680\n", "")])
+    world.run = lambda *_arguments: next(results)
+    world.resize = lambda *_arguments: None
+    world.target = size_named
+    monkeypatch.setattr(steps, "LOOK_SECONDS", 0.0)
+    monkeypatch.setattr(steps, "BOOT_SECONDS", limit)
+    with pytest.raises(ChangeHalted, match="banner exchange") if halts else nullcontext():
+        apply(world, Change(Kind.RESIZE, (NODE.name,), size="12"), Step.RESIZE)

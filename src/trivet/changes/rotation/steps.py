@@ -49,6 +49,8 @@ SETTLE_SECONDS = 60.0
 # Requests end within it; what does not is looked at.
 QUICK_SECONDS = 3.0
 # What is busy may stay so: a state transfer of a large database. What is broken is given the time of a slow start.
+BOOT_SECONDS = 180.0
+"""A machine that is still starting its services can accept one SSH connection and let the next time out."""
 GATE_SECONDS = 3600.0
 BROKEN_SECONDS = 120.0
 CATCH_UP_SECONDS = 20.0
@@ -306,12 +308,13 @@ class NodeSteps:
             ChangeHalted: when its CPUs differ, or its memory by more than the kernel keeps for itself.
         """
         target = self._provider.target(self._change.size)
-        result = self._nodes.run(
-            self._node, ["sh", "-c", "nproc; awk '/MemTotal/ {print int($2 / 1024)}' /proc/meminfo"]
-        )
+        query = ["sh", "-c", "nproc; awk '/MemTotal/ {print int($2 / 1024)}' /proc/meminfo"]
+        deadline = time.monotonic() + BOOT_SECONDS
+        while not (result := self._nodes.run(self._node, query)).reached and time.monotonic() < deadline:
+            time.sleep(LOOK_SECONDS)
         words = result.output.split()
         if result.code != 0 or len(words) != 2:
-            raise ChangeHalted(f"{self._node.name} does not say what it has: {result.error or result.output}")
+            raise ChangeHalted(f"{self._node.name} did not report its CPUs and memory: {result.error or result.output}")
         cpus, memory_mib = int(words[0]), int(words[1])
         if not is_of_size(cpus, memory_mib, target):
             raise ChangeHalted(
