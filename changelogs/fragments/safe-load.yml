@@ -18,6 +18,7 @@ security_fixes:
     HAProxy replaces ``Fastly-Client-IP``, ``CF-Connecting-IP`` and similar headers by the client's address. Behind a CDN, set
     ``haproxy_cdn_networks``.
 bugfixes:
+  - A rolling change no longer halts when it queries RabbitMQ during a health check, or when a resized machine is slow to accept SSH.
   - The gateway works on an interface with a dot in its name, such as ``eth0.100``.
   - "``git push`` accepts old history with zero-padded file modes or malformed authors and dates."
   - "``RemoteCommand``, ``LocalCommand`` and ``RequestTTY`` in the SSH configuration no longer break commands."

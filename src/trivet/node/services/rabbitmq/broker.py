@@ -62,14 +62,19 @@ class Broker:
             return answer["said"]
         raise Refused(str(answer.get("refused") or answer.get("failed")))
 
-    def _call(self, text: str, seconds: float) -> str:
+    @property
+    def command(self) -> list[str]:
+        """Evaluates its standard input on the node."""
         # A name with a dot in its host part is a long one for Erlang, and nodes of both kinds do not speak.
         kind = "-name" if "." in self.node.partition("@")[2] else "-sname"
-        words = [PROGRAM, kind, self.node, "-fetch_stdout", "-no_result_term", "-e"]
+        # With -R the broker assigns the caller's name. By default all are c17, and it refuses a second one.
+        return [PROGRAM, kind, self.node, "-R", "-fetch_stdout", "-no_result_term", "-e"]
+
+    def _call(self, text: str, seconds: float) -> str:
         environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "HOME": str(HOME.default)}
         try:
             process = subprocess.Popen(
-                words,
+                self.command,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
