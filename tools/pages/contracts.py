@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from trivet.node.contracts.contract import Days, Listen, Name, NameBy, Peer, Place, Port, Term
+from trivet.node.contracts.contract import Days, Limit, Listen, Name, NameBy, Peer, Place, Port, Term
 from trivet.node.contracts.registry import BACKENDS, CONTRACTS, SETTINGS
 
 WHO = {
@@ -110,7 +110,9 @@ def kind(term: object) -> str:
     """What a setting takes."""
     if isinstance(term, Name):
         return term.takes
-    return {Port: "a port", Place: "an absolute path", Days: "days"}.get(type(term), "true or false")
+    return {Port: "a port", Place: "an absolute path", Days: "days", Limit: "a positive integer"}.get(
+        type(term), "true or false"
+    )
 
 
 def table(head: Iterable[str], rows: Iterable[Iterable[str]]) -> str:

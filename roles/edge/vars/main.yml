@@ -7,7 +7,7 @@ __edge_haproxy: "{{ lookup('ansible.builtin.file', role_path ~ '/../haproxy/defa
 # The Varnish of Debian 12 buffers a whole download, and media may be videos.
 __edge_kept_paths: "{{ edge_file_paths | difference([] if __edge_contract.debian_version | int > 12 else ['/media/']) }}"
 __edge_bypass_paths: "{{ haproxy_cache_bypass_paths | default(__edge_haproxy.haproxy_cache_bypass_paths) | reject('in', __edge_kept_paths) | list }}"
-__edge_seconds: "{{ haproxy_request_timeout_seconds | default(__edge_haproxy.haproxy_request_timeout_seconds) | int }}"
+__edge_seconds: "{{ haproxy_request_timeout_seconds | default(__edge_contract.trivet_http_timeout_seconds) | int }}"
 __edge_maxconn: "{{ 2000 * ansible_facts['processor_nproc'] }}"
 
 __edge_path_pattern: '/[A-Za-z0-9_./%~-]*\Z'

@@ -26,7 +26,7 @@ haproxy_web_server_maxconn: "{{ [64, trivet_sizing.php_fpm_max_children * 4] | m
 haproxy_web_retry_on: conn-failure empty-response 502
 haproxy_health_check_timeout_seconds: 15
 haproxy_health_check_interval_seconds: 1
-haproxy_request_timeout_seconds: 120
+haproxy_request_timeout_seconds: "{{ lookup('trivet.commerce.contract', 'trivet_http_timeout_seconds') }}"
 haproxy_silent_node_seconds: 3
 haproxy_queue_timeout_seconds: 20
 haproxy_keep_alive_timeout_seconds: 30

@@ -121,9 +121,9 @@ argument_specs:
         type: int
         default: 15
       haproxy_request_timeout_seconds:
-        description: How long the shop may take to answer, and a client to go on.
+        description: How long the shop may take to respond, and a client may be idle. Prefer C(trivet_http_timeout_seconds).
         type: int
-        default: 120
+        default: "{{ lookup('trivet.commerce.contract', 'trivet_http_timeout_seconds') }}"
       haproxy_queue_timeout_seconds:
         description: How long a request may wait for a free place on a node.
         type: int

@@ -21,17 +21,17 @@ argument_specs:
         type: int
         default: 2048
       nginx_client_max_body:
-        description: Largest request body.
+        description: Largest request body. Prefer C(trivet_http_max_body_mib), which PHP follows too.
         type: str
-        default: 64m
+        default: "{{ lookup('trivet.commerce.contract', 'trivet_http_max_body_mib') }}m"
       nginx_cache_mib:
         description: Disk for what C(cache) of a project's routes has nginx keep.
         type: int
         default: 512
       nginx_fastcgi_read_timeout_seconds:
-        description: How long PHP may be silent.
+        description: How long PHP may send nothing. Prefer C(trivet_http_admin_timeout_seconds).
         type: int
-        default: 600
+        default: "{{ query('trivet.commerce.contract', 'trivet_http_timeout_seconds', 'trivet_http_admin_timeout_seconds') | max }}"
       nginx_worker_shutdown_timeout_seconds:
         description: How long old workers finish their requests after a reload.
         type: int

@@ -17,7 +17,7 @@ php_fpm_environment: {}
 
 php_fpm_memory_limit: 256M
 php_fpm_cli_memory_limit: 2G
-php_fpm_upload_max: 64M
+php_fpm_upload_max: "{{ lookup('trivet.commerce.contract', 'trivet_http_max_body_mib') }}M"
 php_fpm_opcache_mib: "{{ trivet_sizing.opcache_mib }}"
 php_fpm_opcache_strings_mib: "{{ trivet_sizing.opcache_strings_mib }}"
 php_fpm_opcache_validate_timestamps: false

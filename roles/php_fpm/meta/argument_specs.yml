@@ -68,9 +68,9 @@ argument_specs:
         type: str
         default: 2G
       php_fpm_upload_max:
-        description: Largest upload and largest request body.
+        description: Largest upload and request body. Prefer C(trivet_http_max_body_mib), which nginx follows too.
         type: str
-        default: 64M
+        default: "{{ lookup('trivet.commerce.contract', 'trivet_http_max_body_mib') }}M"
       php_fpm_opcache_mib:
         description: Memory of the opcode cache, in MiB.
         type: int

@@ -193,6 +193,19 @@ class Days(Term[int]):
         return value
 
 
+@dataclass(frozen=True, kw_only=True)
+class Limit(Term[int]):
+    """A size, a timeout or a count. Its name has the unit."""
+
+    def read(self, value: object) -> int:
+        """A positive integer, or its digits."""
+        if isinstance(value, str) and value.isdecimal():
+            value = int(value)
+        if isinstance(value, bool) or not isinstance(value, int) or value < 1:
+            raise ValueError(f"{self.name} is {value!r}; it must be a positive integer")
+        return value
+
+
 FIRST_OUTGOING_PORT = 32768
 """From here on Linux takes ports for outgoing connections (``net.ipv4.ip_local_port_range``)."""
 
@@ -254,6 +267,7 @@ class Contract:
     places: tuple[Place, ...] = ()
     names: tuple[Name, ...] = ()
     times: tuple[Days, ...] = ()
+    limits: tuple[Limit, ...] = ()
     backends: tuple[Backend, ...] = ()
     drainable: bool = False
     enabled: Switch | None = None
@@ -264,7 +278,7 @@ class Contract:
         """Every term, those of the backends included."""
         of_backends = (port for backend in self.backends for port in (backend.local, backend.hold) if port)
         switch = (self.enabled,) if self.enabled else ()
-        return (*switch, *self.ports, *of_backends, *self.places, *self.names, *self.times)
+        return (*switch, *self.ports, *of_backends, *self.places, *self.names, *self.times, *self.limits)
 
     @property
     def all_ports(self) -> tuple[Port, ...]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import re
 
-from trivet.node.contracts.contract import Backend, Contract, Listen, Machines, NameBy, Peer, Port, Unit
+from trivet.node.contracts.contract import Backend, Contract, Limit, Listen, Machines, NameBy, Peer, Port, Unit
 from trivet.node.contracts.debian import DEFAULT, by_release
 from trivet.node.contracts.host import DEBIAN_RELEASE
 
@@ -29,6 +29,32 @@ PHP_VERSION = NameBy(
     defaults=by_release(lambda release: release.php),
 )
 
+# HTTP limits. Edges, HAProxy, Varnish, nginx, PHP and the grid's router are all configured from these.
+MAX_BODY_MIB = Limit(
+    name="trivet_http_max_body_mib", default=64, what="largest request body and upload", setting=True, changeable=True
+)
+TIMEOUT_SECONDS = Limit(
+    name="trivet_http_timeout_seconds",
+    default=120,
+    what="how long the shop may take to respond",
+    setting=True,
+    changeable=True,
+)
+ADMIN_TIMEOUT_SECONDS = Limit(
+    name="trivet_http_admin_timeout_seconds",
+    default=600,
+    what="the same for the admin panel and for requests with `Authorization`",
+    setting=True,
+    changeable=True,
+)
+MAX_HEADER_KIB = Limit(name="http_max_header_kib", default=32, what="largest URL and request headers together")
+# nginx passes the URL twice, and all parameters must fit into one FastCGI record of 64 KiB.
+MAX_URL_KIB = Limit(name="http_max_url_kib", default=16, what="longest URL")
+# X-Magento-Tags of a large category has tens of KiB.
+HEADER_BUFFER_KIB = Limit(name="http_header_buffer_kib", default=64, what="buffer for headers in every layer")
+ATTEMPTS = Limit(name="http_attempts", default=3, what="how often a request is sent to a web server at most")
+HOLD_SECONDS = Limit(name="http_hold_seconds", default=300, what="how long a request can wait during a deploy")
+
 PHP_FPM_UNIT = re.compile(r"(php[\d.]*-fpm|trivet-app@[^/]+)\.service")
 """The units that ``php-fpm`` stands for: the inventory's pool in some version, or an instance of a release."""
 CONTRACT = Contract(
@@ -36,6 +62,10 @@ CONTRACT = Contract(
     units=(Unit(name="nginx", machines=Machines.ALL), Unit(name="php-fpm", machines=Machines.ALL)),
     ports=(NGINX_PORT,),
     names=(PHP_VERSION,),
+    limits=(
+        *(MAX_BODY_MIB, TIMEOUT_SECONDS, ADMIN_TIMEOUT_SECONDS),
+        *(MAX_HEADER_KIB, MAX_URL_KIB, HEADER_BUFFER_KIB, ATTEMPTS, HOLD_SECONDS),
+    ),
     backends=(
         Backend(
             name="web",
@@ -46,7 +76,7 @@ CONTRACT = Contract(
                 name="web_hold_port", default=9702, what="agent: hold port of the web servers", listens=(Listen.LOCAL,)
             ),
             # A deploy that changes the schema holds for as long as its hook needs.
-            hold_limit_seconds=300.0,
+            hold_limit_seconds=float(HOLD_SECONDS.default),
             held_by_run=True,
             any_server=True,
         ),

@@ -16,6 +16,7 @@ from __future__ import annotations
 import re
 from functools import cache, partial
 
+from trivet.node.contracts.web import HEADER_BUFFER_KIB
 from trivet.release.project.application import Application
 from trivet.release.runtime import private
 from trivet.release.runtime.directives import block, literal, word
@@ -105,7 +106,7 @@ class _Server:
             "if ($trivet_https) { set $trivet_port 443; }",
             *(f"fastcgi_param {name} {value};" for name, value in PARAMETERS),
             "fastcgi_buffers 16 16k;",
-            "fastcgi_buffer_size 32k;",
+            f"fastcgi_buffer_size {HEADER_BUFFER_KIB.default}k;",
             "fastcgi_connect_timeout 5s;",
             "# Which request may be tried again is for HAProxy to say.",
             "fastcgi_next_upstream off;",
@@ -121,7 +122,7 @@ class _Server:
             "proxy_set_header Host $http_host;",
             'proxy_set_header Connection "";',
             "proxy_buffers 16 16k;",
-            "proxy_buffer_size 32k;",
+            f"proxy_buffer_size {HEADER_BUFFER_KIB.default}k;",
             "proxy_connect_timeout 5s;",
             "proxy_next_upstream off;",
         ]

@@ -19,6 +19,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 
+from trivet.node.contracts.web import HEADER_BUFFER_KIB
 from trivet.release.project.routes import Cache, Route
 from trivet.release.runtime.directives import block, literal, word
 from trivet.release.runtime.routes import parts
@@ -35,7 +36,7 @@ PASSED = (
     'proxy_set_header Accept-Encoding "";',
     "proxy_redirect off;",
     "proxy_buffers 16 16k;",
-    "proxy_buffer_size 32k;",
+    f"proxy_buffer_size {HEADER_BUFFER_KIB.default}k;",
     "proxy_next_upstream off;",
     "# How large a request may be and how long it may take is for the application's server to say.",
     "client_max_body_size 0;",

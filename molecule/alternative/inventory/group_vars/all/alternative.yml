@@ -3,6 +3,9 @@
 base_debian_release: bookworm
 search_engine: elasticsearch
 # Every setting of the services' contracts, but the versions: one of each is packaged.
+trivet_http_max_body_mib: 32
+trivet_http_timeout_seconds: 90
+trivet_http_admin_timeout_seconds: 900
 nginx_port: 8181
 database_port: 3407
 redis_cache_port: 7380
