@@ -11,6 +11,8 @@ import re
 import unicodedata
 from collections.abc import Iterable
 
+from trivet.errors import InputError
+
 SPACES = dict.fromkeys("\u00a0\u202f", "a no-break space") | dict.fromkeys(
     "\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u205f\u3000", "a typographic space"
 )
@@ -33,6 +35,17 @@ _DOCUMENT = re.compile(r"(?<!<)<<-?\s*[\"'\\]?(?P<end>[A-Za-z_]\w*)")
 _HOST = re.compile(
     r"(?=.{1,253}\Z)[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?(?:\.[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?)*"
 )
+_UNITS = {
+    name: seconds
+    for names, seconds in (
+        ("s sec secs second seconds", 1),
+        ("m min mins minute minutes", 60),
+        ("h hr hrs hour hours", 3600),
+        ("d day days", 86400),
+        ("w week weeks", 7 * 86400),
+    )
+    for name in names.split()
+}
 LARGEST_MIB = 4
 """Of a file or a value. What people bring fits into a hundredth of it."""
 LARGEST_BYTES = LARGEST_MIB * 2**20
@@ -170,3 +183,17 @@ def is_ipv4(text: str) -> bool:
     except ValueError:
         return False
     return True
+
+
+def duration(text: str) -> float:
+    """The seconds of a duration such as ``90s``, ``30min``, ``1h30m`` or ``1w``.
+
+    Raises:
+        InputError: It is not a valid duration.
+    """
+    compact = "".join(text.lower().split())
+    parts = re.findall(r"(\d{1,9})([a-z]+)", compact, re.ASCII)
+    is_valid = "".join(number + unit for number, unit in parts) == compact and all(unit in _UNITS for _, unit in parts)
+    if not is_valid or not (seconds := sum(int(number) * _UNITS[unit] for number, unit in parts)):
+        raise InputError(f"{text!r} is not a valid duration: give a number with s, m, h, d or w, such as 15m or 1h30m")
+    return float(seconds)

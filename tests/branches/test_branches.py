@@ -28,7 +28,7 @@ from trivet.containers.shell import run
 from trivet.errors import ChangeHalted, InputError
 from trivet.node.contracts.application import STORE
 from trivet.node.contracts.web import NGINX_PORT
-from trivet.node.services.application.crons import CLAIMS, DONE
+from trivet.node.services.application.cron.state import CLAIMS, DONE
 
 
 def test_a_push_makes_an_environment_that_serves(grid: Grid, main: BranchEnvironment) -> None:

@@ -55,7 +55,7 @@ argument_specs:
         description: Patterns of shared files that are left out, as restic has them.
         type: list
         elements: str
-        default: ["**/var/cache", "**/var/page_cache", "**/var/view_preprocessed", "**/var/tmp", "**/var/session"]
+        default: ["**/var/cache", "**/var/page_cache", "**/var/view_preprocessed", "**/var/tmp", "**/var/session", "**/var/locks"]
   validate:
     short_description: The input of the role, checked before anything is touched
     options: *options

@@ -30,6 +30,8 @@
       - {src: worker.service.j2, dest: /etc/systemd/system/trivet-worker@.service}
       - {src: cron.service.j2, dest: /etc/systemd/system/trivet-cron.service}
       - {src: release.service.j2, dest: /etc/systemd/system/trivet-release.service}
+      - {src: housekeeping.service.j2, dest: /etc/systemd/system/trivet-housekeeping.service}
+      - {src: housekeeping.timer.j2, dest: /etc/systemd/system/trivet-housekeeping.timer}
       - {src: logrotate.j2, dest: /etc/logrotate.d/trivet-php-fpm}
     links: "{{ __php_fpm_links }}"
     absent:

@@ -25,6 +25,12 @@
     - inventory_hostname in groups['trivet_nodes']
     - not ansible_check_mode or 'php' ~ php_fpm_version ~ '-fpm' in ansible_facts['packages'] | default({})
 
+- name: Start the housekeeping timer
+  trivet.commerce.unit:
+    name: trivet-housekeeping.timer
+    state: started
+  when: not ansible_check_mode
+
 # The unit is of the type notify: started means that the pool listens.
 - name: Start PHP-FPM
   trivet.commerce.unit:

@@ -37,7 +37,8 @@ __php_fpm_common_ini:
   opcache.validate_timestamps: "{{ php_fpm_opcache_validate_timestamps | bool | int }}"
 # Each interface of PHP reads its own folder.
 __php_fpm_server_ini: >-
-  {{ __php_fpm_common_ini | combine({'memory_limit': php_fpm_memory_limit, 'apc.enabled': 1}, php_fpm_ini) }}
+  {{ __php_fpm_common_ini | combine({'memory_limit': php_fpm_memory_limit, 'apc.enabled': 1,
+                                     'max_execution_time': __php_fpm_contract.trivet_http_admin_timeout_seconds}, php_fpm_ini) }}
 # A command's opcache ends with it: optimising each file for one use makes `bin/magento` take 1.6 times as long.
 __php_fpm_cli_ini: >-
   {{ __php_fpm_common_ini | combine({'memory_limit': php_fpm_cli_memory_limit, 'opcache.enable_cli': 0}, php_fpm_ini) }}
@@ -50,7 +51,8 @@ __php_fpm_wanted: /etc/systemd/system/multi-user.target.wants
 # Web nodes have no say in who runs the crons.
 __php_fpm_links: >-
   {{ [{'path': __php_fpm_wanted ~ '/' ~ __php_fpm_service ~ '.service', 'target': '/lib/systemd/system/' ~ __php_fpm_service ~ '.service'},
-      {'path': __php_fpm_wanted ~ '/trivet-release.service', 'target': '/etc/systemd/system/trivet-release.service'}]
+      {'path': __php_fpm_wanted ~ '/trivet-release.service', 'target': '/etc/systemd/system/trivet-release.service'},
+      {'path': '/etc/systemd/system/timers.target.wants/trivet-housekeeping.timer', 'target': '/etc/systemd/system/trivet-housekeeping.timer'}]
      + ([{'path': __php_fpm_wanted ~ '/trivet-cron.service', 'target': '/etc/systemd/system/trivet-cron.service'}]
         if inventory_hostname in groups['trivet_nodes'] else []) }}
 

@@ -234,6 +234,7 @@ def application_recipe(release: Release) -> Recipe:
         "systemd",
         "systemd-sysv",
         "iproute2",
+        "logrotate",
         "netbase",
         "mariadb-client",
     )

@@ -9,14 +9,16 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api.inside import crons, run_cron
+from trivet.api.changes import run_owner
+from trivet.api.inside import crons, pause_crons, resume_crons, run_cron
 from trivet.api.integration import located
 from trivet.cli.arguments import Inner, Json, OnlyInner
 from trivet.cli.output import output_for
+from trivet.user_input import duration
 
 FAILED = 1
 
-app = typer.Typer(no_args_is_help=True, help="The application's crons: which there are, and one of them now.")
+app = typer.Typer(no_args_is_help=True, help="List, run, pause and resume the application's crons.")
 
 
 @app.command("list")
@@ -36,7 +38,7 @@ def list_crons(env: OnlyInner, json: Json = False) -> None:
         table.add_row(item["name"], _moment(item["next"]), item["command"])
     output.print(table)
     output.print(
-        f"run by {found['node'] or 'no node yet'}" + (f"; held by {found['paused']}" if found["paused"] else "")
+        f"run by {found['node'] or 'no node yet'}" + (f"; paused by {found['paused']}" if found["paused"] else "")
     )
 
 
@@ -65,3 +67,39 @@ def run(
         if not json:
             output.event("failed", text=f"{name} ended with status code {code}")
         raise typer.Exit(FAILED)
+
+
+@app.command("pause")
+def pause(
+    env: OnlyInner,
+    length: Annotated[str, typer.Option("--for", help="Until they resume by themselves: 30m, 2h, 1w.")] = "1d",
+    stop: Annotated[
+        bool, typer.Option("--stop", help="Also stop running crons, and the consumers they started.")
+    ] = False,
+    json: Json = False,
+) -> None:
+    """Start no cron for a time. The pause outlasts deploys and reboots. Workers keep running.
+
+    Example: trivet cron pause production --for 2h
+    """
+    output, seconds = output_for(json), duration(length)
+    result = pause_crons(located(env), run_owner(), seconds, stop=stop)
+    if json:
+        output.data(result)
+        return
+    output.print(f"crons are paused until {_moment(result['until'])}")
+    output.print(f"stopped runs: {len(result['stopped'])}" if stop else "runs in progress continue; --stop ends them")
+
+
+@app.command("resume")
+def resume(env: OnlyInner, json: Json = False) -> None:
+    """End a pause. Each cron that became due during its last day runs once, within a minute.
+
+    Example: trivet cron resume production
+    """
+    output = output_for(json)
+    was_paused = resume_crons(located(env))
+    if json:
+        output.data({"resumed": was_paused})
+    else:
+        output.print("crons are resumed" if was_paused else "crons were not paused")

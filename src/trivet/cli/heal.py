@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from typing import Annotated
 
@@ -19,31 +18,19 @@ from trivet.api.events import Timeline
 from trivet.api.recover import SERVICES, Recovery, RecoveryPlan
 from trivet.cli.arguments import Env, OnlyEnv
 from trivet.cli.output import Output, output_for
-from trivet.errors import InputError, TrivetError
+from trivet.errors import TrivetError
+from trivet.user_input import duration
 
 Json = Annotated[bool, typer.Option("--json", help="JSON instead of text.")]
 LEFT_EXIT_CODE = 1
-UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 
 app = typer.Typer(no_args_is_help=True, help="The agents that repair an environment: pause and resume them.")
-
-
-def seconds_of(text: str) -> float:
-    """The seconds of a duration such as ``90s``, ``15m``, ``2h`` or ``7d``.
-
-    Raises:
-        InputError: it is none.
-    """
-    found = re.fullmatch(r"(\d+)([smhd])", text)
-    if not found or int(found[1]) == 0:
-        raise InputError(f"{text!r} is no duration: give a number with s, m, h or d, such as 15m")
-    return float(found[1]) * UNITS[found[2]]
 
 
 @app.command()
 def pause(
     env: OnlyEnv,
-    duration: Annotated[str, typer.Option("--for", help="Until they resume by themselves: 90s, 15m, 2h, 1d.")] = "1h",
+    length: Annotated[str, typer.Option("--for", help="Until they resume by themselves: 90s, 15m, 2h, 1d.")] = "1h",
     owner: Annotated[str | None, typer.Option(help="Who pauses; by default you and this machine.")] = None,
     json: Json = False,
 ) -> None:
@@ -52,7 +39,7 @@ def pause(
     Example: trivet agent pause production --for 30m
     """
     output = output_for(json)
-    answer = api.pause(load_environment(env), owner or run_owner(), seconds_of(duration))
+    answer = api.pause(load_environment(env), owner or run_owner(), duration(length))
     _show_answer(output, answer, "paused")
 
 
@@ -91,7 +78,7 @@ def events(
     Example: trivet events production --since 2h
     """
     output = output_for(json)
-    timeline = api.events(load_environment(env), time.time() - seconds_of(since))
+    timeline = api.events(load_environment(env), time.time() - duration(since))
     if json:
         output.data(timeline.to_dict())
     else:

@@ -16,9 +16,9 @@ from trivet.api import load_environment
 from trivet.api import metrics as api
 from trivet.cli import metrics_text as text
 from trivet.cli.arguments import Env, Json, OnlyEnv
-from trivet.cli.heal import seconds_of
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
+from trivet.user_input import duration
 
 Since = Annotated[str, typer.Option(metavar="DURATION", help="How far back: 15m, 2h, 7d, 400d.")]
 Flame = Annotated[
@@ -52,7 +52,7 @@ def metrics(
     """
     if sum(map(bool, (route, query, export))) > 1 or (flame and not route):
         raise InputError("give one of --route, --query and --export; --flame needs --route", "trivet metrics --help")
-    seconds, output = int(seconds_of(since)), output_for(json)
+    seconds, output = int(duration(since)), output_for(json)
     _check_writable(flame)
     environment = load_environment(env)
     if export is Export.GRAFANA:
@@ -78,7 +78,7 @@ def errors(env: OnlyEnv, since: Since = "1d", json: Json = False) -> None:
 
     Example: trivet errors production --since 2h
     """
-    _show(output_for(json), api.errors(load_environment(env), int(seconds_of(since))), text.errors)
+    _show(output_for(json), api.errors(load_environment(env), int(duration(since))), text.errors)
 
 
 def trace(

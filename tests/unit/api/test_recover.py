@@ -336,14 +336,6 @@ def test_an_event_is_told_in_words() -> None:
     assert event_text({"kind": "repaired", "text": "started nginx", "attempt": 2}) == "started nginx; attempt 2"
 
 
-@pytest.mark.parametrize(("text", "seconds"), [("90s", 90), ("15m", 900), ("2h", 7200), ("7d", 604800)])
-def test_durations(text: str, seconds: int) -> None:
-    assert command.seconds_of(text) == seconds
-    for wrong in ("", "5", "0m", "-1h", "1w", "1h30m"):
-        with pytest.raises(InputError):
-            command.seconds_of(wrong)
-
-
 # ---------------------------------------------------------------- pause and resume
 
 

@@ -16,7 +16,7 @@ from tests.unit.application.test_instance import GIVEN
 from trivet.node.agent.commands import build_parser
 from trivet.node.common.errors import AgentError
 from trivet.node.services.application import logs, shell
-from trivet.node.services.application.crons import next_due
+from trivet.node.services.application.cron.command import next_due
 from trivet.node.services.application.instance import Mount
 from trivet.node.services.application.schedule import Cron
 

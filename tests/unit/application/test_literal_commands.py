@@ -16,7 +16,8 @@ from hypothesis import strategies as st
 from tests.unit.application.test_instance import GIVEN
 from trivet.node.common.command import LONGEST_ARGUMENT, transient, unexpanded
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application import crons, hooks
+from trivet.node.services.application import hooks
+from trivet.node.services.application.cron import units
 from trivet.node.services.application.instance import Mount, namespace, path_word, unit_lines
 from trivet.node.services.application.schedule import Cron
 
@@ -68,7 +69,7 @@ def test_every_way_to_run_a_command_leaves_it_as_it_is(monkeypatch: pytest.Monke
     monkeypatch.setattr(hooks, "shown", lambda words, _seconds: (ran.append(words), (0, ""))[1])
     hooks.run_hook(replace(GIVEN, hooks={"deploy": SCRIPT}), "deploy", 10)
     cron = Cron("a", SCRIPT, (), any_day=False, timeout_seconds=10, shutdown_seconds=10)
-    ran.append(crons.begin(GIVEN, cron, "a.service"))
+    ran.append(units.start_command(GIVEN, cron, "a.service"))
     for words in ran:
         inside = words[words.index("--") + 1 :]
         assert [expanded(word, VARIABLES) for word in inside] == [["/bin/bash"], ["-c"], [SCRIPT]]

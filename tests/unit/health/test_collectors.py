@@ -37,6 +37,7 @@ from trivet.node.services.files import collect as files
 from trivet.node.services.files.facts import FilesFacts, Peer
 from trivet.node.services.gateway import collect as gateway
 from trivet.node.services.host import collect as host
+from trivet.node.services.host import mail_queue
 from trivet.node.services.proxy import collect as proxies
 from trivet.node.services.proxy.facts import Certificate
 from trivet.node.services.redis import collect as redis
@@ -720,8 +721,8 @@ def test_the_engine_says_that_a_copy_waits_for_an_upgrade(deciders: dict[str, li
 
 
 def test_messages_that_wait_are_counted(tmp_path: Path) -> None:
-    assert host.waiting_messages(tmp_path / "none") == 0
+    assert mail_queue.count_deferred(tmp_path / "none") == 0
     for name in ("3/3A1", "3/3B2", "F/F01"):
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).touch()
-    assert host.waiting_messages(tmp_path) == 3
+    assert mail_queue.count_deferred(tmp_path) == 3

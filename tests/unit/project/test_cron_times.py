@@ -9,7 +9,7 @@ from datetime import datetime
 
 import pytest
 
-from trivet.node.services.application.crons import waiting
+from trivet.node.services.application.cron.state import due_minutes
 from trivet.node.services.application.schedule import Cron
 from trivet.release.project.cron import any_day, times
 
@@ -101,9 +101,10 @@ def test_h_is_the_same_each_time_and_within_its_bounds() -> None:
     assert len(minutes) == 4 and minutes[1] - minutes[0] == 15
 
 
-def test_what_becomes_due_while_another_runs_waits_and_runs_once() -> None:
+def test_the_minutes_in_which_a_cron_was_due() -> None:
     minute = at("2026-11-30 04:00")
-    every, daily, later = cron("* * * * *"), cron("0 4 * * *"), cron("30 4 * * *")
-    assert waiting([every, daily, later], minute - 3, minute + 2) == [(every, minute + 2), (daily, minute)]
-    assert waiting([every, daily], minute, minute + 1) == [(every, minute + 1)]
-    assert waiting([every, daily], minute, minute) == []
+    assert due_minutes(cron("* * * * *"), minute, minute + 2) == [minute + 1, minute + 2]
+    assert due_minutes(cron("0 4 * * *"), minute - 3, minute + 2) == [minute]
+    assert (
+        due_minutes(cron("30 4 * * *"), minute - 3, minute + 2) == due_minutes(cron("* * * * *"), minute, minute) == []
+    )

@@ -21,6 +21,7 @@ ORDER = (
     "files",
     "solr",
     "web",
+    "application",
     "cache",
     "backup",
     "dns",

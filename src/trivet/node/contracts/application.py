@@ -36,7 +36,9 @@ BUILT = "init"
 """Folder of a release in which ece-tools keeps what the build made below a mount. ``pub/static`` is made of absolute
 links into it (``Filesystem/DirectoryCopier/SubSymlinkStrategy``)."""
 HOOKS = ("deploy", "post_deploy")
-STEPS = 4
+SHARED_MEMORY_MIB = 256
+"""Size of the private ``/dev/shm`` of each unit of an instance. Magento's L2 cache empties itself when that is full."""
+STEPS = 5
 """Number of the steps that a deploy asks of a node's agent. It grows with each that an earlier agent does not know."""
 
 CONTRACT = Contract(

@@ -135,6 +135,10 @@ class HostFacts(ServiceFacts):
     """When systemd started services again by itself in the last minutes (epoch seconds), by unit."""
     mail_waiting: int = 0
     """Messages of the application that the relay has not taken yet."""
+    mail_waiting_since: float | None = None
+    """When the oldest of them arrived, in epoch seconds."""
+    mail_bounced: int = 0
+    """Messages of the last day that the relay has refused, or that expired in the queue."""
     key_expiries: dict[str, float] = field(default_factory=dict)
     """When the signing key of each package source expires (epoch seconds), by the source's inventory variable."""
 

@@ -85,7 +85,7 @@ VARIABLES: Mapping[str, Variable] = {
     "UPDATE_URLS": Variable("boolean", _GLOBAL_DEPLOY),
     "USE_LUA": Variable("boolean", _DEPLOY),
     "USE_LUA_ON_GC": Variable("boolean", _DEPLOY),
-    "VALKEY_BACKEND": Variable("string", _DEPLOY, _BACKENDS),
+    "VALKEY_BACKEND": Variable("string", _DEPLOY, (*_BACKENDS, "symfony_l2")),
     "VALKEY_USE_SLAVE_CONNECTION": Variable("boolean", _GLOBAL_DEPLOY),
     "VERBOSE_COMMANDS": Variable("string", _ALL, ("", "-v", "-vv", "-vvv")),
     "WARM_UP_CONCURRENCY": Variable("integer", _POST),

@@ -117,6 +117,9 @@ def accesses(
     cache has both names, ``redis-slave`` and ``valkey-slave``: ece-tools takes the one of the backend that
     ``REDIS_BACKEND`` or ``VALKEY_BACKEND`` sets, whatever the relationship is called.
 
+    Without a relationship for sessions, the cache also gets the twin ``<name>-session``, which leads to the persistent
+    instance. ece-tools would otherwise keep sessions in the cache, which evicts keys and saves nothing.
+
     Args:
         project: that the application is part of.
         application: whose relationships are meant.
@@ -134,6 +137,8 @@ def accesses(
         found[item.name] = _access(project, application, item, terms, logins, reach or on_node(terms), at)
     twins = [(item, f"{item.name}-slave") for item in application.relationships]
     twins += [(item, f"{name}-slave") for item in application.relationships if item.name in _CACHES for name in _CACHES]
+    if not any(f"{name}-session" in found for name in _CACHES):
+        twins += [(item, f"{item.name}-session") for item in application.relationships if item.name in _CACHES]
     for item, twin in twins:
         service = _service(project, item)
         if service is None or _reads(item) or twin in found:

@@ -5,15 +5,16 @@ from __future__ import annotations
 
 import argparse
 from collections.abc import Mapping
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.services.application import coming, instance, recipes, schema, static
+from trivet.node.services.application import coming, instance, recipes, schema, sessions, static
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.upgrade import forecast
 
 UPGRADES = "its hook runs setup:upgrade, which makes the triggers of the database anew"
+SESSIONS_MOVE = "its sessions are copied to the other Redis instance"
 
 
 def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
@@ -44,10 +45,14 @@ def run_foresee(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[st
     before = _before(found)
     if before is None:
         return {"forecast": asdict(forecast.Forecast(("it is the first release here",))), "static": False}
+    reasons: tuple[str, ...] = (SESSIONS_MOVE,) if sessions.will_move(found, before) else ()
     if recipes.of(found) is not None:
-        return {"forecast": asdict(forecast.foresee(found, before)), "static": static.applies(found)}
-    upgrades = recipes.always_upgrades(found.hooks.get(coming.DEPLOY, ""))
-    return {"forecast": asdict(forecast.Forecast((UPGRADES,))) if upgrades else None, "static": False}
+        expected = forecast.foresee(found, before)
+        expected = replace(expected, reasons=(*expected.reasons, *reasons))
+        return {"forecast": asdict(expected), "static": static.applies(found)}
+    if recipes.always_upgrades(found.hooks.get(coming.DEPLOY, "")):
+        reasons = (UPGRADES, *reasons)
+    return {"forecast": asdict(forecast.Forecast(reasons)) if reasons else None, "static": False}
 
 
 def run_extend(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:

@@ -9,7 +9,7 @@ import shutil
 
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import HOOKS, OWN
-from trivet.node.services.application import generated, hooks, instance, recipes, settings, static, view
+from trivet.node.services.application import generated, hooks, instance, recipes, sessions, settings, static, view
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.releases import KEPT, Store
 from trivet.node.services.application.upgrade import forecast, stamp
@@ -85,7 +85,10 @@ def take(found: Instance, store: Store, *, is_return: bool) -> int:
     serving = store.recorded()
     changed = 0
     for one in found.together:
-        settings.settle(one, same_application(serving, one), keep_key=is_return)
+        before = same_application(serving, one)
+        settings.settle(one, before, keep_key=is_return)
+        if before is not None:
+            sessions.follow(one, before, is_alone=not found.beside)
         if not is_return:
             changed += view.take(one, store)
             generated.pack(one, store)

@@ -21,7 +21,6 @@ from trivet.node.services.application import (
     ahead,
     coming,
     consumers,
-    crons,
     generated,
     hooks,
     instance,
@@ -31,6 +30,7 @@ from trivet.node.services.application import (
     web,
     workers,
 )
+from trivet.node.services.application.cron import units as cron_units
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.php import InventoryPhp
 from trivet.node.services.application.releases import Store
@@ -393,7 +393,7 @@ def _install_kept(
 
 def run_rest(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
     """End what works beside requests, within its limits."""
-    ended = crons.stop_all()
+    ended = cron_units.stop_all()
     return {"crons": ended, "workers": [worker for one in _serving() for worker in workers.stop(one)]}
 
 

@@ -8,7 +8,7 @@ import os
 import signal
 from pathlib import Path
 
-from trivet.node.services.application.crons import UNIT
+from trivet.node.services.application.cron.units import UNIT
 from trivet.node.services.application.workers import WORKER
 
 COMMAND = b"queue:consumers:start"

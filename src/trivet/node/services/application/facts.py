@@ -3,9 +3,20 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
-from trivet.node.health.facts import ServiceFacts
+from trivet.node.health.facts import Flag, ServiceFacts
+
+
+@dataclass(frozen=True)
+class CronStatus:
+    """What the scheduler writes every minute. Times are epoch seconds."""
+
+    written_at: float = 0.0
+    waiting: dict[str, float] = field(default_factory=dict)
+    """Since when a cron has been due while its previous run continues."""
+    failures: dict[str, int] = field(default_factory=dict)
+    """How many runs of a cron have failed in a row."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -26,6 +37,10 @@ class ApplicationFacts(ServiceFacts):
     """How many of Magento's queue consumers run."""
     php_packages: tuple[str, ...] = ()
     """The PHP packages that the instances on this node need, such as ``php8.2-gmp``."""
+    crons: CronStatus | None = None
+    """None before a scheduler has written it."""
+    cron_pause: Flag | None = None
+    """The pause of ``trivet cron pause``, while it is in force."""
 
 
 FACTS = ApplicationFacts

@@ -14,7 +14,7 @@ from typing import Any
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import BUILT, HOME, INSTANCES, RELEASES, UNIT
+from trivet.node.contracts.application import BUILT, HOME, INSTANCES, RELEASES, SHARED_MEMORY_MIB, UNIT
 from trivet.node.contracts.host import AGENT_PROGRAM
 from trivet.node.contracts.magento import PROGRAM as MAGENTO_PROGRAM
 from trivet.node.health import formats
@@ -114,6 +114,13 @@ class Instance:
     def owner(self, cron: Cron) -> Instance | None:
         """Whose cron it is."""
         return next((one for one in self.together if cron in one.crons), None)
+
+    def on_node(self, folder: str) -> Path | None:
+        """Where the node has a folder of the application; None if it is in no mount."""
+        inside = f"{HOME}/{folder}/"
+        around = [mount for mount in self.mounts if inside.startswith(f"{mount.target}/")]
+        mount = max(around, key=lambda item: len(item.target), default=None)
+        return Path(mount.source) / inside.removeprefix(f"{mount.target}/") if mount else None
 
     @property
     def directory(self) -> Path:
@@ -294,7 +301,8 @@ def namespace(instance: Instance, seen: Mapping[str, str] | None = None) -> list
     """
     folders = {mount.target: mount.source for mount in instance.mounts} | dict(seen or {})
     mounts = [f"BindPaths={path_word(source)}:{path_word(target)}" for target, source in folders.items()]
-    return [f"BindReadOnlyPaths={instance.code}:{HOME}", *mounts]
+    shared_memory = f"TemporaryFileSystem=/dev/shm:size={SHARED_MEMORY_MIB}M,mode=1777"
+    return [f"BindReadOnlyPaths={instance.code}:{HOME}", *mounts, shared_memory]
 
 
 def path_word(path: str) -> str:

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import HOME, UNIT
+from trivet.node.contracts.application import UNIT
 from trivet.node.services.application import instance
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.shell import become
@@ -73,9 +73,4 @@ def own_files(found: Instance) -> dict[str, Path]:
 
 def own_folders(found: Instance) -> list[Path]:
     """Where on the node the application may keep logs, in the order of :data:`OWN_FOLDERS`."""
-    folders = []
-    for inside in (f"{HOME}/{folder}/" for folder in OWN_FOLDERS):
-        around = [mount for mount in found.mounts if inside.startswith(f"{mount.target}/")]
-        if mount := max(around, key=lambda item: len(item.target), default=None):
-            folders.append(Path(mount.source) / inside.removeprefix(f"{mount.target}/"))
-    return folders
+    return [path for folder in OWN_FOLDERS if (path := found.on_node(folder))]

@@ -39,8 +39,17 @@ if (empty($made['cron'])) {
 if ($kept === 'key' && isset($was['crypt'])) {
     $made['crypt'] = $was['crypt'];
 }
-foreach (['default', 'page_cache'] as $name) {
-    $made['cache']['frontend'][$name]['id_prefix'] = $prefix;
+$made['cache']['frontend']['default'] ??= [];
+$made['cache']['frontend']['page_cache'] ??= [];
+foreach ($made['cache']['frontend'] as $name => $frontend) {
+    $old = '/^(' . preg_quote($frontend['id_prefix'] ?? "\0", '/') . '|t[0-9a-f]{11}_|[0-9a-f]{3}_)/';
+    $renew = function (array $options) use (&$renew, $old, $prefix): array {
+        foreach (array_filter($options, 'is_array') as $key => $value) {
+            $options[$key] = $key === 'preload_keys' ? preg_replace($old, $prefix, $value) : $renew($value);
+        }
+        return $options;
+    };
+    $made['cache']['frontend'][$name] = array_replace($renew($frontend), ['id_prefix' => $prefix]);
 }
 $made['deployment']['blue_green']['enabled'] ??= true;
 $staged = $file . '.' . getmypid();
@@ -51,6 +60,7 @@ rename($staged, $file);
 """A program of PHP that writes settings anew, if they are values alone: what is computed must stay so.
 
 Its arguments are the file, the one that serves, ``key`` to have that one's key, and what names in the cache begin with.
+Every cache frontend gets that prefix, and so do its preload keys, which match nothing without it.
 Without ``blue_green`` a release answers every page with 500 once another one has imported its settings, or upgraded a
 module (``ConfigChangeDetector``, ``DbStatusValidator``): beside a hook, after one that failed, and after a rollback.
 """

@@ -5,9 +5,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.health.cluster import Cluster, Rules
+from trivet.node.health.cluster import Cluster, Rules, utc
 from trivet.node.health.facts import NOT_COLLECTED, LeaseMode
 from trivet.node.health.findings import Finding, State
+from trivet.node.services.application.cron.problems import cron_problems
 from trivet.node.services.application.facts import ApplicationFacts
 
 SERVICE = "application"
@@ -17,6 +18,20 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
     """Judge the releases of all nodes. Without any the inventory's own pool serves."""
     for node, facts in cluster.machines():
         yield from _of_node(cluster, node, facts.of(ApplicationFacts))
+    yield from _of_crons(cluster)
+
+
+def _of_crons(cluster: Cluster) -> Iterator[Finding]:
+    """Notes, since the shop still serves. Every node reads the same files."""
+    facts = next((facts for _, facts in cluster.members() if facts.of(ApplicationFacts).crons), None)
+    if facts is None:
+        return
+    environment = cluster.expectation.argument
+    if (pause := facts.of(ApplicationFacts).cron_pause) is not None and pause.expires is not None:
+        reason = f"crons are paused by {pause.owner} until {utc(pause.expires)}"
+        yield Finding(SERVICE, None, State.HEALTHY, reason, f"trivet cron resume {environment}")
+    for problem in cron_problems(facts):
+        yield Finding(SERVICE, None, State.HEALTHY, problem.reason, f"trivet logs {environment} cron")
 
 
 def _of_node(cluster: Cluster, node: str, facts: ApplicationFacts) -> Iterator[Finding]:

@@ -18,7 +18,7 @@ from trivet.node.contracts.application import STORE
 from trivet.node.contracts.backup import FOLDER
 from trivet.node.contracts.files import MOUNT
 from trivet.node.health.config import NodeConfig
-from trivet.node.services.application.crons import CLAIMS, DONE, HOLDER, LOCK, PAUSED
+from trivet.node.services.application.cron.state import CLAIMS, DONE, HOLDER, LOCK, PAUSED
 from trivet.node.services.backup.catalogue import Files
 from trivet.node.services.backup.refusals import Unread
 from trivet.node.services.backup.settings import Settings

@@ -33,7 +33,7 @@ from trivet.node.health.config import (
 from trivet.node.health.external import Deadline, run, unit_state
 from trivet.node.health.facts import Disk, Drain, Flag, HostFacts, LeaseMode, Pending, Vote
 from trivet.node.health.flags import flag_of
-from trivet.node.services.host import falls
+from trivet.node.services.host import falls, mail_queue
 from trivet.node.services.web.collect import php_fpm_state
 
 PACKAGE_LOCKS = (
@@ -41,8 +41,6 @@ PACKAGE_LOCKS = (
     Path("/var/lib/dpkg/lock"),
     Path("/var/lib/apt/lists/lock"),
 )
-MAIL_DEFERRED = Path("/var/spool/postfix/deferred")
-"""Postfix's queue of messages that it has tried in vain: a file each, in folders of one letter."""
 _FLOCK = "hhqqi4x"
 """``struct flock`` of 64-bit Linux: type, whence, start, length, pid."""
 _CHRONY_SOURCE, _CHRONY_OFFSET, _CHRONY_LEAP = 1, 4, 13
@@ -75,17 +73,14 @@ def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
         pause=in_force(_content(PAUSE_DIRECTORY / PAUSE_FLAG), now),
         announced=in_force(_content(ANNOUNCED_DIRECTORY / ANNOUNCED_FLAG), now),
         units=states(config.units, deadline),
-        mail_waiting=waiting_messages(MAIL_DEFERRED),
+        mail_waiting=(mail_waiting := mail_queue.count_deferred(mail_queue.DEFERRED)),
+        mail_waiting_since=mail_queue.oldest_deferred(deadline) if mail_waiting else None,
+        mail_bounced=mail_queue.count_bounced(deadline) if mail_queue.DEFERRED.is_dir() else 0,
         key_expiries=key_expiries(SOURCES_DIRECTORY),
         clock=now,
         # Last, since it takes no more than what is left.
         falls=falls.collect(config.units, deadline.units(), deadline.left()),
     )
-
-
-def waiting_messages(queue: Path) -> int:
-    """How many messages wait in a queue of Postfix; 0 where there is none."""
-    return sum(len(files) for _folder, _folders, files in os.walk(queue))
 
 
 def key_expiries(directory: Path) -> dict[str, float]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Members that nobody hears."""
+"""Unreachable members, and undelivered mail."""
 
 from __future__ import annotations
 
@@ -7,10 +7,21 @@ from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
 from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View
+from trivet.node.services.host.mail_problems import mail_problems
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """Members that are not heard; nobody but a human can reach them."""
+    """All of them need an operator."""
+    for problem in mail_problems(view.own.host):
+        if problem.alerts:
+            yield Symptom(
+                service="host",
+                subject="mail",
+                problem=problem.kind,
+                reason=problem.reason,
+                looks=1,
+                next_command=f"ssh {view.config.address} {problem.command}",
+            )
     for member in view.config.members:
         if member.name not in view.heard:
             yield Symptom(

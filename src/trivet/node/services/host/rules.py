@@ -13,6 +13,7 @@ from trivet.node.health.cluster import Cluster, Rules, listed, utc
 from trivet.node.health.facts import RESTART, HostFacts, IdentityFacts, NodeFacts, Pending
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.gateway.facts import GatewayFacts
+from trivet.node.services.host.mail_problems import mail_problems
 
 SERVICE = "host"
 OWN_UNITS = ("trivet-agent", "trivet-heal")
@@ -91,9 +92,8 @@ def _of_work(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
     if host.pause is not None:
         reason = f"its agent repairs nothing: paused by {host.pause.owner}"
         yield Finding(SERVICE, node, State.HEALTHY, reason, f"trivet agent resume {cluster.expectation.argument}")
-    if host.mail_waiting:
-        reason = f"messages of the shop that wait for the mail relay: {host.mail_waiting}"
-        yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.on(node, "postqueue -p"))
+    for problem in mail_problems(host):
+        yield Finding(SERVICE, node, State.HEALTHY, problem.reason, cluster.on(node, problem.command))
     if host.failed_units:
         # Each service's own units are judged there.
         reason = f"failed units: {listed(host.failed_units)}"

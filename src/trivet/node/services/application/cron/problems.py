@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which crons need attention. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from trivet.node.health.cluster import utc
+from trivet.node.health.facts import NodeFacts
+from trivet.node.services.application.facts import ApplicationFacts
+
+OVERDUE_SECONDS = 15 * 60
+FAILURES = 3
+
+
+class CronProblem(NamedTuple):
+    """A note in the status, and an alert."""
+
+    subject: str
+    kind: str
+    reason: str
+
+
+def cron_problems(facts: NodeFacts) -> Iterator[CronProblem]:
+    """The problems of the whole environment, as one node reads them."""
+    status = facts.of(ApplicationFacts).crons
+    if status is None:
+        return
+    if facts.host.clock - status.written_at > OVERDUE_SECONDS:
+        yield CronProblem("crons", "stopped", f"no node has scheduled crons since {utc(status.written_at)}")
+        return
+    for name, since in status.waiting.items():
+        if status.written_at - since > OVERDUE_SECONDS:
+            reason = f"the cron {name} is overdue since {utc(since)}: its previous run has not ended"
+            yield CronProblem(f"cron {name}", "overdue", reason)
+    for name, count in status.failures.items():
+        if count >= FAILURES:
+            yield CronProblem(f"cron {name}", "fails", f"the cron {name} has failed {count} times in a row")

@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Starts the crons that are due, on the node that has the lock on the shared volume.
+
+A node that dies loses the lock. A node that has lost its quorum may still believe that it has it, so each run is also
+claimed. Two runs of one cron never overlap: the node of a run writes a heartbeat, also after it has lost the lock.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import sys
+import time
+from collections.abc import Iterator
+from dataclasses import replace
+
+from trivet.node.common.atomic import PRIVATE, replace_file
+from trivet.node.common.errors import AgentError
+from trivet.node.services.application import instance
+from trivet.node.services.application.cron import units
+from trivet.node.services.application.cron.state import (
+    CLAIMS_KEPT_SECONDS,
+    HEARTBEAT_SECONDS,
+    HOLDER,
+    LOCK,
+    CronState,
+    LastRun,
+    due_minutes,
+)
+from trivet.node.services.application.facts import CronStatus
+from trivet.node.services.application.instance import Instance
+from trivet.node.services.application.releases import Store
+from trivet.node.services.application.schedule import Cron
+
+POLL_SECONDS = 1.0
+RETRY_SECONDS = 5.0
+
+
+def serving() -> Instance | None:
+    """The active instance of this node."""
+    name = instance.current()
+    return instance.load(name) if name is not None else None
+
+
+class Scheduler:
+    """The scheduler of one node."""
+
+    def __init__(self, node: str, state: CronState) -> None:
+        self._node = node
+        self._state = state
+        self._runs: dict[str, LastRun] | None = None
+        self._started: dict[str, float] = {}
+        self._next_cleanup = 0.0
+
+    def serve(self, store: Store) -> None:
+        """Run forever. A problem is logged once, and the attempt is repeated."""
+        logged = ""
+        while True:
+            try:
+                store.ready()
+                self.watch()
+                with self._locked() as held:
+                    logged = ""
+                    if held:
+                        _log("this node runs the crons")
+                        self._while_held()
+                        _log("another node runs them now")
+            except (OSError, AgentError) as problem:
+                if str(problem) != logged:
+                    logged = str(problem)
+                    _log(f"this node runs no cron: {problem}")
+            time.sleep(RETRY_SECONDS)
+
+    @contextlib.contextmanager
+    def _locked(self) -> Iterator[bool]:
+        with (self._state.directory / LOCK).open("a") as stream:
+            try:
+                fcntl.flock(stream, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                yield False
+                return
+            # A separate file: a reader that closes the lock file would release the lock.
+            replace_file(self._state.directory / HOLDER, self._node, PRIVATE)
+            yield True
+
+    def _while_held(self) -> None:
+        while self._state.holder() == self._node:
+            now = int(time.time()) // 60
+            self._clean_up()
+            is_waiting = self.start_due(now)
+            while time.time() < (now + 1) * 60:
+                time.sleep(POLL_SECONDS)
+                if self.watch() and is_waiting:
+                    break
+
+    def start_due(self, now: int) -> bool:
+        """Start each cron that is due and not running. Return whether one still waits.
+
+        Args:
+            now: Minutes since the epoch.
+        """
+        found, done = serving(), self._state.done(now)
+        waiting: dict[str, float] = {}
+        failures: dict[str, int] = {}
+        for owner in found.together if found else ():
+            for cron in owner.crons:
+                last = self._state.last_run(cron.name)
+                if last.failures:
+                    failures[cron.name] = last.failures
+                if not (minutes := due_minutes(cron, max(done, last.minute), now)):
+                    continue
+                if last.is_running or cron.name in self._own_runs or self._state.paused_by():
+                    waiting[cron.name] = minutes[0] * 60.0
+                else:
+                    self._start(owner, cron, replace(last, minute=minutes[-1], node=self._node, heartbeat=time.time()))
+        if not waiting:
+            self._state.set_done(now)
+        is_paused = self._state.paused_by() is not None
+        self._state.set_status(CronStatus(time.time(), {} if is_paused else waiting, failures))
+        return bool(waiting)
+
+    def _start(self, owner: Instance, cron: Cron, run: LastRun) -> None:
+        if not self._state.claim(cron.name, run.minute, self._node):
+            return
+        # Recorded first: a restart of this process must find the run.
+        self._state.set_last_run(cron.name, run)
+        self._own_runs[cron.name], self._started[cron.name] = run, time.monotonic()
+        try:
+            units.start(owner, cron, units.unit_of(cron.name, run.minute))
+        except AgentError as problem:
+            self._finish(cron.name, str(problem))
+
+    @property
+    def _own_runs(self) -> dict[str, LastRun]:
+        if self._runs is None:
+            self._runs = self._state.unfinished(self._node)
+        return self._runs
+
+    def watch(self) -> bool:
+        """Record the state of this node's runs. Return whether one has ended."""
+        has_ended = False
+        for name, run in list(self._own_runs.items()):
+            if (code := units.exit_code(units.unit_of(name, run.minute))) is not None:
+                self._finish(name, f"failed with status code {code}" if code else "")
+                has_ended = True
+            elif time.time() - run.heartbeat >= HEARTBEAT_SECONDS:
+                self._own_runs[name] = replace(run, heartbeat=time.time())
+                self._state.set_last_run(name, self._own_runs[name])
+        return has_ended
+
+    def _finish(self, name: str, error: str) -> None:
+        run, started = self._own_runs.pop(name), self._started.pop(name, None)
+        self._state.set_last_run(name, replace(run, heartbeat=0.0, failures=run.failures + 1 if error else 0))
+        _log(f"{name}: {error or 'done'}" + ("" if started is None else f" after {time.monotonic() - started:.1f} s"))
+
+    def _clean_up(self) -> None:
+        if time.time() >= self._next_cleanup:
+            self._next_cleanup = time.time() + CLAIMS_KEPT_SECONDS
+            # First, since the reset loses exit codes.
+            self.watch()
+            units.reset_failed()
+            self._state.remove_old_claims()
+
+
+def _log(text: str) -> None:
+    sys.stdout.write(f"{text}\n")
+    sys.stdout.flush()

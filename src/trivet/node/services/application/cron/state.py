@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the nodes share about crons, as files on the shared volume."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import time
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from trivet.node.common.atomic import PRIVATE, replace_file
+from trivet.node.common.flag_files import FlagFiles
+from trivet.node.health.decode import decode
+from trivet.node.services.application.facts import CronStatus
+from trivet.node.services.application.schedule import Cron
+
+LOCK, HOLDER, CLAIMS, PAUSED, DONE = "cron.lock", "cron-node", "crons", "cron-paused", "cron-done"
+STATUS = f"{CLAIMS}/status"
+CHANGE_PAUSE, OPERATOR_PAUSE = "crons", "operator"
+"""Two flags, so that the end of a deploy does not resume what an operator has paused."""
+LONGEST_WAIT_MINUTES = 24 * 60
+"""A run that was due earlier than this is not made up for."""
+HEARTBEAT_SECONDS = 10.0
+LOST_SECONDS = 30.0
+"""A run without a heartbeat for this long has ended with its node."""
+CLAIMS_KEPT_SECONDS = 3600.0
+
+
+@dataclass(frozen=True)
+class LastRun:
+    """The latest run of a cron.
+
+    Attributes:
+        minute: When it was due, in minutes since the epoch.
+        heartbeat: When its node last saw it running; 0 once it has ended.
+        failures: How many runs in a row have failed.
+    """
+
+    minute: int = 0
+    node: str = ""
+    heartbeat: float = 0.0
+    failures: int = 0
+
+    @property
+    def is_running(self) -> bool:
+        """On any node."""
+        return time.time() - self.heartbeat < LOST_SECONDS
+
+
+class CronState:
+    """The files in Trivet's folder of the shared volume."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.pauses = FlagFiles(directory / PAUSED)
+        self._claims = directory / CLAIMS
+
+    def holder(self) -> str | None:
+        """The node that took the lock last."""
+        with contextlib.suppress(OSError):
+            return (self.directory / HOLDER).read_text(encoding="utf-8").strip() or None
+        return None
+
+    def paused_by(self) -> str | None:
+        """The owner of a pause that is in force."""
+        return next((flag.owner for flag in map(self.pauses.get, (OPERATOR_PAUSE, CHANGE_PAUSE)) if flag), None)
+
+    def done(self, now: int) -> int:
+        """The last minute of which every due cron has started; the previous one if no cron ever ran."""
+        with contextlib.suppress(OSError, ValueError):
+            return max(int((self.directory / DONE).read_text(encoding="utf-8")), now - LONGEST_WAIT_MINUTES)
+        return now - 1
+
+    def set_done(self, minute: int) -> None:
+        """Record that every cron that was due up to a minute has started."""
+        replace_file(self.directory / DONE, str(minute), PRIVATE)
+
+    def last_run(self, name: str) -> LastRun:
+        """An empty one if the cron has never run."""
+        with contextlib.suppress(FileNotFoundError, ValueError, TypeError):
+            found: LastRun = decode(LastRun, json.loads((self._claims / f"{name}.last").read_bytes()))
+            return found
+        return LastRun()
+
+    def set_last_run(self, name: str, run: LastRun) -> None:
+        """Record a run, unless another node has started a later one."""
+        if self.last_run(name).minute <= run.minute:
+            replace_file(self._claims / f"{name}.last", json.dumps(asdict(run)), PRIVATE, sync=False)
+
+    def unfinished(self, node: str) -> dict[str, LastRun]:
+        """The runs of a node whose end is not recorded, by cron."""
+        runs = {path.stem: self.last_run(path.stem) for path in self._claims.glob("*.last")}
+        return {name: run for name, run in runs.items() if run.node == node and run.heartbeat}
+
+    def set_status(self, status: CronStatus) -> None:
+        """Write what the health check reads."""
+        self._claims.mkdir(mode=0o700, exist_ok=True)
+        replace_file(self.directory / STATUS, json.dumps(asdict(status)), PRIVATE, sync=False)
+
+    def claim(self, name: str, minute: int, node: str) -> bool:
+        """Whether a run is this node's: only one node can create the file of its minute."""
+        self._claims.mkdir(mode=0o700, exist_ok=True)
+        try:
+            handle = os.open(self._claims / f"{name}.{minute}", os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+        except FileExistsError:
+            return False
+        with os.fdopen(handle, "w", encoding="utf-8") as stream:
+            stream.write(node)
+            stream.flush()
+            os.fsync(stream.fileno())
+        return True
+
+    def remove_old_claims(self) -> None:
+        """After an hour, the record of the last run prevents a repetition."""
+        for path in self._claims.glob("*.*"):
+            minute = path.name.rpartition(".")[2]
+            if minute.isdecimal() and int(minute) * 60 < time.time() - CLAIMS_KEPT_SECONDS:
+                path.unlink(missing_ok=True)
+
+
+def due_minutes(cron: Cron, after: int, now: int) -> Sequence[int]:
+    """The minutes after one and up to another in which a cron was due. It runs once for all of them."""
+    return [minute for minute in range(after + 1, now + 1) if cron.due(minute)]

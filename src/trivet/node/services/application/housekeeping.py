@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""``housekeeping``: rotates the application's logs, and removes old error reports and lock files. Runs every hour.
+
+Each node does this for its own mounts, and the node that runs the crons also for the shared ones.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import fcntl
+import os
+import stat
+import tempfile
+import time
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from trivet.node.common.command import run_command
+from trivet.node.health.config import NodeConfig
+from trivet.node.services.application import hooks, logs
+from trivet.node.services.application.cron.scheduler import serving
+from trivet.node.services.application.cron.state import CronState
+from trivet.node.services.application.releases import Store
+
+DAY_SECONDS = 86400
+KEPT_DAYS = 30
+LARGEST_LOG_MIB = 100
+EXPIRY_DAYS = {"var/locks": 1, "var/report": KEPT_DAYS}
+STAMP = ".trivet-expired"
+LOGROTATE_STATE = ".trivet-logrotate"
+LOGROTATE_SECONDS = 3000.0
+# copytruncate: a queue consumer keeps its log open for days.
+LOGROTATE = f"""{{pattern}} {{{{
+    daily
+    maxsize {LARGEST_LOG_MIB}M
+    rotate {KEPT_DAYS}
+    maxage {KEPT_DAYS}
+    missingok
+    notifempty
+    compress
+    copytruncate
+}}}}
+"""
+
+
+def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
+    """Add ``housekeeping`` to the agent's command line."""
+    subparsers.add_parser("housekeeping", help="rotate logs, remove old reports and locks").set_defaults(run=run)
+
+
+def run(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
+    """Do it for the active instance. This process becomes the application's account."""
+    node = NodeConfig.from_mapping(config)
+    store, found = Store(node), serving()
+    if found is None:
+        return {"removed": 0}
+    has_shared = CronState(store.directory).holder() == node.name
+
+    def is_ours(folder: Path) -> bool:
+        return (has_shared or not folder.is_relative_to(store.mount)) and folder.is_dir()
+
+    # The application can put links into its folders, so root must not work there.
+    user, group = hooks.account_of(found)
+    os.setgroups([])
+    os.setgid(group)
+    os.setuid(user)
+    removed = 0
+    for one in found.together:
+        for name, days in EXPIRY_DAYS.items():
+            if (folder := one.on_node(name)) and is_ours(folder):
+                removed += expire_daily(folder, days)
+    for folder in filter(is_ours, dict.fromkeys(path for one in found.together for path in logs.own_folders(one))):
+        rotate(folder)
+    return {"removed": removed}
+
+
+def rotate(folder: Path) -> None:
+    """Rotate the logs in a folder. The state is kept with them, because the next run may be another node's."""
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8") as rules:
+        rules.write(LOGROTATE.format(pattern=f'"{folder}/*.log"'))
+        rules.flush()
+        run_command(["logrotate", f"--state={folder / LOGROTATE_STATE}", rules.name], LOGROTATE_SECONDS)
+
+
+def expire_daily(folder: Path, days: int) -> int:
+    """Once a day, remove the old files that no process has locked. Return their number."""
+    with contextlib.suppress(FileNotFoundError):
+        if (folder / STAMP).stat().st_mtime > time.time() - DAY_SECONDS:
+            return 0
+    (folder / STAMP).touch()
+    before = time.time() - days * DAY_SECONDS
+    return sum(_remove_unused(path, before) for path in _old_files(folder, before))
+
+
+def _old_files(folder: Path, before: float) -> Iterator[Path]:
+    with os.scandir(folder) as entries:
+        for entry in entries:
+            # The application removes files too.
+            with contextlib.suppress(FileNotFoundError):
+                status = entry.stat(follow_symlinks=False)
+                if stat.S_ISDIR(status.st_mode):
+                    yield from _old_files(Path(entry.path), before)
+                elif stat.S_ISREG(status.st_mode) and status.st_mtime < before and not entry.name.startswith("."):
+                    yield Path(entry.path)
+
+
+def _remove_unused(path: Path, before: float) -> bool:
+    with contextlib.suppress(BlockingIOError, FileNotFoundError, PermissionError), path.open("rb") as file:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        # Magento truncates a lock file just before it locks it.
+        if os.fstat(file.fileno()).st_mtime < before:
+            path.unlink()
+            return True
+    return False

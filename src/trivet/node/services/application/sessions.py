@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Copies a Magento's sessions when a release keeps them in the other Redis instance than the active release."""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from trivet.node.common.errors import AgentError
+from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.services.application import magento, settings, sql
+from trivet.node.services.application.instance import Instance
+from trivet.node.services.redis.collect import RedisClient, RedisRefusal
+
+RELATIONSHIPS = ("redis-session", "valkey-session", "redis", "valkey")
+"""ece-tools takes the first that exists."""
+KEYS = "sess_*"
+BATCH = 200
+SECONDS = 280.0
+MIGRATE_MILLISECONDS = 5000
+
+
+@dataclass(frozen=True)
+class SessionStore:
+    """A Redis database, as ``env.php`` names it."""
+
+    host: str
+    port: int
+    database: int
+    password: str
+
+    @classmethod
+    def of(cls, env_php: Mapping[str, Any]) -> SessionStore | None:
+        """None if sessions are not in Redis."""
+        session = env_php.get("session") or {}
+        redis = session.get("redis") or {}
+        if session.get("save") != "redis" or "port" not in redis:
+            return None
+        return cls(redis["host"], int(redis["port"]), int(redis.get("database", 0)), redis.get("password") or "")
+
+    def connect(self, deadline: Deadline) -> RedisClient:
+        """A client of that database."""
+        client = RedisClient(self.host, self.port, self.password, deadline)
+        client.ask("SELECT", str(self.database))
+        return client
+
+
+def will_move(found: Instance, before: Instance) -> bool:
+    """Whether the relationships of two instances lead a Magento's sessions to different ports."""
+    ports = {_session_port(found), _session_port(before)}
+    folder = settings.folder_of(before)
+    return len(ports) > 1 and None not in ports and folder is not None and (folder / magento.SETTINGS).is_file()
+
+
+def _session_port(found: Instance) -> int | None:
+    relationships = json.loads(base64.b64decode(found.environment.get("MAGENTO_CLOUD_RELATIONSHIPS", "")) or b"{}")
+    return next((int(relationships[name][0]["port"]) for name in RELATIONSHIPS if relationships.get(name)), None)
+
+
+def follow(found: Instance, before: Instance, *, is_alone: bool) -> None:
+    """Copy the sessions of the active instance, if the new one looks for them elsewhere.
+
+    Args:
+        is_alone: No other application can have sessions in the target.
+    """
+    if will_move(found, before):
+        source, target = (SessionStore.of(sql.settings_of(one)) for one in (before, found))
+        if source and target and (source.host, source.port) != (target.host, target.port):
+            copy(source, target, removes_others=is_alone)
+
+
+def copy(source: SessionStore, target: SessionStore, *, removes_others: bool) -> None:
+    """Copy every session with its lifetime. The source keeps them, in case the deploy is undone.
+
+    Args:
+        removes_others: Remove those that only the target has. After a rollback they are customers who logged out.
+
+    Raises:
+        AgentError: They were not all copied.
+    """
+    deadline = Deadline(SECONDS)
+    login = ("AUTH", target.password) if target.password else ()
+    to = (target.host, str(target.port), "", str(target.database), str(MIGRATE_MILLISECONDS))
+    try:
+        with source.connect(deadline) as reader, target.connect(deadline) as writer:
+            for keys in _batches(writer) if removes_others else ():
+                if ended := [key for key in keys if not reader.ask("EXISTS", key)]:
+                    writer.ask("UNLINK", *ended)
+            for keys in _batches(reader):
+                reader.ask("MIGRATE", *to, "COPY", "REPLACE", *login, "KEYS", *keys)
+    except (NoAnswer, RedisRefusal) as problem:
+        hint = "; raise redis_session_maxmemory_mib, and converge" if "OOM" in str(problem) else ""
+        raise AgentError(
+            f"the sessions cannot be copied to the Redis at port {target.port}: {problem}{hint}"
+        ) from problem
+
+
+def _batches(client: RedisClient) -> Iterator[list[str]]:
+    cursor = "0"
+    while True:
+        reply = client.ask("SCAN", cursor, "MATCH", KEYS, "COUNT", str(BATCH))
+        assert isinstance(reply, list) and isinstance(reply[1], list)
+        if reply[1]:
+            yield [str(key) for key in reply[1]]
+        if (cursor := str(reply[0])) == "0":
+            return

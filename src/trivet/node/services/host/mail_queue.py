@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Mail that Postfix has not delivered. A slow query returns nothing: these facts only produce notes and alerts."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+from pathlib import Path
+
+from trivet.node.health.external import Deadline, NoAnswer, run
+
+DEFERRED = Path("/var/spool/postfix/deferred")
+"""The queue of messages whose delivery has failed temporarily: a file each, in folders of one letter."""
+BOUNCE_HOURS = 24
+QUERY_SECONDS = 1.0
+_LOST = r"status=(?:bounced|expired)"
+_NOTICE = r"sender non-delivery notification: "
+
+
+def count_deferred(queue: Path) -> int:
+    """The number of messages in a queue; 0 if there is no queue."""
+    return sum(len(files) for _folder, _folders, files in os.walk(queue))
+
+
+def oldest_deferred(deadline: Deadline) -> float | None:
+    """When the oldest deferred message arrived, in epoch seconds."""
+    with contextlib.suppress(NoAnswer, ValueError, KeyError):
+        messages = map(json.loads, run(["postqueue", "-j"], _short(deadline)).stdout.splitlines())
+        return min((float(item["arrival_time"]) for item in messages if item["queue_name"] == "deferred"), default=None)
+    return None
+
+
+def count_bounced(deadline: Deadline) -> int:
+    """How many messages the relay has refused, or Postfix has given up on, in the last BOUNCE_HOURS."""
+    sources = [f"--identifier=postfix/{name}" for name in ("smtp", "error", "qmgr", "bounce")]
+    options = ["--quiet", "--output=cat", f"--since=-{BOUNCE_HOURS}h", f"--grep={_LOST}|{_NOTICE}"]
+    with contextlib.suppress(NoAnswer):
+        return len(lost_messages(run(["journalctl", *options, *sources], _short(deadline)).stdout))
+    return 0
+
+
+def lost_messages(log: str) -> set[str]:
+    """The queue ids of lost messages in Postfix's log, without its own notices to their senders."""
+    lost = re.findall(rf"(?m)^(\w+): .*, {_LOST}", log)
+    return set(lost) - set(re.findall(rf"(?m)^\w+: {_NOTICE}(\w+)", log))
+
+
+def _short(deadline: Deadline) -> Deadline:
+    return Deadline(min(QUERY_SECONDS, deadline.left() / 2))
