@@ -17,7 +17,11 @@ import pytest
 from trivet.paths import collection_root
 
 pytest.register_assert_rewrite("tests.magento.lab")
-collect_ignore = ["test_recipe.py", "test_branch.py"] if os.environ.get("TRIVET_MAGENTO") else ["test_acceptance.py"]
+collect_ignore = [
+    path.name
+    for path in Path(__file__).parent.glob("test_*.py")
+    if (path.name == "test_acceptance.py") != bool(os.environ.get("TRIVET_MAGENTO"))
+]
 
 
 @pytest.fixture(scope="module")
