@@ -31,6 +31,12 @@
           wanted is one of type {{ trivet_aws_instance_type }}
         quiet: true
 
+    - name: Read the root device of the image
+      amazon.aws.ec2_ami_info:
+        image_ids: ["{{ trivet_aws_image }}"]
+      register: trivet_aws_images
+      when: trivet_aws_found.instances | length == 0
+
     # RunInstances takes the tags with it, so that an instance without them is never left behind.
     - name: Launch the instance
       amazon.aws.ec2_instance:
@@ -41,6 +47,14 @@
         vpc_subnet_id: "{{ trivet_aws_subnet }}"
         security_groups: "{{ trivet_aws_security_groups }}"
         key_name: "{{ trivet_aws_key_name }}"
+        volumes:
+          - device_name: "{{ trivet_aws_images.images[0].root_device_name }}"
+            ebs:
+              delete_on_termination: true
+              volume_size: >-
+                {{ (trivet_aws_images.images[0].block_device_mappings | default([])
+                    | selectattr('device_name', 'eq', trivet_aws_images.images[0].root_device_name)
+                    | map(attribute='ebs.volume_size') | list + [trivet_aws_disk_gb | default(1) | int]) | max }}
         # Images for clouds let root in by no key unless they are told to.
         user_data: "{{ trivet_aws_root_login | ternary('#cloud-config\ndisable_root: false\n', omit) }}"
         metadata_options:

@@ -23,7 +23,7 @@ TOPOLOGY = frozenset(
         *("sensitive_variables", "size", "sizing", "variables", "web_given", "autoscale"),
         *("aws_endpoint", "aws_environment", "aws_filters", "aws_image", "aws_instance_id", "aws_instance_type"),
         *("aws_instance_types", "aws_key_name", "aws_profile", "aws_region", "aws_root_login", "aws_security_groups"),
-        *("aws_subnet",),
+        *("aws_subnet", "aws_disk_gb"),
         *("hetzner_balancer_type", "hetzner_endpoint", "hetzner_id", "hetzner_location", "hetzner_network"),
         *("hetzner_server_types", "hetzner_volume_gb"),
     )

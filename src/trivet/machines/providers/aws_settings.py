@@ -20,6 +20,8 @@ DEFAULT_INSTANCE_TYPES = {
     "48": "c6i.4xlarge",
     "96": "c6i.8xlarge",
 }
+DEFAULT_DISK_GB = 40
+"""Of a web node, which keeps six releases. Debian's image has 8."""
 ENVIRONMENT_TAG = "trivet-environment"
 
 
@@ -43,6 +45,7 @@ class AwsSettings:
     subnet: str = ""
     security_groups: tuple[str, ...] = ()
     key_name: str = ""
+    disk_gb: int = DEFAULT_DISK_GB
 
     @classmethod
     def of(cls, environment: Environment) -> AwsSettings:
@@ -64,6 +67,7 @@ class AwsSettings:
             environment=environment.name,
             instance_types=_instance_types(environment),
             security_groups=_security_groups(environment),
+            disk_gb=_disk_gb(environment),
             **texts,
         )
 
@@ -104,7 +108,14 @@ class AwsSettings:
                 raise InputError(
                     f"{key} is not set; provider aws needs it to make a machine", "see docs/how-to/providers.md"
                 )
-        return {**needed, "trivet_aws_instance_type": self.instance_type(size)}
+        return {**needed, "trivet_aws_instance_type": self.instance_type(size), "trivet_aws_disk_gb": self.disk_gb}
+
+
+def _disk_gb(environment: Environment) -> int:
+    value = environment.variables.get("trivet_aws_disk_gb", DEFAULT_DISK_GB)
+    if not str(value).isdecimal() or int(value) < 1:
+        raise InputError(f"{environment.inventory}: trivet_aws_disk_gb is {value!r}; it must be a positive integer")
+    return int(value)
 
 
 def _text(environment: Environment, key: str) -> str:
