@@ -9,6 +9,15 @@
   vars:
     base_debian_release: "{{ rotation_release }}"
   tasks:
+    - name: Read the installed packages
+      trivet.commerce.node_facts:
+        packages: true
+
+    - name: Check that the new Debian accepts the search engine's repository
+      ansible.builtin.include_role:
+        name: trivet.commerce.search
+        tasks_from: check_vendor_release
+
     - name: Check that there is the search engine that goes with it
       ansible.builtin.include_role:
         name: trivet.commerce.search

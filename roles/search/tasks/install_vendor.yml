@@ -1,26 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Read the fingerprint of the vendor's key
-  ansible.builtin.command:
-    argv: [gpg, --show-keys, --with-colons, "{{ search_repository_key_file }}"]
-  register: __search_key
-  delegate_to: localhost
-  vars:
-    ansible_connection: local
-    ansible_python_interpreter: "{{ ansible_playbook_python }}"
-  become: false
-  run_once: true
-  changed_when: false
-  check_mode: false
-
-- name: Stop when the key is not the vendor's
-  ansible.builtin.assert:
-    that: __search_fingerprints == [search_repository_key_fingerprint | regex_replace('\s', '') | upper]
-    fail_msg: "{{ search_repository_key_file }} holds {{ __search_fingerprints }}, not the one key that is expected."
-    quiet: true
-  vars:
-    # The line after "pub" is the primary key's own; those of its subkeys follow a "sub".
-    __search_fingerprints: "{{ __search_key.stdout | regex_findall('(?m)^pub:.*\\nfpr:+([0-9A-F]+):') }}"
+- name: Verify the vendor's repository
+  ansible.builtin.include_tasks: check_vendor.yml
 
 - name: Write the vendor's apt source
   trivet.commerce.files:
@@ -43,7 +24,18 @@
     install_recommends: false
     allow_downgrade: false
     policy_rc_d: 101
-  # The vendor's package would otherwise want a password for demonstration certificates that nobody uses.
   environment:
     DISABLE_INSTALL_DEMO_CONFIG: "true"
+    # Before 2.19.6 and 3.7.0, the package ignores that, and demands a password for a security plugin that stays off.
+    OPENSEARCH_INITIAL_ADMIN_PASSWORD: "Aa1-{{ lookup('ansible.builtin.password', '/dev/null', length=32, chars=['ascii_letters', 'digits']) }}"
+  when: not ansible_check_mode
+
+# The package's install script edits that file, so dpkg keeps the old one. OpenSearch 3 does not start with that of 2.
+- name: Take the JVM options of the new package
+  trivet.commerce.command:
+    script: |
+      file=/etc/{{ search_engine }}/jvm.options
+      test ! -e "$file.dpkg-dist" || { cat "$file.dpkg-dist" >"$file" && rm "$file.dpkg-dist" && echo taken; }
+  register: __search_options
+  changed_when: __search_options.stdout | length > 0
   when: not ansible_check_mode

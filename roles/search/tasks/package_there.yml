@@ -11,3 +11,9 @@
     - search_repository_local_directory | length > 0
     - not __search_is_wanted
     - not __search_is_newer
+
+- name: Stop when the vendor's repository cannot provide the package
+  ansible.builtin.include_tasks: check_vendor.yml
+  when:
+    - search_repository_local_directory | length == 0
+    - __search_is_older
