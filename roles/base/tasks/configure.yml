@@ -24,7 +24,7 @@
 - name: Write the configuration of the host
   trivet.commerce.files:
     directories: "{{ __base_directories }}"
-    files: "{{ __base_package_policy + __base_files + __base_member_files + __base_ntp_files + __base_hardening_files }}"
+    files: "{{ __base_package_policy + __base_files + __base_member_files + __base_ntp_files + __base_hardening_files + __base_networkd_files }}"
     links: "{{ __base_links }}"
     absent: >-
       {{ ([] if base_ntp_servers else ['/etc/chrony/sources.d/trivet.sources'])

@@ -13,6 +13,10 @@
       test "$(dpkg-divert --truename /usr/sbin/sendmail)" = /usr/sbin/sendmail || echo diverted
       test -e /etc/postfix/trivet-relay && systemctl --quiet is-active postfix.service && echo queue
       ls /etc/apt/preferences.d/trivet-*.pref >/dev/null 2>&1 && echo sources
+      test -e {{ __base_cloud_init_hosts }} && echo cloud-init
+      for link in $(ip -4 -oneline address show to {{ trivet_address | quote }} | cut -d: -f1); do
+        sed -n 's|^NETWORK_FILE=.*/|networkd |p' "/run/systemd/netif/links/$link" 2>/dev/null
+      done
       getent passwd {{ __base_application.user | default('-') }} | awk -F: '{print "user", $3, $4}'
       :
   register: __base_look

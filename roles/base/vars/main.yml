@@ -89,7 +89,7 @@ __base_unit_folders: >-
      | map('regex_replace', '^php-fpm$', 'php' ~ lookup('trivet.commerce.contract', 'php_fpm_version') ~ '-fpm')
      | map('regex_replace', '^(.*)$', '/etc/systemd/system/\1.service.d') | sort }}
 
-__base_directories: "{{ __base_own_directories + __base_unit_folders | map('community.general.dict_kv', 'path') | list }}"
+__base_directories: "{{ __base_own_directories + (__base_unit_folders + __base_networkd_folders) | map('community.general.dict_kv', 'path') | list }}"
 __base_own_directories:
   - {path: /etc/trivet}
   - {path: /etc/trivet/pending-reload}
@@ -101,6 +101,7 @@ __base_own_directories:
   - {path: /etc/sysusers.d}
   - {path: /etc/systemd/journald.conf.d}
   - {path: /etc/systemd/logind.conf.d}
+  - {path: /etc/systemd/networkd.conf.d}
   - {path: /etc/systemd/system/nftables.service.d}
   - {path: /etc/systemd/system.conf.d}
   - {path: "{{ __base_units_hardened | dirname }}"}
@@ -109,12 +110,25 @@ __base_own_directories:
   - {path: /etc/modprobe.d}
   - {path: /etc/lynis}
 
-# Who belongs to the environment: these two files change when a web node comes or goes (tasks/members.yml).
-__base_member_files:
+# Who belongs to the environment: these files change when a web node comes or goes (tasks/members.yml).
+__base_member_files: >-
+  {{ __base_own_member_files
+     + ([{'src': 'hosts.j2', 'dest': __base_cloud_init_hosts}] if 'cloud-init' in __base_look.stdout_lines else []) }}
+# With manage_etc_hosts, cloud-init writes /etc/hosts from this file at every boot.
+__base_cloud_init_hosts: /etc/cloud/templates/hosts.debian.tmpl
+__base_own_member_files:
   - {src: hosts.j2, dest: /etc/hosts}
   - {src: nftables.conf.j2, dest: /etc/nftables.conf, mode: "0640", validate: nft --check --file %s}
 
+# When systemd-networkd starts, as after an upgrade, it removes what it has not added: the mesh's routes, and gateway addresses.
+__base_networkd_folders: "{{ __base_look.stdout | regex_findall('(?m)^networkd (.+)$') | map('regex_replace', '(.+)', '/etc/systemd/network/\\1.d') | list }}"
+__base_networkd_drop_in: {content: "[Network]\nKeepConfiguration=static\n"}
+__base_networkd_files: >-
+  {{ __base_networkd_folders | map('regex_replace', '$', '/trivet.conf') | map('community.general.dict_kv', 'dest')
+     | map('combine', __base_networkd_drop_in) | list }}
+
 __base_files:
+  - {content: "[Network]\nManageForeignRoutingPolicyRules=no\nManageForeignRoutes=no\n", dest: /etc/systemd/networkd.conf.d/trivet.conf}
   - {src: hardening.service.conf.j2, dest: "{{ __base_units_hardened }}"}
   - {src: needrestart.conf.j2, dest: /etc/needrestart/conf.d/trivet.conf}
   - {src: sysusers.conf.j2, dest: /etc/sysusers.d/trivet.conf}
