@@ -16,6 +16,9 @@ from pathlib import Path
 from trivet.errors import InputError
 from trivet.release.build.tree_id import tree_id
 
+SHORTCUTS = ("core.sparseCheckout", "index.sparse", "core.ignoreStat", "core.fsmonitor", "core.splitIndex")
+"""Settings with which Git does not look at every file, or writes next to the real index."""
+NAMES_AT_ONCE = 2000
 SUBMODULE = "160000"
 LINK = "120000"
 QUARANTINE = ("GIT_OBJECT_DIRECTORY", "GIT_ALTERNATE_OBJECT_DIRECTORIES", "GIT_QUARANTINE_PATH")
@@ -151,17 +154,43 @@ def _of_work_tree(directory: Path, folder: Path, commit: str | None, scratch: Pa
         "GIT_INDEX_FILE": str(scratch / "index"),
         "GIT_OBJECT_DIRECTORY": str(objects),
         "GIT_ALTERNATE_OBJECT_DIRECTORIES": str(real),
+        "GIT_CONFIG_COUNT": str(len(SHORTCUTS)),
+        **{f"GIT_CONFIG_KEY_{number}": name for number, name in enumerate(SHORTCUTS)},
+        **{f"GIT_CONFIG_VALUE_{number}": "false" for number in range(len(SHORTCUTS))},
     }
     index = _path(directory, "index")
     if index.exists():
         # It knows which files did not change, so that Git need not read them.
         shutil.copy2(index, scratch / "index")
+        _reveal_files(directory, folder, environment)
     _git(["add", "--all", "--", "."], directory, environment)
     contents = _contents(folder, environment)
     if commit is None:
         return contents
     changed = _git(["diff-index", "--cached", "--name-only", "-z", "--relative", commit], folder, environment)
     return replace(contents, uncommitted=tuple(name for name in changed.split("\0") if name))
+
+
+def _reveal_files(directory: Path, folder: Path, environment: Mapping[str, str]) -> None:
+    """Clear the marks that hide a file's changes from Git, so that the id is that of the files on disk.
+
+    Raises:
+        InputError: The checkout is sparse, or has conflicts.
+    """
+    listed = _git(["ls-files", "-v", "-z"], folder, environment).split("\0")
+    marked = [(entry[0], entry[2:]) for entry in listed if entry and entry[0] != "H"]
+    for mark, name in marked:
+        if mark in "Mm":
+            raise InputError(f"{folder / name} has an unresolved merge conflict", f"git -C {directory} status")
+        if mark in "Ss" and not os.path.lexists(folder / name):
+            raise InputError(
+                f"{folder / name} is not on disk, because the checkout is sparse; a build needs every file",
+                f"git -C {directory} sparse-checkout disable",
+            )
+    for start in range(0, len(marked), NAMES_AT_ONCE):
+        names = [name for _, name in marked[start : start + NAMES_AT_ONCE]]
+        for option in ("--no-assume-unchanged", "--no-skip-worktree"):
+            _git(["update-index", option, "--", *names], folder, environment)
 
 
 def _of_plain_folder(folder: Path) -> Contents:
