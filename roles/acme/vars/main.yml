@@ -40,6 +40,8 @@ __acme_checks:
       {{ acme_dns_resolvers is not string and acme_dns_environment is mapping
          and acme_dns_environment | reject('match', __acme_patterns.variable) | list == [] }}
     message: acme_dns_resolvers takes a list, and acme_dns_environment variables by their names
+  - passes: "{{ acme_dns_provider != 'hetzner' }}"
+    message: Debian's lego knows only Hetzner's former DNS API; set acme_dns_provider to exec, with a script
 __acme_checks_of_nodes:
   - passes: "{{ 0 < __acme_domains | length <= 100 and __acme_domains | reject('match', __acme_patterns.domain) | list == [] }}"
     message: acme_domains takes a list of 1 to 100 host names

@@ -33,6 +33,9 @@ BINARY_LOG = Name(
 FOLDER = "backup"
 """Below the application's store on the shared volume: what all nodes know of the backups."""
 
+NO_BACKUPS = "Production has no backups"
+NO_BACKUPS_REMEDY = f"name a store and set {ENABLED.name}: docs/how-to/backups.md"
+
 CONTRACT = Contract(
     service="backup",
     places=(SETTINGS_FILE, DIRECTORY, FLAGS_DIRECTORY),

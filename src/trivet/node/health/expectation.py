@@ -61,6 +61,7 @@ class Expectation:
     """Whether there is no application before the first deploy, since no role brings one."""
     checked_within_seconds: int | None = None
     """How long a balancer may leave the health page of a node unasked; None where there is no balancer."""
+    lacks_backups: bool = False
 
     @property
     def argument(self) -> str:

@@ -39,21 +39,26 @@ class Format:
         return data
 
 
+ACME_STATE = Format()
 ACTIVITY = Format()
+ADDITIONS = Format()
 BACKUP_MANIFEST = Format()
 BACKUP_PROOF = Format()
 BRANCH = Format()
+BUILD_SOURCES = Format()
 EVACUATED = Format()
 FAILURE_TABLE = Format()
 GRID_SETTINGS = Format()
 INSTANCE = Format()
 JOURNAL = Format()
 LAB = Format()
+METRICS_DETAILS = Format()
 NODE_SETTINGS = Format()
 """Of all that a converge writes for the agent."""
 PREVIOUS_DATABASE = Format()
 RELEASE = Format()
 SERVED_INSTANCE = Format()
+STATIC_SOURCES = Format()
 
 
 def known_keys(kind: type, data: Mapping[str, Any]) -> dict[str, Any]:

@@ -107,7 +107,7 @@ def assess(expectation: Expectation, facts: ClusterFacts) -> Verdict:
     """
     cluster = Cluster(expectation, facts)
     services = present(expectation.terms)
-    findings = tuple(finding for service in services for finding in _of_service(cluster, service))
+    findings = tuple(dict.fromkeys(finding for service in services for finding in _of_service(cluster, service)))
     return Verdict(
         environment=expectation.environment,
         nodes=tuple(node.name for node in expectation.machines),

@@ -20,6 +20,7 @@ from pathlib import Path
 from trivet.errors import BuildError
 from trivet.node.contracts.application import BUILT
 from trivet.node.contracts.magento import STATIC_BY_BUILD
+from trivet.node.health.formats import BUILD_SOURCES
 from trivet.node.services.application import ece_tools, recipes
 from trivet.release.build.store import Release, Store
 from trivet.release.build.tree import LINK, Contents
@@ -95,7 +96,7 @@ def base_for(sources: Sources, store: Store) -> tuple[Release, dict[str, str | N
     """The newest release that lacks nothing but verbatim files; with these, and the id that each had, if any."""
     for release in store.list():
         with suppress(OSError, ValueError, KeyError, TypeError, BuildError):
-            was = json.loads((release.directory / FILE).read_text(encoding="utf-8"))
+            was = BUILD_SOURCES.checked(json.loads((release.directory / FILE).read_text(encoding="utf-8")))
             if was["rest"] == sources.rest and was["verbatim"].keys() <= sources.verbatim.keys():
                 differ = (name for name, blob in sources.verbatim.items() if was["verbatim"].get(name) != blob)
                 changed = {name: was["verbatim"].get(name, "").partition(" ")[2] or None for name in differ}

@@ -10,6 +10,7 @@ from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.decode import decode
 from trivet.node.health.external import Deadline
+from trivet.node.health.formats import ACME_STATE
 from trivet.node.services.acme.facts import AcmeFacts
 
 
@@ -17,7 +18,7 @@ def collect(_config: NodeConfig, _deadline: Deadline) -> AcmeFacts:
     """Gather the facts; before the first run, the time counts from the converge."""
     if not STATE_FILE.default.exists():
         return AcmeFacts(looked=SETTINGS_FILE.default.stat().st_mtime if SETTINGS_FILE.default.exists() else None)
-    facts: AcmeFacts = decode(AcmeFacts, json.loads(STATE_FILE.default.read_text(encoding="utf-8")))
+    facts: AcmeFacts = decode(AcmeFacts, ACME_STATE.checked(json.loads(STATE_FILE.default.read_text(encoding="utf-8"))))
     return facts
 
 

@@ -23,6 +23,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     commands = subparsers.add_parser("acme", help="the certificate by ACME").add_subparsers(required=True)
     command = commands.add_parser("renew", help="order one if it is due, and show the newest")
     command.add_argument("--retry", action="store_true", help="do not wait for the hour after a failure")
+    command.add_argument("--force", action="store_true", help="order one with a new key, although none is due")
     command.set_defaults(run=run_renew)
 
 
@@ -33,7 +34,7 @@ def run_renew(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
         try:
             store = Store(NodeConfig.from_mapping(config))
             store.ready()
-            record = renew(store.directory / "acme.json", order, retry=args.retry)
+            record = renew(store.directory / "acme.json", order, retry=args.retry, force=args.force)
             failure = record.failure
             changed = record.is_good(order.subject, time.time()) and show(record.pem)
         except (AgentError, OSError) as problem:

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.acme import SETTINGS_FILE
-from trivet.node.health.formats import known_keys
+from trivet.node.health.formats import NODE_SETTINGS, known_keys
 
 ORDER_SECONDS = 600
 TOLD_CHARACTERS = 500
@@ -43,7 +43,11 @@ class Order:
         """Raises ``AgentError`` where the environment orders none."""
         if not SETTINGS_FILE.default.exists():
             raise AgentError("this environment orders no certificate: set acme_enabled and converge")
-        return cls(**known_keys(cls, json.loads(SETTINGS_FILE.default.read_text(encoding="utf-8"))))
+        try:
+            settings = NODE_SETTINGS.checked(json.loads(SETTINGS_FILE.default.read_text(encoding="utf-8")))
+        except ValueError as problem:
+            raise AgentError(f"{SETTINGS_FILE.default}: {problem}") from problem
+        return cls(**known_keys(cls, settings))
 
     @property
     def subject(self) -> str:

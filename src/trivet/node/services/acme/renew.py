@@ -22,19 +22,20 @@ from trivet.node.services.acme.record import Record
 from trivet.node.services.proxy.haproxy import Runtime
 
 
-def renew(path: Path, order: Order, *, retry: bool) -> Record:
+def renew(path: Path, order: Order, *, retry: bool, force: bool = False) -> Record:
     """The record, after an order if one was due. A node that finds another one ordering waits for its result.
 
     Args:
         path: where the record is kept.
         retry: do not wait for the hour after a failure.
+        force: Order a certificate with a new key, although none is due.
     """
     with path.with_suffix(".lock").open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         record, now = _read(path), time.time()
-        if not record.is_due(order.subject, now):
+        if not (force or record.is_due(order.subject, now)):
             return replace(record, failure="")
-        if not (retry or record.may_try(order.subject, now)):
+        if not (retry or force or record.may_try(order.subject, now)):
             return record
         # Before the order: a node that dies in it, or cannot write, must not order over and over.
         record = replace(record, tried=now, tried_subject=order.subject, failure="the order was broken off")

@@ -19,6 +19,7 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import BUILT
 from trivet.node.contracts.magento import STATIC_BY_BUILD
+from trivet.node.health.formats import STATIC_SOURCES
 from trivet.node.services.application import generated, hooks, magento, recipes, settings, sql
 from trivet.node.services.application.instance import Instance
 
@@ -140,7 +141,7 @@ def _of_stores(found: Instance) -> str:
 
 def _noted(found: Instance) -> dict[str, str]:
     try:
-        said = json.loads((generated.folder_of(found) / NOTE).read_text(encoding="utf-8"))
+        said = STATIC_SOURCES.checked(json.loads((generated.folder_of(found) / NOTE).read_text(encoding="utf-8")))
         return {"files": said["files"], "stores": said["stores"]}
     except (OSError, ValueError, KeyError):
         return {}

@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterator
 from itertools import combinations
 
+from trivet.node.contracts.backup import NO_BACKUPS, NO_BACKUPS_REMEDY
 from trivet.node.contracts.host import KEY_WARNING_DAYS, NODE_FILE
 from trivet.node.contracts.registry import service_of_unit
 from trivet.node.health.cluster import Cluster, Rules, listed, utc
@@ -22,6 +23,8 @@ OWN_UNITS = ("trivet-agent", "trivet-heal")
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
     """Judge the machines of all nodes."""
+    if cluster.expectation.lacks_backups:
+        yield Finding(SERVICE, None, State.HEALTHY, NO_BACKUPS, NO_BACKUPS_REMEDY)
     for node, silence in cluster.unreachable().items():
         command = cluster.on(node, "systemctl is-system-running") + "  # if it is lost: docs/how-to/outages.md"
         if not silence.is_set_up:

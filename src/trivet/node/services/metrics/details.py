@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.errors import AgentError
+from trivet.node.health.formats import FIRST, METRICS_DETAILS, LaterFormat
 from trivet.node.services.metrics.errors import Error
 from trivet.node.services.metrics.statements import Statement
 from trivet.node.services.metrics.transactions import Transaction
@@ -46,7 +47,11 @@ class Details:
         """Keep a request; ``notable`` ones are slow or failed."""
         figures = (item.status, item.seconds, item.cpu_seconds, item.memory_bytes, notable, item.period_seconds)
         row = (item.id, ended - item.seconds, item.route, item.path, *figures, item.stacks)
-        self._connection.execute("INSERT INTO requests VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", row)
+        self._connection.execute(
+            "INSERT INTO requests (id, at, route, path, status, seconds, cpu_seconds, memory_bytes, notable,"
+            " period_seconds, stacks) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+            row,
+        )
         self._connection.execute(
             "DELETE FROM requests WHERE rowid IN"
             " (SELECT rowid FROM requests WHERE route = ? AND notable = ? ORDER BY rowid DESC LIMIT -1 OFFSET ?)",
@@ -56,12 +61,15 @@ class Details:
     def add_statements(self, items: Iterable[Statement]) -> None:
         """Keep runs of statements."""
         rows = ((item.text, item.began, item.seconds, item.rows_examined, item.full_scan) for item in items)
-        self._connection.executemany("INSERT INTO statements VALUES (?, ?, ?, ?, ?)", rows)
+        self._connection.executemany(
+            "INSERT INTO statements (text, at, seconds, rows_examined, full_scan) VALUES (?, ?, ?, ?, ?)", rows
+        )
 
     def add_error(self, item: Error, at: float, *, request: str = "", shared: bool = False) -> None:
         """Count an error in its group; a ``shared`` one is from a log that other nodes read too."""
         self._connection.execute(
-            "INSERT INTO errors VALUES (?, ?, ?, ?, ?, 1, ?, ?, ?) ON CONFLICT DO UPDATE SET at = excluded.at,"
+            "INSERT INTO errors (kind, place, shared, first, at, count, message, stack, request)"
+            " VALUES (?, ?, ?, ?, ?, 1, ?, ?, ?) ON CONFLICT DO UPDATE SET at = excluded.at,"
             " count = count + 1, message = excluded.message, stack = excluded.stack, request = excluded.request",
             (item.kind, item.place, shared, at, at, item.message, item.stack, request),
         )
@@ -94,7 +102,9 @@ class Details:
 
     def errors(self, since: float) -> list[Row]:
         """The groups that were seen since then."""
-        return self._rows("SELECT * FROM errors WHERE at >= ?", since)
+        return self._rows(
+            "SELECT kind, place, shared, first, at, count, message, stack, request FROM errors WHERE at >= ?", since
+        )
 
     def profile(self, column: str, value: str, since: float) -> Row:
         """The profiles of a ``route`` or an ``id`` as one: how many, and milliseconds by stack, the heaviest first."""
@@ -145,8 +155,11 @@ def opened(path: Path) -> Iterator[Details]:
     try:
         with closing(sqlite3.connect(path, timeout=10)) as connection, connection:
             connection.row_factory = sqlite3.Row
+            METRICS_DETAILS.checked({"format": connection.execute("PRAGMA user_version").fetchone()[0] or FIRST})
             connection.executescript(f"PRAGMA synchronous = OFF; PRAGMA cache_size = -512; {TABLES}")
             yield Details(connection)
+    except LaterFormat as problem:
+        raise AgentError(f"{path}: {problem}") from problem
     except sqlite3.Error as problem:
         if getattr(problem, "sqlite_errorcode", 0) in (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB):
             path.unlink(missing_ok=True)

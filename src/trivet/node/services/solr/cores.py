@@ -21,6 +21,8 @@ from urllib.parse import urlencode, urlsplit
 
 GIVEN = "trivet.json"
 """In the folder of a core: checksum and properties of what it was last given."""
+FORMAT = 1
+"""Of that file. It is not in ``health/formats.py``, because this module runs alone."""
 OWN_PROPERTIES = ("config", "schema")
 """What CREATE takes by their own names."""
 ANSWER_SECONDS = 240.0
@@ -93,6 +95,8 @@ def configure(home: Path, url: str, default: Path, cores: Mapping[str, Core], se
         folder = home / name
         digest = hashlib.sha256(json.dumps([core["files"], core["properties"]], sort_keys=True).encode()).hexdigest()
         given = json.loads((folder / GIVEN).read_bytes()) if (folder / GIVEN).exists() else {}
+        if given.get("format", 1) != FORMAT:
+            raise SolrError(f"{folder / GIVEN}: a later Trivet made it (format {given['format']}): use that one")
         serves = name in status(url)[0]
         # One that is there is of a run that was broken off, and is the last good one.
         conf, before = folder / "conf", folder / "conf.before"

@@ -10,6 +10,7 @@ from dataclasses import asdict, dataclass
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.contracts.application import LOCAL
+from trivet.node.health.formats import ADDITIONS, LaterFormat, known_keys
 from trivet.node.services.application import hooks, schema, sql
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.shell import relationships
@@ -118,7 +119,10 @@ def _keep(found: Instance, live: sql.Database, statements: Sequence[Statement]) 
 
 def _due(found: Instance) -> tuple[sql.Database, list[Statement]]:
     try:
-        kept = json.loads((found.directory / DUE).read_text(encoding="utf-8"))
+        kept = ADDITIONS.checked(json.loads((found.directory / DUE).read_text(encoding="utf-8")))
     except FileNotFoundError as problem:
         raise AgentError(f"nothing was foreseen for {found.name} on this node") from problem
-    return sql.Database(**kept["database"]), [Statement(**item) for item in kept["statements"]]
+    except LaterFormat as problem:
+        raise AgentError(f"{found.directory / DUE}: {problem}") from problem
+    statements = [Statement(**known_keys(Statement, item)) for item in kept["statements"]]
+    return sql.Database(**known_keys(sql.Database, kept["database"])), statements
