@@ -31,13 +31,15 @@ RETURN = r"""
 _raw:
   description:
     - One dictionary, C(text) of the inventory, C(label) of the environment, C(secrets), the text of the vault file, and
-      C(password), that of the vault. C(signing_keys) has the keys of the package sources in base64, by file name.
+      C(password), that of the vault. C(signing_keys) has the keys of the package sources and the other vault files
+      in base64, by file name.
   type: list
   elements: dict
 """
 
 import base64
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Collection, Mapping
@@ -46,7 +48,7 @@ from typing import Any
 
 from ansible import constants
 from ansible.errors import AnsibleLookupError
-from ansible.parsing.vault import get_file_vault_secret
+from ansible.parsing.vault import get_file_vault_secret, is_encrypted
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.trivet.commerce.plugins.plugin_utils.source import module
 
@@ -117,11 +119,16 @@ def plain(value: Any) -> Any:
     if isinstance(value, dict):
         if set(value) == {"__ansible_unsafe"}:
             text = str(value["__ansible_unsafe"])
-            return "{% raw %}" + text + "{% endraw %}" if "{{" in text or "{%" in text else text
+            return "{% raw %}" + text + "{% endraw %}" if re.search(r"\{[{%#]", text) else text
         return {key: plain(item) for key, item in value.items()}
     if isinstance(value, list):
         return [plain(item) for item in value]
     return value
+
+
+def vault_files(folder: Path) -> list[Path]:
+    """The encrypted files of the group ``all``. The grid machine gets them as they are, and not their plain values."""
+    return [path for path in sorted(folder.glob("group_vars/all/*.yml")) if is_encrypted(path.read_bytes())]
 
 
 class LookupModule(LookupBase):
@@ -137,9 +144,12 @@ class LookupModule(LookupBase):
         folder = source if source.is_dir() else source.parent
         secrets = folder / "group_vars" / "all" / "secrets.yml"
         vault = secrets.read_text(encoding="utf-8") if secrets.exists() else ""
-        secret = list(self._loader.load_from_file(str(secrets)) or {}) if secrets.exists() else []
+        others = [path for path in vault_files(folder) if path != secrets]
+        encrypted = [*others, *([secrets] if secrets.exists() else [])]
+        secret = [name for path in encrypted for name in self._loader.load_from_file(str(path)) or {}]
         listing = self._listing(source)
         keys = relocate_keys(listing, source)
+        keys |= {str(path.relative_to(folder)): base64.b64encode(path.read_bytes()).decode() for path in others}
         text = json.dumps(inventory_of(listing, secret, *map(str, terms)), indent=1, sort_keys=True) + "\n"
         nodes = listing["trivet_nodes"]["hosts"]
         label = listing["_meta"]["hostvars"][nodes[0]].get("trivet_lab") or folder.resolve().name

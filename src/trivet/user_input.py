@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What people hand over as text: typed, piped, copied from a page, saved by an editor. Pure, standard library alone."""
+"""What people hand over as text: typed, piped, copied from a page, saved by an editor. Standard library only."""
 
 from __future__ import annotations
 
@@ -8,8 +8,10 @@ import contextlib
 import difflib
 import ipaddress
 import re
+import string
 import unicodedata
 from collections.abc import Iterable
+from typing import BinaryIO
 
 from trivet.errors import InputError
 
@@ -46,6 +48,9 @@ _UNITS = {
     )
     for name in names.split()
 }
+VARIABLE_NAME = r"(?:build:)?(?:env:|php:)?[A-Za-z_][A-Za-z0-9_.-]{0,254}"
+PROCESS_VARIABLE_NAME = r"[A-Za-z_][A-Za-z0-9_]*"
+"""What follows ``env:``."""
 LARGEST_MIB = 4
 """Of a file or a value. What people bring fits into a hundredth of it."""
 LARGEST_BYTES = LARGEST_MIB * 2**20
@@ -153,14 +158,42 @@ def _apostrophe(text: str, index: int) -> bool:
 def host(name: str) -> str:
     """A host name as browsers ask for it: in lower case, and with ``xn--`` where it has other letters than English.
 
-    A dot at its end goes. Letters such as ``ß`` stay themselves, as browsers have it (UTS 46), and not as Python's
-    codec ``idna`` does.
+    Invisible characters and a final dot are dropped. Letters such as ``ß`` stay themselves, as in browsers (UTS 46)
+    and unlike in Python's codec ``idna``.
     """
-    name = name.removesuffix(".")
+    name = "".join(character for character in name if character not in UNSEEN).strip().removesuffix(".")
     if name.isascii():
         return name.lower()
     labels = unicodedata.normalize("NFKC", unicodedata.normalize("NFKC", name).lower()).replace("。", ".").split(".")
     return ".".join(label if label.isascii() else f"xn--{label.encode('punycode').decode('ascii')}" for label in labels)
+
+
+def host_of(text: str) -> str:
+    """A host name, typed alone or pasted as a URL without a path. Any other URL fails :func:`is_host`."""
+    url = re.fullmatch(r"(?i)(?:http://([^/]+?)(?::80)?|(?:https://)?([^/]+?)(?::443)?)/?", trimmed(text))
+    return host(url[1] or url[2] if url else text)
+
+
+def trimmed(text: str) -> str:
+    """A pasted word, without the spaces, invisible characters and quotes around it."""
+    text = text.strip("".join((*SPACES, *UNSEEN, string.whitespace)))
+    is_quoted = len(text) > 1 and (text[0] == text[-1] in "'\"`" or (text[0] in QUOTES and text[-1] in QUOTES))
+    return text[1:-1].strip() if is_quoted else text
+
+
+def secret_line(stream: BinaryIO) -> str:
+    """The next line of standard input, as a secret.
+
+    Raises:
+        InputError: It is not text.
+    """
+    line = stream.readline(LARGEST_BYTES)
+    if line.startswith(codecs.BOM_UTF16_LE) and len(line) % 2:
+        line += stream.read(1)
+    try:
+        return value_of(line)
+    except NoTextError as error:
+        raise InputError(f"standard input, {error}") from error
 
 
 def is_host(name: str) -> bool:

@@ -84,7 +84,7 @@ argument_specs:
         type: str
         default: ""
       grid_openid_scope:
-        description: What is asked of the provider. Some tell groups only with the scope C(groups).
+        description: What is asked of the provider. The scope C(groups) is added if the provider advertises it.
         type: str
         default: openid email
       grid_openid_groups:

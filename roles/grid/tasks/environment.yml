@@ -39,11 +39,12 @@
     __grid_inventory: "{{ lookup('trivet.commerce.grid_inventory', __grid_key, __grid_known_hosts ~ '-' ~ trivet_environment) }}"
   no_log: true
 
-- name: Copy the signing keys of the package sources
+- name: Copy the signing keys of the package sources, and further vault files
   trivet.commerce.files:
     directories:
       - {path: "{{ __grid_folder }}", mode: "0700"}
       - {path: "{{ __grid_folder }}/group_vars", mode: "0700"}
+      - {path: "{{ __grid_folder }}/group_vars/all", mode: "0700"}
     files:
       - {content_base64: "{{ item.value }}", dest: "{{ __grid_folder }}/{{ item.key }}"}
   loop: "{{ __grid_inventory.signing_keys | dict2items }}"

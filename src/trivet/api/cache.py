@@ -14,7 +14,7 @@ from trivet.model import Environment, Node
 from trivet.node.contracts.cache import ENABLED
 from trivet.node.health.formats import known_keys
 from trivet.node.services.cache import keys
-from trivet.user_input import host, is_host
+from trivet.user_input import host_of, is_host, near, trimmed
 
 LARGEST_PURGE_BYTES = 24_000
 LONGEST_URL = 4000
@@ -102,12 +102,18 @@ def cache_status(environment: Environment) -> tuple[NodeCache, ...]:
 
 
 def purge_cache(
-    environment: Environment, *, tags: Sequence[str] = (), urls: Sequence[str] = (), everything: bool = False
+    environment: Environment,
+    *,
+    tags: Sequence[str] = (),
+    urls: Sequence[str] = (),
+    everything: bool = False,
+    force: bool = False,
 ) -> dict[str, bool]:
     """Purge pages; by node, whether it has done it. One that has not shows no kept page until it has.
 
     Args:
         urls: addresses, or paths of the main domain. Each means its path with any query.
+        force: Accept a host that is not among the inventory's domains or their subdomains.
 
     Raises:
         InputError: the environment has no cache, or it is not clear what is to be purged.
@@ -117,6 +123,8 @@ def purge_cache(
     if everything == bool(tags or urls):
         raise InputError("name what is to be purged: URLs and --tag, or --all", "trivet cache purge --help")
     pages = [page_address(environment, url) for url in urls]
+    for page in pages:
+        _check_purged(environment, page, force=force)
     wanted = [keys.ALL] if everything else [*tags, *(keys.of_path(page.netloc, page.path) for page in pages)]
     if bad := [key for key in wanted if not keys.KEY.fullmatch(key)]:
         raise InputError(
@@ -167,25 +175,44 @@ def _need_cache(environment: Environment) -> None:
 
 
 def page_address(environment: Environment, given: str) -> SplitResult:
-    """An address, or a path of the main domain, as a browser asks for it.
+    """A URL, with or without its scheme, or a path of the main domain, as a browser requests it.
 
     Raises:
         InputError: it is neither.
     """
     refusal = InputError(
-        f"{given[:80]!r} is no address of a page",
+        f"{given[:80]!r} is not a valid address of a page",
         f"write /path or https://{environment.domain}/path, in at most {LONGEST_URL} characters",
     )
+    text = trimmed(given)
+    if not text or not text.isprintable():
+        raise refusal
+    if "://" not in text.partition("?")[0]:
+        first, slash, _ = text.partition("/")
+        has_host = host_of(first) in environment.domains or (slash and "." in first and not first.endswith(".php"))
+        text = f"https://{text}" if has_host else f"https://{environment.domain}/{text.removeprefix('/')}"
     try:
-        url = urlsplit(f"https://{environment.domain}{given}" if given.startswith("/") else given)
+        url = urlsplit(text)
         path, query = quote(url.path or "/", _UNQUOTED), quote(url.query, _UNQUOTED + "{}")
     except ValueError as problem:
         raise refusal from problem
-    found = SplitResult(url.scheme, host(url.netloc), path, query, "")
-    is_web = url.scheme in ("http", "https") and is_host(found.netloc)
-    if not is_web or not given.isprintable() or len(found.geturl()) > LONGEST_URL:
+    found = SplitResult(url.scheme, host_of(f"{url.scheme}://{url.netloc}"), path, query, "")
+    if url.scheme not in ("http", "https") or not is_host(found.netloc) or len(found.geturl()) > LONGEST_URL:
         raise refusal
     return found
+
+
+def _check_purged(environment: Environment, page: SplitResult, *, force: bool) -> None:
+    """Refuse an address that no cached page can have."""
+    known = (*environment.domains, *(host_of(name) for name in environment.variables.get("acme_domains") or ()))
+    # A project's routes may add subdomains.
+    if not force and not any(f".{page.netloc}".endswith(f".{name.removeprefix('*.')}") for name in known):
+        raise InputError(
+            f"{page.netloc} is not a domain of {environment.name}{near(page.netloc, known)}",
+            "add --force if the project's routes serve it",
+        )
+    if "*" in page.path:
+        raise InputError(f"{page.geturl()}: a purge takes no wildcard", "purge each page, a --tag, or --all")
 
 
 def _answers(nodes: Nodes, asked: Sequence[Node], *words: str) -> dict[str, dict[str, Any]]:

@@ -11,13 +11,19 @@ from typing import Any
 
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible.secrets import write_vault
+from trivet.machines.ansible.written import Literal
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.release.runtime.mail import PASSWORD, PORT, RELAY, USER
+from trivet.release.runtime.mail import blocked_port as blocked_port
+from trivet.user_input import host, is_host, trimmed
 
 PASSWORD_FILE = Path("group_vars/all/mail_password.yml")
 """Of an inventory folder: encrypted, and apart from the secrets that Trivet makes itself."""
-SERVER = re.compile(r"(?P<host>[A-Za-z0-9][A-Za-z0-9.-]*)(?::(?P<port>\d{1,5}))?")
+SERVER = re.compile(
+    r"(?i)(?:(?P<scheme>smtps?)://)?(?:\[(?P<literal>[^]]+)\]|(?P<host>[^:/]+))(?::(?P<port>[0-9]{1,5}))?/?"
+)
+TLS_PORT = 465
 TAKEN = "taken"
 NOT_SENT = "not sent"
 WAIT_SECONDS = 30.0
@@ -64,11 +70,12 @@ def relay_variables(server: str, user: str = "") -> dict[str, Any]:
         if user:
             raise InputError(f"the mail user {user} needs a mail relay", "trivet init --help")
         return {}
-    found = SERVER.fullmatch(server)
-    if found is None or not 0 < int(found["port"] or 1) < 65536:
-        raise InputError(f"{server!r} is no mail server: it takes HOST or HOST:PORT")
-    port = {PORT: int(found["port"])} if found["port"] else {}
-    return {RELAY: found["host"], **port, **({USER: user} if user else {})}
+    found = SERVER.fullmatch(trimmed(server))
+    name = host(found["literal"] or found["host"]) if found else ""
+    if found is None or not is_host(name) or "_" in name or not 0 < int(found["port"] or 1) < 65536:
+        raise InputError(f"{server!r} is not a valid mail server: give HOST or HOST:PORT")
+    port = int(found["port"] or (TLS_PORT if (found["scheme"] or "").lower() == "smtps" else 0))
+    return {RELAY: name, **({PORT: port} if port else {}), **({USER: user.strip()} if user else {})}
 
 
 def relay_user(variables: Mapping[str, Any]) -> str:
@@ -79,7 +86,7 @@ def relay_user(variables: Mapping[str, Any]) -> str:
 def keep_password(environment: Environment, password: str) -> Path:
     """Encrypt the password of the relay's user into a file of the inventory folder; its path."""
     path = environment.inventory / PASSWORD_FILE
-    write_vault(path, {PASSWORD: password})
+    write_vault(path, {PASSWORD: Literal(password)})
     return path
 
 

@@ -13,11 +13,13 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any
 
+from trivet.api.backup_store import SECRETS_FILE, BackupStore
+from trivet.api.mail import PASSWORD_FILE, relay_user
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
 from trivet.paths import shop_directory
-from trivet.user_input import host, is_ipv4
+from trivet.user_input import host_of, is_host, is_ipv4
 
 LABEL = re.compile(r"[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?")
 """What names of machines may be made of: DNS and Debian take no underscore."""
@@ -106,6 +108,7 @@ class Answers:
     balancers: Sequence[str] = ()
     balancer_networks: Sequence[str] = ()
     rented: Rented | None = None
+    backup: BackupStore = field(default_factory=BackupStore)
 
 
 def new_inventory(folder: Path, answers: Answers) -> Environment:
@@ -126,7 +129,7 @@ def new_inventory(folder: Path, answers: Answers) -> Environment:
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text, encoding="utf-8")
         try:
-            load_environment(str(new))
+            answers.backup.write_secrets(load_environment(str(new)))
         except InputError as error:
             raise InputError(error.message.replace(f"{new.resolve()}: ", ""), error.next_command) from error
         if folder.exists():
@@ -152,7 +155,11 @@ def check_name(name: str) -> None:
 
 def files_of(answers: Answers) -> dict[str, str]:
     """The files of an inventory folder, by their paths in it."""
-    secrets = answers.rented.secrets if answers.rented else {}
+    secrets = dict(answers.rented.secrets) if answers.rented else {}
+    if relay_user(answers.variables):
+        secrets[str(PASSWORD_FILE)] = "the password of the mail relay, encrypted"
+    if answers.backup.repository:
+        secrets[str(SECRETS_FILE)] = "the credentials of the backup store, if it needs any, encrypted"
     ignored = "".join(f"/{path}\n" for path in ("group_vars/all/secrets.yml", *secrets))
     rows = "".join(f"| `{path}` | {what}, not in Git: **back it up** |\n" for path, what in secrets.items())
     return {
@@ -173,7 +180,7 @@ def _tidied(answers: Answers) -> Answers:
         gateways=[gateway.strip() for gateway in answers.gateways],
         balancers=[balancer.strip() for balancer in answers.balancers],
         balancer_networks=[network.strip() for network in answers.balancer_networks],
-        domains=[host(domain.strip()) for domain in answers.domains],
+        domains=[host_of(domain) for domain in answers.domains],
     )
 
 
@@ -184,6 +191,9 @@ def _check(answers: Answers) -> None:
         InputError: names the answer.
     """
     check_name(answers.name)
+    for domain in answers.domains:
+        if not is_host(domain):
+            raise InputError(f"--domain {domain!r} is not a valid host name, such as shop.example.com")
     if answers.gateways and (answers.balancers or answers.balancer_networks):
         raise InputError("customers come to gateway addresses or through a balancer: give --gateway or --balancer")
     if bool(answers.balancers) != bool(answers.balancer_networks):
@@ -202,6 +212,8 @@ def _check(answers: Answers) -> None:
                 f"the private IPv4 address of {machine} is not known: say {machine}=ADDRESS",
                 f"ssh {answers.user}@{machine} ip -4 -brief address",
             )
+    if answers.backup.machine.partition("=")[2] in (node.rpartition("=")[2] for node in answers.nodes):
+        raise InputError("the backup machine is one of the nodes: its loss would take the backups with it")
     for gateway in answers.gateways:
         _refuse_more_than_address("--gateway", gateway)
     for balancer in answers.balancers:
@@ -234,9 +246,14 @@ def _hosts(answers: Answers) -> str:
         if answers.rented:
             del own["ansible_host"]
         lines.append(f"        {answers.name}-{number}: {_flow(own)}")
-    return HOSTS.format(
+    text = HOSTS.format(
         where=" The provider writes it into host_vars/." if answers.rented else "", nodes="\n".join(lines)
     )
+    if answers.backup.machine:
+        machine, _, private = answers.backup.machine.partition("=")
+        store = _flow({"ansible_host": machine, "trivet_address": private})
+        text += f"    trivet_backup:\n      hosts:\n        {answers.name}-backup: {store}\n"
+    return text
 
 
 def _environment(answers: Answers) -> str:
@@ -261,7 +278,7 @@ def _environment(answers: Answers) -> str:
         provider=_lines({"trivet_provider": rented.provider, **rented.settings} if rented else OWN_MACHINES),
         login=_lines({**login, **(rented.login if rented else {})}),
         cache="" if answers.shop is Shop.MAGENTO and "cache_enabled" not in answers.variables else "# ",
-        further=_lines(answers.variables) or "{}",
+        further=_lines({**answers.backup.variables, **answers.variables}) or "{}",
     ).replace("\n{}\n", "\n")
 
 
@@ -341,6 +358,7 @@ trivet_size: {size}
 # search_repository_key_fingerprint: "as the vendor publishes it"
 # The mail server that takes the shop's messages. Without one none leaves: docs/how-to/mail.md.
 # base_mail_relay_host: mail.example.com
+# Backups need a store outside the nodes: docs/how-to/backups.md.
 # The shared files want a file system of their own at /srv/glusterfs, unless you allow this:
 # files_brick_on_root_filesystem: true
 # A page cache that Magento purges: docs/how-to/cache.md.

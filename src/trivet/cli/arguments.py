@@ -23,4 +23,4 @@ OnlyInner = Annotated[
     str, typer.Argument(metavar="ENV", help=WHAT_INSIDE, envvar="TRIVET_ENV", autocompletion=known_environments)
 ]
 Json = Annotated[bool, typer.Option("--json", help="JSON lines instead of text.")]
-Yes = Annotated[bool, typer.Option("--yes", help="Do not ask.")]
+Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask.")]

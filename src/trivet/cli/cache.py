@@ -63,6 +63,7 @@ def purge(
     ] = None,
     everything: Annotated[bool, typer.Option("--all", help="Every page. PHP then makes each one again.")] = False,
     json: Json = False,
+    force: Annotated[bool, typer.Option("--force", help="Accept a host that the inventory does not name.")] = False,
 ) -> None:
     """Purge pages on all nodes. Magento does that by itself when you save.
 
@@ -70,7 +71,7 @@ def purge(
 
     Example: trivet cache purge production /sale.html --tag cat_p_42
     """
-    done = purge_cache(load_environment(env), tags=tag or (), urls=urls or (), everything=everything)
+    done = purge_cache(load_environment(env), tags=tag or (), urls=urls or (), everything=everything, force=force)
     output = output_for(json)
     if json:
         output.data({"purged": done})

@@ -31,6 +31,7 @@ from trivet.api.chaos import (
     chosen,
     lab_of,
 )
+from trivet.cli.arguments import Yes
 from trivet.cli.output import Output, output_for
 from trivet.cli.probe import ProbeContract
 from trivet.errors import ChaosStopped, InputError
@@ -55,7 +56,7 @@ def chaos(
             help="The JSON file; the Markdown table goes beside it. Rows of other scenarios in it are kept.",
         ),
     ] = None,
-    yes: Annotated[bool, typer.Option("--yes", help="Do not ask.")] = False,
+    yes: Yes = False,
     json: Annotated[bool, typer.Option("--json", help="JSON lines instead of text.")] = False,
 ) -> None:
     """Break a lab on purpose, one scenario after the other, and say what customers saw and who noticed.

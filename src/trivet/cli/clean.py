@@ -14,7 +14,7 @@ from rich.text import Text
 from trivet import api
 from trivet.api import load_environment
 from trivet.api.clean import Cleaned, LeftFlag, Leftovers, Selection, refuse
-from trivet.cli.arguments import OnlyEnv
+from trivet.cli.arguments import OnlyEnv, Yes
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError, TrivetError
 
@@ -24,7 +24,7 @@ LEFT_EXIT_CODE = 1
 def clean(
     env: OnlyEnv,
     plan: Annotated[bool, typer.Option("--plan", help="Only show what would be removed.")] = False,
-    yes: Annotated[bool, typer.Option("--yes", help="Do not ask.")] = False,
+    yes: Yes = False,
     owner: Annotated[str | None, typer.Option(help="Only the flags of this owner.")] = None,
     expired: Annotated[bool, typer.Option("--expired", help="Only flags whose time is over.")] = False,
     force: Annotated[bool, typer.Option("--force", help="Also the flags of an interrupted change.")] = False,

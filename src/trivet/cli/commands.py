@@ -12,6 +12,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 import typer
+from typer.core import TyperCommand
+
+from trivet.cli.parsing import PlainCommand, PlainGroup
 
 SET_UP = "Set up and look"
 MACHINES = "Change the machines"
@@ -119,15 +122,22 @@ def add_summary(app: typer.Typer, name: str) -> None:
 def _register(app: typer.Typer, name: str, found: typer.Typer | Callable[..., object]) -> None:
     command = COMMANDS[name]
     if isinstance(found, typer.Typer):
-        app.add_typer(_wrapped_by_terminal(found), name=name, hidden=command.hidden, rich_help_panel=command.panel)
+        app.add_typer(
+            _wrapped_by_terminal(found), name=name, cls=PlainGroup, hidden=command.hidden, rich_help_panel=command.panel
+        )
     else:
-        app.command(name, help=_help(found), hidden=command.hidden, rich_help_panel=command.panel)(found)
+        app.command(name, cls=PlainCommand, help=_help(found), hidden=command.hidden, rich_help_panel=command.panel)(
+            found
+        )
 
 
 def _wrapped_by_terminal(commands: typer.Typer) -> typer.Typer:
     for command in commands.registered_commands:
         command.help = _help(command.callback)
+        if command.cls in (None, TyperCommand):
+            command.cls = PlainCommand
     for group in commands.registered_groups:
+        group.cls = PlainGroup
         if group.typer_instance is not None:
             _wrapped_by_terminal(group.typer_instance)
     return commands

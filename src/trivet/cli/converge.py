@@ -100,18 +100,27 @@ def converge_environment(
 
 
 class RoleProgress:
-    """Tells each task as it begins, so that a long one is named while it lasts, and each failed one; as JSON all."""
+    """Prints each task that was not skipped. A terminal also shows the running one. JSON has every event."""
 
     def __init__(self, output: Output, *, check: bool = False, diff: bool = False, tasks: bool = True) -> None:
         self._output = output
         self._check = check
         self._diff = diff
         self._tasks = tasks
+        self._unprinted = ""
 
     def __call__(self, event: PlaybookEvent) -> None:
         if self._output.json:
             self._output.event("task", **asdict(event))
             return
+        if event.state == "begins":
+            words = ["converge", event.role, event.task.rpartition(" : ")[2]]
+            self._unprinted = ": ".join(filter(None, words)) if self._tasks else ""
+            self._output.show_running(self._unprinted)
+            return
+        if self._unprinted:
+            self._output.event("task", text=self._unprinted)
+            self._unprinted = ""
         if event.state in ("failed", "unreachable"):
             self._output.event("failure", text=f"{event.node}: {event.role}: {event.task}: {event.state}")
         elif event.state == "changed" and (self._check or self._diff):
@@ -119,6 +128,3 @@ class RoleProgress:
             self._output.event("change", text=f"{event.node}: {event.role}: {event.task}: {does} something")
             if self._diff and event.diff:
                 self._output.print(Text(event.diff))
-        elif event.state == "begins" and self._tasks:
-            words = ["converge", event.role, event.task.rpartition(" : ")[2]]
-            self._output.event("task", text=": ".join(word for word in words if word))

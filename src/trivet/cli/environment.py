@@ -29,6 +29,7 @@ from trivet.api.integration import (
     refuse_branch,
     serve_waker,
 )
+from trivet.cli.arguments import Yes
 from trivet.cli.output import Output, output_for
 from trivet.cli.there import done_there
 from trivet.errors import InputError
@@ -64,7 +65,6 @@ ProjectName = Annotated[
     ),
 ]
 Json = Annotated[bool, typer.Option("--json", help="JSON lines instead of text.")]
-Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask.")]
 
 
 def branch(

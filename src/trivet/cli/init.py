@@ -3,8 +3,9 @@
 
 from __future__ import annotations
 
+import os
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from enum import StrEnum
 from pathlib import Path
@@ -13,7 +14,8 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
-from trivet.api.mail import keep_password, relay_user, relay_variables
+from trivet.api.backup_store import BackupStore
+from trivet.api.mail import blocked_port, keep_password, relay_user, relay_variables
 from trivet.api.new_inventory import Answers, Kind, Shop, new_inventory
 from trivet.api.projects import inventory_settings
 from trivet.api.renting import NETWORK, VOLUME_GB, Wish
@@ -21,6 +23,7 @@ from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import output_for
 from trivet.cli.rent import Order
 from trivet.errors import InputError
+from trivet.user_input import secret_line, trimmed
 
 SEARCH_FOLDER, SEARCH_KEY = "search_repository_local_directory", "search_repository_key_file"
 
@@ -110,11 +113,19 @@ def init(
     release: Annotated[
         str | None, typer.Option(metavar="NAME", help="Debian of the machines: trixie (13) or bookworm (12).")
     ] = None,
+    backup_store: Annotated[
+        str | None,
+        typer.Option(
+            metavar="STORE",
+            help="Where backups go: s3:https://HOST/BUCKET, rest:https://HOST/, or a machine as HOST[=PRIVATE]. "
+            "The keys of S3 are asked, or read from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY.",
+        ),
+    ] = None,
 ) -> None:
     """Write an inventory folder of your own: machines, settings, README. Touches no machine, unless you rent them.
 
-    Asks for the machines, gateway addresses, domain and search package that no option names, and for the mail relay of
-    Production: Staging sends to nobody unless you name one.
+    Asks for the machines, gateway addresses, domain and search package that no option names, and for Production's mail
+    relay and backup store. Staging sends no mail unless you name a relay.
 
     With --provider it asks for a token and a location instead of machines, and says the monthly price. Then it makes
     the machines and a load balancer, and converges. Run it again to go on after an error or Ctrl-C. The token may be in
@@ -146,6 +157,11 @@ def init(
 
     def completed() -> Answers:
         answers = _with_shop(given if provider else _with_machines(given, asks), asks, mail_relay, mail_user)
+        answers = replace(answers, backup=_backup_store(backup_store, asks, answers.kind))
+        if provider and answers.backup.machine:
+            raise InputError("with --provider, the backup store must be an S3 bucket or a REST server")
+        if provider and (warning := blocked_port(provider, answers.variables)):
+            output.event("warning", text=f"warning: {warning}")
         return _with_search_source(answers, asks, needed=not plan) if provider else answers
 
     if provider:
@@ -168,6 +184,8 @@ def init(
     output.print(f"wrote {folder}: {', '.join(files)}")
     if project is not None:
         output.print(Text(f"chosen for {project}: {', '.join(f'{name}: {item}' for name, item in platform.items())}"))
+    if kind is Kind.PRODUCTION and not answers.backup.variables:
+        output.print("note: Production has no backups until you name a store: docs/how-to/backups.md")
     output.print(f"next: trivet doctor {environment.label}")
 
 
@@ -242,10 +260,41 @@ def _asked_relay(asks: bool, user: str) -> tuple[str, str]:
     """The mail relay and its user; nothing where nobody is to be asked."""
     if not asks:
         return "", user
-    server = typer.prompt("Mail server that takes the shop's messages (empty: none leaves)", "", show_default=False)
+    server = _valid_answer("Mail server that takes the shop's messages (empty: none leaves)", relay_variables)
     if server and not user:
         user = typer.prompt("Your login there (empty: none)", default="", show_default=False)
     return server, user
+
+
+def _valid_answer(question: str, parse: Callable[[str], object]) -> str:
+    """Ask until the answer is valid, so that a typo does not lose the earlier answers."""
+    while True:
+        answer: str = typer.prompt(question, "", show_default=False).strip()
+        try:
+            parse(answer)
+        except InputError as error:
+            typer.echo(error.message, err=True)
+        else:
+            return answer
+
+
+def _backup_store(given: str | None, asks: bool, kind: Kind) -> BackupStore:
+    """The store with its credentials; Production is asked for one.
+
+    Raises:
+        InputError: It is not valid, or a credential is missing.
+    """
+    if given is None and asks and kind is Kind.PRODUCTION:
+        question = "Where backups go: s3:https://HOST/BUCKET, rest:https://HOST/, or a machine (empty: no backups)"
+        given = _valid_answer(question, BackupStore.parse)
+    store, credentials = BackupStore.parse(given or ""), {}
+    for name in store.needed_credentials:
+        # The variables of an interactive shell are often those of another account.
+        value = typer.prompt(name, hide_input=True) if asks else os.environ.get(name, "")
+        if not (value := trimmed(value)):
+            raise InputError(f"the backup store needs ${name}", "trivet init --help")
+        credentials[name] = value
+    return replace(store, credentials=credentials)
 
 
 def _password(asks: bool, answers: Answers) -> str:
@@ -257,7 +306,7 @@ def _password(asks: bool, answers: Answers) -> str:
     user = relay_user(answers.variables)
     if not user:
         return ""
-    said: str = typer.prompt(f"Password of {user}", hide_input=True) if asks else sys.stdin.readline().rstrip("\n")
+    said: str = typer.prompt(f"Password of {user}", hide_input=True) if asks else secret_line(sys.stdin.buffer)
     if not said:
         raise InputError(f"the mail user {user} needs a password: give it on standard input", "trivet init --help")
     return said

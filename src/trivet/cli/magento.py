@@ -26,7 +26,7 @@ UNREADABLE = 1
 
 app = typer.Typer(no_args_is_help=True, help="A Magento that moves in: its encryption key and its domains.")
 
-Meant = Annotated[bool, typer.Option("--yes", help="Change production, too.")]
+Meant = Annotated[bool, typer.Option("--yes", "-y", help="Change production, too.")]
 
 
 @app.command("key")
@@ -49,7 +49,7 @@ def key(
 
     Example: trivet magento key staging old-env.php
     """
-    keys = _keys_in(file) if file else ()
+    keys = _keys_in(file, force=force) if file else ()
     environment = load_environment(env)
     output = output_for(json)
     if keys:
@@ -100,11 +100,14 @@ def domains(
         output.print(f"next: trivet ssh {env} -- php bin/magento cache:flush")
 
 
-def _keys_in(file: Path) -> tuple[str, ...]:
+def _keys_in(file: Path, *, force: bool) -> tuple[str, ...]:
     piped = str(file) == "-"
     name = "standard input" if piped else str(file)
     try:
-        return magento.given_keys(value_of(sys.stdin.buffer.read() if piped else file.read_bytes()), name)
+        content = sys.stdin.buffer.read() if piped else file.read_bytes()
+        # PHP files may be in any encoding, and only the keys must be text.
+        text = content.decode(errors="replace") if b"<?php" in content else value_of(content)
+        return magento.given_keys(text, name, force=force)
     except NoTextError as error:
         raise InputError(f"{name}, {error}") from error
     except OSError as error:

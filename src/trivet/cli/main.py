@@ -17,6 +17,7 @@ import typer
 
 from trivet.cli.commands import COMMANDS, add, add_summary
 from trivet.cli.output import Terminal
+from trivet.cli.parsing import PlainGroup
 from trivet.errors import TrivetError
 from trivet.paths import made, state_directory
 from trivet.version import trivet_version
@@ -53,6 +54,7 @@ def options(
 def application(words: Sequence[str] | None = None) -> typer.Typer:
     """The command line, with as much of it as these words need; without them all of it."""
     app = typer.Typer(
+        cls=PlainGroup,
         callback=options,
         no_args_is_help=True,
         pretty_exceptions_enable=False,

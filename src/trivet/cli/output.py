@@ -57,6 +57,7 @@ class Output:
         self.terminal = Terminal(width=PIPED_COLUMNS if piped else None)
         self._err = Terminal(stderr=True)
         self._started = time.monotonic()
+        self._is_running_shown = False
 
     def data(self, value: Any) -> None:
         """One JSON document on one line."""
@@ -84,9 +85,17 @@ class Output:
         if self.json:
             self.data({"event": kind, "at": round(time.time(), 3), **values})
             return
+        self.show_running("")
         elapsed = int(time.monotonic() - self._started)
         words = values.get("text") or " ".join(f"{value}" for value in values.values())
         self._err.say((f"{elapsed // 60:3d}:{elapsed % 60:02d}", "dim"), (f"  {words}", style))
+
+    def show_running(self, text: str) -> None:
+        """On a terminal, show what runs now in a line that the next output replaces. An empty text clears it."""
+        if self._err.is_terminal and not self._err.is_dumb_terminal and (text or self._is_running_shown):
+            self._err.file.write(f"\r\x1b[K{visible(text)[: self._err.width - 1]}")
+            self._err.file.flush()
+            self._is_running_shown = bool(text)
 
     @contextmanager
     def task(self, name: str) -> Iterator[Progress]:

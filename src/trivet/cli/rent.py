@@ -20,6 +20,7 @@ from trivet.cli.converge import converge_environment
 from trivet.cli.output import Output
 from trivet.errors import InputError, TrivetError
 from trivet.model import Environment
+from trivet.user_input import secret_line
 
 TOKEN_VARIABLE = "HCLOUD_TOKEN"
 INTERRUPTED = 130
@@ -104,7 +105,7 @@ class Order:
             return checked_token(typer.prompt("API token of your project at Hetzner", hide_input=True), "the answer")
         if sys.stdin.isatty():
             raise InputError(f"nobody can be asked for the token here: set ${TOKEN_VARIABLE}")
-        return checked_token(sys.stdin.readline(), f"${TOKEN_VARIABLE} is not set, and standard input")
+        return checked_token(secret_line(sys.stdin.buffer), f"${TOKEN_VARIABLE} is not set, and standard input")
 
     def _agree(self, price: Price, things: list[str]) -> None:
         """Say the price and what is to be made; go on only when that is wanted."""

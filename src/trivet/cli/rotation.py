@@ -95,7 +95,7 @@ def report(
 @app.command()
 def resume(
     env: OnlyEnv,
-    _yes: Annotated[bool, typer.Option("--yes", help="Has no effect: resume never asks.")] = False,
+    _yes: Annotated[bool, typer.Option("--yes", "-y", help="Has no effect: resume never asks.")] = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,

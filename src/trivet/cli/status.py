@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Iterable
+from dataclasses import replace
 from typing import Annotated
 
 import typer
@@ -74,10 +76,21 @@ def shown(environment: Environment, verdict: Verdict) -> Group:
             state = verdict.of(service, name)
             cells.append(Text(state.value, style=COLOURS[state]))
         table.add_row(service, *cells)
-    problems = (item for item in verdict.findings if item.state is not State.HEALTHY)
+    problems = _merged(item for item in verdict.findings if item.state is not State.HEALTHY)
     lines = [line for item in problems for line in _finding_lines(item, item.state.value, COLOURS[item.state])]
-    notes = [line for item in verdict.notes for line in _finding_lines(item, "note", "dim")]
+    notes = [line for item in _merged(verdict.notes) for line in _finding_lines(item, "note", "dim")]
     return Group(table, *lines, *notes)
+
+
+def _merged(findings: Iterable[Finding]) -> list[Finding]:
+    """One finding for all nodes that have the same problem, with the next command of the first."""
+    groups: dict[object, list[Finding]] = {}
+    for item in findings:
+        groups.setdefault((item.service, item.state, item.reason, item.node is None), []).append(item)
+    return [
+        replace(group[0], node=", ".join(dict.fromkeys(item.node or "" for item in group)) or None)
+        for group in groups.values()
+    ]
 
 
 def _finding_lines(finding: Finding, kind: str, style: str) -> list[Text]:

@@ -13,6 +13,7 @@ from trivet.api.magento import VARIABLE as CRYPT_KEY
 from trivet.api.variables import Variables, variables_for
 from trivet.cli.arguments import Inner, Json, OnlyInner
 from trivet.cli.output import Output, output_for
+from trivet.cli.parsing import TakesNegativeNumbers
 from trivet.cli.there import done_there
 from trivet.errors import InputError
 from trivet.user_input import LARGEST_BYTES, LARGEST_MIB, NoTextError, value_of
@@ -81,7 +82,7 @@ def get(env: Inner, name: Name, json: Json = False) -> None:
         typer.echo(found.value)
 
 
-@app.command("set")
+@app.command("set", cls=TakesNegativeNumbers)
 def set_one(
     env: Inner,
     name: Name,
@@ -102,6 +103,8 @@ def set_one(
     done_there(env)
     variables = variables_for(env)
     given = value if value is not None else _asked(name, hidden=sensitive)
+    if value is None and sensitive and not given:
+        raise InputError(f"the value of {name} is empty; nothing was set", 'to set an empty value, give "" as VALUE')
     changed = variables.set(name, given, sensitive=sensitive)
     _show(output_for(json), variables, {"name": name, "changed": changed}, "set" if changed else "set already")
     if name == CRYPT_KEY and not json:

@@ -51,7 +51,7 @@ class RelyingParty:
             "response_type": "code",
             "client_id": wanted.client,
             "redirect_uri": self._back,
-            "scope": wanted.scope,
+            "scope": scopes(wanted.scope, provider),
             "state": hashed(f"state {verifier}"),
             "nonce": hashed(f"nonce {verifier}"),
             "code_challenge": base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).rstrip(b"="),
@@ -86,6 +86,8 @@ class RelyingParty:
         told = claims.get("groups")
         groups = [group for group in wanted.groups if isinstance(told, list) and group in told]
         caller = Caller(Credential(SESSION, MARK + quote(name, safe="@+|")[:255], groups=groups), self._site.settings())
+        if not caller.projects and not isinstance(told, list):
+            raise _refused(f"the provider's token for {caller.person} has no claim `groups`: have it send that list")
         if not caller.projects:
             raise _refused(f"no group of {caller.person} has a role")
         return self._door.admit(caller, "OpenID Connect")
@@ -108,6 +110,13 @@ class RelyingParty:
                 raise _refused("the provider names another issuer, or an address without TLS")
             self._discovered[wanted.issuer] = found
         return wanted, self._discovered[wanted.issuer]
+
+
+def scopes(configured: str, provider: Data) -> str:
+    """With ``groups`` if the provider advertises it. Dex needs it, and others refuse a scope that they do not know."""
+    advertised = provider.get("scopes_supported")
+    is_added = isinstance(advertised, list) and "groups" in advertised and "groups" not in configured.split()
+    return f"{configured} groups" if is_added else configured
 
 
 def _fetched(request: Request) -> Data:

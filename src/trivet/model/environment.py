@@ -20,6 +20,7 @@ from trivet.model.package_sources import PackageSource
 from trivet.model.projects import VARIABLE as PROJECTS
 from trivet.model.projects import projects_of
 from trivet.model.size import size_named
+from trivet.node.contracts import backup
 from trivet.node.contracts.contract import Terms
 from trivet.node.contracts.gateway import ARP, BALANCER, MODE, PLANNED_MODES
 from trivet.node.contracts.registry import lasting, settings_of, terms_of, terms_on
@@ -148,6 +149,11 @@ class Environment:
     def provider(self) -> str:
         """The provider that resizes its machines."""
         return str(self.variables.get("trivet_provider", "none"))
+
+    @property
+    def lacks_backups(self) -> bool:
+        """Whether it is a Production without backups. A lab needs none."""
+        return self.branch == "production" and not self.terms[backup.ENABLED] and not self.variables.get("trivet_lab")
 
     @property
     def domain(self) -> str:

@@ -74,6 +74,8 @@ class Argument:
             if self.required:
                 raise InputError(f"{self.name} is missing")
             return ""
+        if isinstance(value, int) and not isinstance(value, bool) and value.bit_length() < 64:
+            value = str(value)
         if not isinstance(value, str) or len(value) > self.longest or re.search(r"[\x00\ud800-\udfff]", value):
             raise InputError(f"{self.name} takes a text of up to {self.longest} characters")
         if self.choices and value not in self.choices:

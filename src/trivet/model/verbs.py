@@ -7,7 +7,8 @@ from collections.abc import Mapping
 
 from trivet.model.people import ADMIN, CONTRIBUTOR, OPERATOR, VIEWER
 from trivet.model.size import SIZES
-from trivet.model.verb import FLAG, SHOWN, VALUE, WORD, Argument, Form, Trait, Verb
+from trivet.model.verb import FLAG, SHOWN, VALUE, Argument, Form, Trait, Verb
+from trivet.user_input import VARIABLE_NAME
 
 BRANCH, MERGE, ROLLBACK, RECOVER = "branch", "environment merge", "rollback", "recover"
 """Verbs that other modules name."""
@@ -15,8 +16,9 @@ BRANCH, MERGE, ROLLBACK, RECOVER = "branch", "environment merge", "rollback", "r
 _YES = ("--yes",)
 _LINES = {**SHOWN, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
 _RELATIONSHIP = {"--relationship": VALUE, "-r": VALUE}
-_PATH = rf"{WORD}(/{WORD})*"
-_VARIABLE = Argument("name", "Name", "NAME, env:NAME, php:NAME or build:NAME.", pattern=rf"((env|php|build):)?{WORD}")
+_PATH = r"(?![-/])(?!(.*/)?\.\.(/|$))[^\x00-\x1f\x7f-\x9f]+"
+"""Any relative path without ``..``, control characters or a leading dash."""
+_VARIABLE = Argument("name", "Name", "NAME, env:NAME, php:NAME or build:NAME.", pattern=VARIABLE_NAME)
 _NODE = Argument("node", "Node", "Leave it empty for all.", "--node", required=False, among="nodes")
 _BACKUP = Argument("backup", "Backup", "Leave it empty for the last.", "--backup", required=False, among="backups")
 _RESTORED = (

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from trivet.errors import InputError
-from trivet.user_input import host, is_host, near
+from trivet.user_input import host, host_of, is_host, near
 
 COOKIES = "web/cookie/cookie_domain"
 PATHS = f"^(web/(un)?secure/base_([a-z]+_)?url|admin/url/custom|{COOKIES})$"
@@ -39,7 +39,7 @@ def moves_of(pairs: Sequence[str]) -> dict[str, str]:
     """
     moves: dict[str, str] = {}
     for pair in pairs:
-        names = [host(name) for name in pair.split("=")]
+        names = [host_of(name) for name in pair.split("=")]
         if pair.count("=") != 1 or not all(map(is_host, names)):
             raise InputError(f"{pair!r} is not OLD=NEW with two host names, as www.example.com=staging.example.com")
         old, new = names

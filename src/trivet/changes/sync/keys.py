@@ -15,6 +15,7 @@ from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 
 from trivet.errors import InputError
+from trivet.user_input import QUOTES, UNSEEN
 
 ENCRYPTED = "^[0-9]+:3:[A-Za-z0-9+/]{38,}=*$"
 """A value of Magento 2.3 or later. Older ciphers do not tell a wrong key from the right one."""
@@ -24,20 +25,40 @@ _TOKEN = re.compile(r"""(//[^\n]*|\#[^\n]*|/\*.*?\*/)|'(?:[^'\\]|\\.)*'|"(?:[^"\
 _ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "\\": "\\", '"': '"', "$": "$"}
 
 
-def given_keys(text: str, name: str) -> tuple[str, ...]:
-    """The keys of an ``env.php``, or of a text that has nothing else.
+_LABEL = re.compile(r"""(?i)^\s*(?:-\s+|export\s+|['"]?(?:env:)?(?:crypt[_/ ]?)?keys?['"]?\s*(?:=>|=|:))+""")
+
+
+def given_keys(text: str, name: str, *, force: bool = False) -> tuple[str, ...]:
+    """The keys of an ``env.php``, or of a list of keys, which may have comments, labels, quotes and commas.
+
+    Args:
+        force: Accept earlier keys of any length in a list.
 
     Raises:
         InputError: it has none, or one that Magento could not encrypt with.
     """
-    keys = keys_of(text, name) if "<?php" in text else tuple(text.split())
+    is_php = "<?php" in text
+    keys = keys_of(text, name) if is_php else tuple(key for line in text.splitlines() for key in _keys_in_line(line))
     advice = "give the old shop's app/etc/env.php, or its keys alone, one a line and the oldest first"
     if not keys:
         raise InputError(f"{name} has no key", advice)
     # Earlier ones may be of Magento 1, or be overwritten on purpose after a leak.
     if len(_bytes(keys[-1])) != KEY_BYTES:
         raise InputError(f"{name}: the last key has neither {KEY_BYTES} characters nor `{ENCODED}` and 44", advice)
+    odd = [number for number, key in enumerate(keys, 1) if len(_bytes(key)) != KEY_BYTES]
+    if odd and not is_php and not force:
+        raise InputError(
+            f"{name}: key {odd[0]} of {len(keys)} has an unusual length; a stray word would shift all later keys",
+            "remove it, or add --force if the old shop has that key",
+        )
     return keys
+
+
+def _keys_in_line(line: str) -> list[str]:
+    if len(_bytes(line.strip())) == KEY_BYTES and re.fullmatch(r"[^\s'\",:]+", line.strip()):
+        return [line.strip()]
+    words = _LABEL.sub("", re.sub(r"(?:^|\s)(?:#|//).*", "", line)).replace("\\n", " ")
+    return [key for word in re.split(r"[\s,;]+", words) if (key := word.strip("'\"`" + QUOTES + "".join(UNSEEN)))]
 
 
 def keys_of(php: str, name: str) -> tuple[str, ...]:

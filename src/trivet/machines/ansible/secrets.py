@@ -14,7 +14,7 @@ import yaml
 
 from trivet.errors import InputError, TrivetError
 from trivet.machines.ansible.settings import QUIET, ansible_environment, program
-from trivet.machines.ansible.written import yaml_of
+from trivet.machines.ansible.written import Loader, yaml_of
 from trivet.model.environment import Environment
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.contracts.registry import secrets_of
@@ -122,7 +122,7 @@ def read_vault(path: Path) -> dict[str, Any]:
     Raises:
         InputError: it cannot be opened with the vault password.
     """
-    content = yaml.safe_load(_vault("view", path)) or {}
+    content = yaml.load(_vault("view", path), Loader=Loader) or {}
     return {**content, "trivet_secrets": content.get("trivet_secrets") or {}}
 
 

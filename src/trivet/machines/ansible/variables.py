@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -14,8 +15,8 @@ from trivet.machines.ansible.secrets import read_vault, secrets_file, write_vaul
 from trivet.machines.ansible.written import yaml_of
 from trivet.model.environment import Environment
 from trivet.node.common.atomic import replace_file
-from trivet.release.project.variables import NAME
-from trivet.user_input import LARGEST_BYTES, LARGEST_MIB
+from trivet.release.project.variables import ENVIRONMENT, NAME
+from trivet.user_input import LARGEST_BYTES, LARGEST_MIB, PROCESS_VARIABLE_NAME
 
 PLAIN, SENSITIVE = "trivet_variables", "trivet_sensitive_variables"
 HEAD = "# Variables of the application, for `trivet variable`; edit them by hand as you like.\n---\n"
@@ -81,6 +82,9 @@ def check_name(name: str) -> None:
         raise InputError(
             f"{name!r} is no name of a variable: NAME, env:NAME, php:NAME or build:NAME of letters, digits and _ . -"
         )
+    _, prefix, own = name.partition(ENVIRONMENT)
+    if prefix and not re.fullmatch(PROCESS_VARIABLE_NAME, own):
+        raise InputError(f"{own!r} is not a valid name of an environment variable: use letters, digits and _")
 
 
 def check_value(name: str, value: str) -> None:

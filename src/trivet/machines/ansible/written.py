@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -11,6 +12,33 @@ import yaml
 
 from trivet.errors import InputError
 from trivet.user_input import too_large
+
+UNSAFE = "!unsafe"
+
+
+class Literal(str):
+    """A value that a user typed. Ansible must not evaluate ``{{``, ``{%`` or ``{#`` in it."""
+
+    __slots__ = ()
+
+
+class Loader(yaml.CSafeLoader):
+    """Reads a file of variables with libyaml, as Ansible does."""
+
+
+class _Dumper(yaml.CSafeDumper):
+    pass
+
+
+def _represent(dumper: yaml.CSafeDumper, value: Literal) -> yaml.Node:
+    # Only where needed: earlier releases of Trivet cannot read the tag.
+    if re.search(r"\{[{%#]", value):
+        return dumper.represent_scalar(UNSAFE, "".join(value), style='"')
+    return dumper.represent_str("".join(value))
+
+
+Loader.add_constructor(UNSAFE, lambda _loader, node: Literal(node.value))
+_Dumper.add_representer(Literal, _represent)
 
 
 def yaml_of(content: Mapping[str, Any], path: Path, head: str) -> str:
@@ -27,11 +55,10 @@ def yaml_of(content: Mapping[str, Any], path: Path, head: str) -> str:
     wanted = dict(content)
     for readable in (True, False):
         try:
-            text = head + yaml.dump(wanted, Dumper=yaml.CSafeDumper, sort_keys=True, allow_unicode=readable)
+            text = head + yaml.dump(wanted, Dumper=_Dumper, sort_keys=True, allow_unicode=readable)
             if why := too_large(len(text.encode())):
                 raise InputError(f"with this value {path} {why}; nothing was written")
-            # As Ansible does, which has libyaml read its files.
-            if yaml.load(text, Loader=yaml.CSafeLoader) == wanted:
+            if yaml.load(text, Loader=Loader) == wanted:
                 return text
         except (yaml.YAMLError, UnicodeError):
             continue

@@ -72,6 +72,7 @@ class Machine:
     client: str = ""
     relay: str = ""
     is_set_up: bool = False
+    cloud_init_resets_hosts: bool = False
 
     @classmethod
     def of(cls, said: Mapping[str, Any], asked_at: float, answered_at: float) -> Machine:

@@ -28,6 +28,7 @@ ONLY_RELEASES = (
 )
 """Options by which apt asks each repository for its signed release alone, and reads no lists of packages."""
 HALF_INSTALLED = ("half-installed", "half-configured", "unpacked")
+HOSTS_TEMPLATE = Path("/etc/cloud/templates/hosts.debian.tmpl")
 COMMAND_SECONDS = 20
 FETCH_SECONDS = 60
 RELAY_SECONDS = 10
@@ -212,6 +213,7 @@ def settings(node_file: str) -> dict[str, Any]:
         "clock_is_kept": said("timedatectl", "show", "--property=NTPSynchronized", "--value")[1] == "yes",
         "client": client_address(),
         "is_set_up": Path(node_file).exists(),
+        "cloud_init_resets_hosts": HOSTS_TEMPLATE.is_file() and b"trivet.commerce" not in HOSTS_TEMPLATE.read_bytes(),
     }
 
 

@@ -13,13 +13,14 @@ from trivet.machines.remote.login import login_by_hand
 from trivet.model.environment import Environment, Node
 from trivet.model.size import SMALLEST_NODE_MIB
 from trivet.node.contracts import mesh
+from trivet.node.contracts.backup import NO_BACKUPS, NO_BACKUPS_REMEDY
 from trivet.node.contracts.contract import Machines
 from trivet.node.contracts.debian import RELEASES
 from trivet.node.contracts.files import BRICK
 from trivet.node.contracts.gateway import BALANCER, MODE
 from trivet.node.contracts.host import DEBIAN_RELEASE, DEBIAN_VERSION
 from trivet.node.contracts.registry import CONTRACTS
-from trivet.release.runtime.mail import RELAY
+from trivet.release.runtime.mail import RELAY, blocked_port
 
 HOST_NAME = re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?")
 DOCUMENTATION = tuple(map(ipaddress.ip_network, ("192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24")))
@@ -326,6 +327,9 @@ def surroundings(site: Site) -> Iterator[Problem]:
         if machine.tcp_forwarding in ("no", "remote"):
             reason = f"its SSH has AllowTcpForwarding {machine.tcp_forwarding}: --probe cannot ask its web server"
             yield Problem(node.name, reason, "allow it in /etc/ssh/sshd_config", stops=False)
+        if machine.is_set_up and machine.cloud_init_resets_hosts:
+            reason = "cloud-init may rewrite /etc/hosts at boot, without the names of the nodes"
+            yield Problem(node.name, reason, f"trivet converge {site.environment.label}", stops=False)
         if machine.tmp_noexec:
             reason = "/tmp is mounted noexec: some packages cannot ask their questions"
             yield Problem(node.name, reason, site.on(node.name, "mount -o remount,exec /tmp"), stops=False)
@@ -344,10 +348,18 @@ def mail(site: Site) -> Iterator[Problem]:
     for node, machine in site.seen():
         if machine.relay:
             reason = f"the mail relay {named} does not answer, and messages wait on the machine: {machine.relay}"
-            yield Problem(node.name, reason, f"look at name, port and firewalls between them: {how}", stops=False)
+            blocked = blocked_port(str(environment.variables.get("trivet_provider")), environment.variables)
+            remedy = blocked or "look at name, port and firewalls between them"
+            yield Problem(node.name, reason, f"{remedy}: {how}", stops=False)
+
+
+def backups(site: Site) -> Iterator[Problem]:
+    """Three copies of the data do not undo a mistake."""
+    if site.environment.lacks_backups:
+        yield Problem(None, NO_BACKUPS, NO_BACKUPS_REMEDY, stops=False)
 
 
 RULES: tuple[Rule, ...] = (
     *(names, examples, search_package, logins, system, addresses, taken_gateways, admin_networks, clocks, room, brick),
-    *(packages, ports, firewalls, old_code, surroundings, mail),
+    *(packages, ports, firewalls, old_code, surroundings, mail, backups),
 )

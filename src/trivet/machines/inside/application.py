@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import fnmatch
+import posixpath
 import subprocess
 import tarfile
 from collections.abc import Callable, Iterable, Sequence
@@ -367,7 +368,7 @@ def enter(environment: Environment, node: str = "", *, mount: str = "", applicat
 
 def _within(name: str) -> str:
     """A mount by its path below the application's root: ``app/etc`` is one, and so is ``/app/app/etc``."""
-    return name.removeprefix(f"{HOME}/").strip("/")
+    return posixpath.normpath(name.strip()).removeprefix(f"{HOME}/").strip("/")
 
 
 def login(environment: Environment, node: str, words: Sequence[str], *, terminal: bool) -> NodeCommand:

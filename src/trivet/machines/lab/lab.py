@@ -330,8 +330,11 @@ def _search_versions(state: LabState) -> list[str]:
 
 def _shared_variables(like: Environment) -> dict[str, Any]:
     """The variables of an inventory that its copy in the lab keeps: all but the host's, Ansible's and the lab's own."""
+    # A lab must not write into the real shop's store. One whose address is computed from the node's is not that.
+    keeps_backups = "trivet_address" in str(like.variables.get("backup_repository"))
     return {
         key: value
         for key, value in with_key_files(like.variables, key_files(like.variables, like.inventory)).items()
         if "_" in key and not key.startswith("ansible_") and key not in OWN_VARIABLES
+        if keeps_backups or not key.startswith("backup_")
     }

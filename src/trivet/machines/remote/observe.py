@@ -37,6 +37,7 @@ def expectation_of(environment: Environment) -> Expectation:
         gateways=environment.gateways,
         terms=environment.terms,
         label=environment.label,
+        lacks_backups=environment.lacks_backups,
         served_by_release=environment.application is not None and environment.application.role is None,
         checked_within_seconds=2 * environment.balancer.checks.notice_seconds if environment.balancer else None,
     )

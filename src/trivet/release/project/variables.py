@@ -10,9 +10,11 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from trivet.user_input import VARIABLE_NAME
+
 ENVIRONMENT, INI, BUILD = "env:", "php:", "build:"
 """A variable of every process, a setting of PHP, and one of builds alone."""
-NAME = re.compile(f"(?:{BUILD})?(?:{ENVIRONMENT}|{INI})?[A-Za-z_][A-Za-z0-9_.-]{{0,254}}")
+NAME = re.compile(VARIABLE_NAME)
 
 
 def for_builds(variables: Mapping[str, str]) -> dict[str, str]:

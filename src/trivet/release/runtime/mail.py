@@ -29,3 +29,10 @@ def smtp_host(variables: Mapping[str, Any]) -> str:
         variables: of the inventory.
     """
     return HOST if variables.get(RELAY) else ""
+
+
+def blocked_port(provider: str, variables: Mapping[str, Any]) -> str:
+    """A warning if the provider blocks the relay's port by default; else empty."""
+    if provider == "hetzner" and variables.get(RELAY) and str(variables.get(PORT)) in ("25", "465"):
+        return f"Hetzner blocks outgoing port {variables[PORT]} unless you ask its support; use port 587 of the relay"
+    return ""

@@ -22,6 +22,7 @@ from trivet.release.project.variables import for_code, for_processes
 from trivet.release.runtime.access import ServiceAccess
 from trivet.release.runtime.places import HOME, mount_of
 from trivet.release.runtime.routes import concrete
+from trivet.user_input import PROCESS_VARIABLE_NAME
 
 PREFIXES = ("MAGENTO_CLOUD_", "PLATFORM_")
 
@@ -100,7 +101,7 @@ def locks(application: Application) -> str:
 
 
 def _check(name: str, value: str) -> None:
-    if not re.fullmatch(r"[A-Za-z_]\w*", name, re.ASCII):
+    if not re.fullmatch(PROCESS_VARIABLE_NAME, name):
         raise InputError(f"`{name}` is no name of a variable: it takes letters, digits and _")
     if "\0" in value:
         raise InputError(f"variable {name} has a byte of zero, which no variable can hold")

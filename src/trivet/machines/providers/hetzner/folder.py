@@ -16,6 +16,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible.secrets import read_vault, write_vault
 from trivet.machines.ansible.settings import vault_password_file
 from trivet.node.common.atomic import replace_file
+from trivet.user_input import trimmed
 
 OWN = Path(".hetzner")
 """Hidden, so that Ansible does not read it: the token is no variable, and reaches no node, lab or grid machine."""
@@ -143,12 +144,12 @@ def checked_token(token: object, where: str) -> str:
     Raises:
         InputError: it is none.
     """
-    if not isinstance(token, str) or not re.fullmatch(r"[A-Za-z0-9_-]{32,}", token.strip()):
+    if not isinstance(token, str) or not re.fullmatch(r"[A-Za-z0-9_-]{32,}", trimmed(token)):
         raise InputError(
             f"{where} has no API token of Hetzner Cloud, which is one word of 64 letters and digits",
             "make one that may read and write in Hetzner's console: your project, Security, API tokens",
         )
-    return token.strip()
+    return trimmed(token)
 
 
 def public_key(private: Path) -> str:
