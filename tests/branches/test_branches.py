@@ -294,7 +294,16 @@ def test_data_come_anew_from_the_parent(grid: Grid, main: BranchEnvironment, fea
     mark = f"later{time.time_ns()}"
     grid.ask(feature.branch, "mysql", f'{SQL} "CREATE TABLE own AS SELECT 1 AS one"')
     grid.ask("main", "mysql", f'{SQL} "CREATE TABLE {mark} AS SELECT 8 AS eight"')
+
+    def fail_after_the_copy(line: str) -> None:
+        if line.startswith("Executing deploy hook"):
+            raise KeyboardInterrupt
+
     try:
+        with pytest.raises(KeyboardInterrupt):
+            grid.integration.synchronize(PROJECT, feature.branch, fail_after_the_copy)
+        wait_for_own = f'until {SQL} "SELECT one FROM own" 2>/dev/null; do sleep 1; done'
+        assert grid.ask(feature.branch, "mysql", wait_for_own) == "1"
         grid.integration.synchronize(PROJECT, feature.branch, grid.lines.append)
         assert grid.ask(feature.branch, "mysql", f'{SQL} "SELECT eight FROM {mark}"') == "8"
         assert not grid.tried(feature.branch, "mysql", f'{SQL} "SELECT one FROM own"')

@@ -9,11 +9,14 @@ import pytest
 
 from tests.databases.conftest import Begin, Scratch
 from trivet.api.sync import cleaning_rules
-from trivet.changes.sync.clean import check_addresses, clean
+from trivet.changes.sync.clean import check_addresses, clean, schema_of
 from trivet.changes.sync.exchange import Contents, contents_question, exchange
+from trivet.changes.sync.own import settings
+from trivet.changes.sync.prefix import with_prefixes
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError
+from trivet.release.project.cleaning import preset
 
 PEOPLE = """
 CREATE DATABASE data; USE data;
@@ -75,3 +78,31 @@ def test_a_broken_view_of_the_target_is_in_nobodys_way(begin: Begin) -> None:
     assert server.ask("SHOW TABLES FROM shop").split() == ["new", "numbers"]
     target.take_back()
     assert server.ask("SHOW TABLES FROM shop").split() == ["a", "good"]
+
+
+@pytest.mark.parametrize("prefixes", [("m2_",), ("mg",), ("", "de_"), ("a_", "b_")])
+def test_the_preset_follows_the_table_prefix(begin: Begin, prefixes: tuple[str, ...]) -> None:
+    server = begin("scratch")
+    server.ask("CREATE DATABASE data; CREATE TABLE data.old_core_config_data (id INT)")
+    for prefix in prefixes:
+        server.ask(
+            f"USE data; CREATE TABLE {prefix}store (id INT);"
+            f"CREATE TABLE {prefix}core_config_data (scope TEXT, scope_id INT, path TEXT, value TEXT);"
+            f"CREATE TABLE {prefix}customer_entity (entity_id INT PRIMARY KEY, email VARCHAR(99));"
+            f"INSERT INTO {prefix}customer_entity VALUES (1, 'ben.real@customer.de')"
+        )
+    schema = schema_of(Scratch(server), "data")
+    rules = with_prefixes(preset("magento"), schema)
+    clean(Scratch(server), "data", rules, print)
+    check_addresses(Scratch(server), "data", rules)
+    server.ask(f"USE data; {settings(rules.settings, 'https://staging.example/', schema)}")
+    for prefix in prefixes:
+        assert f"{prefix}core_config_data" in rules.kept
+        assert "https://staging.example/" in server.ask(f"SELECT value FROM data.{prefix}core_config_data")
+
+
+def test_a_preset_that_matches_no_table_is_an_error(begin: Begin) -> None:
+    server = begin("scratch")
+    server.ask(PEOPLE)
+    with pytest.raises(InputError, match="no rule matches"):
+        clean(Scratch(server), "data", preset("magento"), print)

@@ -91,3 +91,16 @@ def test_a_large_shop_has_a_long_statement(live: Server) -> None:
     names = [f"a_table_with_a_name_as_long_as_those_of_magento_are_{number}" for number in range(900)]
     live.ask("".join(f"CREATE TABLE restored.{name} (id INT) ENGINE=MEMORY;" for name in names))
     assert exchange("shop", "restored", "kept")["tables"] == 900
+
+
+def test_a_copy_that_lacks_rows_is_refused_and_removed(
+    begin: Begin, live: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    backup = begin("backup")
+    backup.ask(
+        "CREATE DATABASE shop; CREATE TABLE shop.sale (id INT PRIMARY KEY); INSERT INTO shop.sale VALUES (1), (2)"
+    )
+    monkeypatch.setattr(module, "DUMP", (*module.DUMP, "--where=id = 1"))
+    with pytest.raises(AgentError, match="sale has 1 rows instead of 2"):
+        load_beside(backup, "shop", (), "copy", print)
+    assert "copy" not in live.ask("SHOW DATABASES")

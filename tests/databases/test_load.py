@@ -191,8 +191,23 @@ def test_a_failed_swap_is_undone(shop: Shop, dump: str, message: str) -> None:
 def test_a_failure_after_the_swap_is_undone(shop: Shop) -> None:
     shop.server.ask("REVOKE CREATE VIEW ON shop.* FROM app@localhost")
     dump = f"{ITEM}CREATE FUNCTION f () RETURNS INT RETURN 1; CREATE VIEW v AS SELECT id FROM item;"
+    shop.load("CREATE TABLE log (id INT PRIMARY KEY);")
+    before = shop.server.dumped("shop"), shop.server.dumped("shop__previous")
     for replace in (False, True):
-        assert_refused(shop, dump, "CREATE VIEW command denied", replace=replace)
+        with pytest.raises(RemoteError, match="CREATE VIEW command denied") as raised:
+            shop.load(dump, replace=replace)
+        assert (shop.server.dumped("shop"), shop.server.dumped("shop__previous")) == before
+        # The shop may have written to these tables.
+        assert "shop__next" in str(raised.value.next_command)
+        assert shop.server.ask("SELECT id FROM shop__next.item").split() == ["1", "3"]
+
+
+@pytest.mark.parametrize(("charset", "text"), [("latin1", "Grüße €"), ("cp1251", "Привет"), ("latin2", "Łódź")])
+def test_a_trigger_in_another_character_set_keeps_its_text(shop: Shop, charset: str, text: str) -> None:
+    table = "CREATE TABLE note (id INT PRIMARY KEY, text TEXT CHARACTER SET utf8mb4);"
+    trigger = f"CREATE TRIGGER greet BEFORE INSERT ON note FOR EACH ROW SET NEW.text = '{text}';"
+    shop.load(f"SET NAMES {charset};\n{table}\n{trigger}\n".encode(charset.replace("latin1", "cp1252")))
+    assert shop.ask("INSERT INTO note VALUES (1, ''); SELECT HEX(text) FROM note") == [text.encode().hex().upper()]
 
 
 def test_the_other_tables_stay_with_their_keys_triggers_and_views(shop: Shop) -> None:

@@ -40,7 +40,7 @@ from trivet.node.services.proxy.haproxy import Runtime, parse_stat, stat_command
 
 PACKAGES = (
     *("haproxy", "openssl", "varnish", "varnish-modules", "lego", "pebble", "python3", "iproute2"),
-    *("gdnsd", "bind9", "bind9-dnsutils"),
+    *("gdnsd", "bind9", "bind9-dnsutils", "nginx", "php-fpm", "redis-server"),
 )
 RELEASE = RELEASES[os.environ.get("TRIVET_EDGE_RELEASE", "trixie")]
 CLIENT, OTHER_CLIENT, DOMAIN = "192.0.2.1", "192.0.2.2", "shop.example"

@@ -75,3 +75,19 @@ def test_packages_are_not_upgraded_behind_our_back(nodes: list[Host]) -> None:
     timer = nodes[0].run("systemctl is-enabled apt-daily-upgrade.timer")
     assert timer.stdout.strip() in ("masked", "not-found") or "No such file" in timer.stderr
     assert nodes[0].run("/usr/sbin/policy-rc.d mariadb restart").rc == 101
+
+
+def test_mariadb_has_its_temporary_files_on_disk(nodes: list[Host]) -> None:
+    assert nodes[0].check_output('stat --file-system --format=%T "$(mariadb -Ne "SELECT @@tmpdir")"') != "tmpfs"
+
+
+def test_a_restart_of_networkd_keeps_addresses_routes_and_rules(lab: LabState, nodes: list[Host]) -> None:
+    node, show = nodes[0], "ip rule; ip route show table 99; ip -4 -brief address"
+    assert node.service("systemd-networkd").is_running
+    node.check_output("ip rule add to 198.51.100.0/24 table 99; ip route add blackhole 198.51.100.0/24 table 99")
+    try:
+        before = node.check_output(show)
+        node.check_output("systemctl restart systemd-networkd && /lib/systemd/systemd-networkd-wait-online --any")
+        assert node.check_output(show) == before and lab.gateways[0] in before
+    finally:
+        node.run("ip rule del table 99; ip route flush table 99")

@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from testinfra.host import Host
 
 from trivet.machines.lab import LabState
 
@@ -102,3 +103,34 @@ def test_logs_are_listed_and_read(trivet: Command) -> None:
     lines = [json.loads(line) for line in trivet("logs", "php", "--lines", "500", "--json").splitlines()]
     assert any("ready to handle connections" in line["text"] for line in lines)
     assert "has no log nothing.log" in trivet("logs", "nothing.log", code=2)
+
+
+def test_a_pause_of_the_crons_is_a_note_and_outlasts_a_deploy(trivet: Command) -> None:
+    trivet("cron pause", "--for", "30min", "--stop")
+    trivet("redeploy", "--yes")
+    assert json.loads(trivet("cron list", "--json"))["paused"]
+    assert "crons are paused by" in trivet("status")
+    assert json.loads(trivet("cron resume", "--json")) == {"resumed": True}
+    assert "crons are paused" not in trivet("status")
+
+
+def test_logs_are_rotated_under_an_open_writer_and_old_files_expire(trivet: Command, nodes: list[Host]) -> None:
+    script = """
+    mkdir -p var/log var/locks var/report
+    truncate --size 101M var/log/large.log
+    touch --date '2 days ago' var/locks/old var/report/recent
+    touch --date '31 days ago' var/report/old
+    rm -f var/locks/.trivet-expired var/report/.trivet-expired
+    """
+    trivet("ssh", "--", "sh", "-ec", script)
+    inode = trivet("ssh", "--", "stat", "--format=%i", "var/log/large.log").strip()
+    assert nodes[0].service("trivet-housekeeping.timer").is_running
+    nodes[0].check_output("systemctl start trivet-housekeeping.service")
+    assert trivet("ssh", "--", "stat", "--format=%i %s", "var/log/large.log").split() == [inode, "0"]
+    left = trivet("ssh", "--", "sh", "-c", "ls var/log/large.log.* var/locks/* var/report/* 2>/dev/null || :")
+    assert left.split() == ["var/log/large.log.1.gz", "var/report/recent"]
+
+
+def test_a_release_has_a_small_shared_memory_and_survives_an_oom_kill(trivet: Command, nodes: list[Host]) -> None:
+    assert trivet("ssh", "--", "df", "--block-size=1M", "--output=size", "/dev/shm").split()[-1] == "256"
+    assert "OOMPolicy=continue" in nodes[0].check_output("systemctl show --property OOMPolicy 'trivet-app@*'")

@@ -15,13 +15,13 @@ from trivet.api.inside import Inside, enter
 from trivet.changes.run.recorded import recorded
 from trivet.changes.sync.domains import PATHS, Setting, moved, moves_of
 from trivet.changes.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
-from trivet.changes.sync.own import SETTINGS
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible.variables import set_variable
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.common.sql import identifier, literal
 from trivet.node.health.facts import LeaseMode
+from trivet.node.magento.database import CONFIG_TABLE
 from trivet.node.services.application import magento
 from trivet.node.services.application.shell import NO_RELEASE
 from trivet.signals import ended_by_signals, shielded
@@ -175,10 +175,10 @@ def _encrypted(inside: Inside) -> list[Setting]:
 
 def _table(inside: Inside) -> str:
     """The table of settings, which may have a prefix; a longer name is somebody's copy of it."""
-    names = [name for name in inside.tables(DATABASE) if name.endswith(SETTINGS)]
+    names = [name for name in inside.tables(DATABASE) if name.endswith(CONFIG_TABLE)]
     if not names:
         raise InputError(
-            f"the database of {inside.environment.name} has no table {SETTINGS}: it is no Magento's",
+            f"the database of {inside.environment.name} has no table {CONFIG_TABLE}: it is no Magento's",
             f"trivet db load {inside.environment.label} FILE --replace",
         )
     return identifier(min(names, key=len))

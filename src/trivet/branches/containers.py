@@ -28,6 +28,8 @@ TEMPLATES = "default"
 """Incus' project with the containers that those of environments are copied from."""
 MADE = "user.trivet.made"
 """Key of a template's configuration that says that nothing of it is missing."""
+PREVIOUS = "--previous"
+"""Ends the name of a container whose data are being replaced."""
 BASE = "branch"
 """The snapshot that a copy is made of, as long as it is being made."""
 REPLICA = "replica-"
@@ -124,16 +126,16 @@ class Containers:
             return {}
         return {str(row["name"]): str(row["status"]) for row in self._listed()}
 
-    def _listed(self) -> list[dict[str, Any]]:
+    def _listed(self, *, previous: bool = False) -> list[dict[str, Any]]:
         """Configuration and status of each container. Further columns would have Incus look into each."""
         rows: list[dict[str, Any]] = json.loads(run(self._incus("list", "--format", "json", "--columns", "ns")))
-        return rows
+        return [row for row in rows if row["name"].endswith(PREVIOUS) == previous]
 
     def copy_template(self, template: str, name: str, number: int, limits: Limits, init: str) -> None:
         """Make a container from a template, stopped, at the address of its number."""
         config = {**unprivileged(limits), "raw.lxc": self._lxc(number, init)}
         self._copied(template, name, TEMPLATES, self._environment.member, config)
-        self._connect(name, number)
+        self._connect(name, self._environment.address(number))
 
     def copy_of(self, parent: BranchEnvironment, name: str, number: int, init: str) -> None:
         """Make a container from the parent's snapshot, stopped, with its own address and id map.
@@ -169,10 +171,10 @@ class Containers:
         ]
         return "\n".join(lines)
 
-    def _connect(self, name: str, number: int) -> None:
+    def _connect(self, name: str, address: str) -> None:
         device = [
             *("nic", f"network={self._environment.bridge}", "name=eth0"),
-            *(f"ipv4.address={self._environment.address(number)}", "security.mac_filtering=true"),
+            *(f"ipv4.address={address}", "security.mac_filtering=true"),
             *("security.ipv4_filtering=true", "security.ipv6_filtering=false"),
         ]
         run(self._incus("config", "device", "add", name, "eth0", *device))
@@ -188,6 +190,7 @@ class Containers:
         """Remove the containers, the network and the project. Harmless when they are not there."""
         if attempt([*self._client, "project", "show", self._project]).returncode == 0:
             self.remove_containers()
+            self.remove_previous()
             run([*self._client, "project", "delete", self._project])
         if attempt([*self._client, "network", "show", self._environment.bridge]).returncode == 0:
             run([*self._client, "network", "delete", self._environment.bridge])
@@ -263,6 +266,7 @@ class Containers:
         if attempt([*self._client, "project", "show", self._project]).returncode != 0:
             return {}
         rows = json.loads(run([*self._client, "list", "--project", self._project, "--format", "json"]))
+        rows = [row for row in rows if not row["name"].endswith(PREVIOUS)]
         each = [{item["name"]: item["created_at"] for item in row.get("snapshots") or []} for row in rows]
         whole = set.intersection(*map(set, each)) if each else set()
         return {name: each[0][name] for name in sorted(whole)}
@@ -289,6 +293,31 @@ class Containers:
     def remove_containers(self) -> None:
         """Remove the containers with their data; project and network stay."""
         self.each(self.states(), lambda name: run(self._incus("delete", "--force", name), timeout=180))
+
+    def set_aside(self) -> dict[str, str]:
+        """Stop and rename the containers, so that new ones can take their place. Return their addresses."""
+        self.remove_previous()
+        self.stop()
+        addresses = {
+            name: run(self._incus("config", "device", "get", name, "eth0", "ipv4.address")).strip()
+            for name in self.states()
+        }
+        for name in addresses:
+            run(self._incus("config", "device", "remove", name, "eth0"))
+            run(self._incus("rename", name, name + PREVIOUS))
+        return addresses
+
+    def restore_previous(self, addresses: Mapping[str, str]) -> None:
+        """Replace the containers by those that :meth:`set_aside` has renamed. They are stopped."""
+        self.remove_containers()
+        for name, address in addresses.items():
+            run(self._incus("rename", name + PREVIOUS, name))
+            self._connect(name, address)
+
+    def remove_previous(self) -> None:
+        """Remove those that :meth:`set_aside` has renamed."""
+        names = [row["name"] for row in self._listed(previous=True)]
+        self.each(names, lambda name: run(self._incus("delete", "--force", name), timeout=180))
 
     # ---------------------------------------------------------------- what is in them
 

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import copy
 import re
 import time
 from collections.abc import Callable, Mapping
@@ -241,18 +242,29 @@ class Integration:
                         f"{', '.join(origin.services)}",
                         f"trivet environment delete {branch}, and trivet branch {branch} {origin.branch}",
                     )
-                own = found.release, found.application
-                # Until it is whole again: what a killed command leaves is made anew by the next push.
-                found.state, found.snapshots = MAKING, {}
-                self.registry.save(found)
-                Containers(found).remove_containers()
-                found.secrets = dict(origin.secrets)
-                self._making.copy(origin, found, say)
-                found.release, found.application = own
-                self._making.redeploy(found, say)
-                found.state = ACTIVE
-                self.registry.save(found)
+                self._replace_data(found, origin, say)
                 return found
+
+    def _replace_data(self, found: BranchEnvironment, origin: BranchEnvironment, say: Say) -> None:
+        """The old containers are removed only when the new ones serve. A failure brings them back."""
+        before, containers = copy.deepcopy(found), Containers(found)
+        # Until it is complete again: what a killed command leaves is created again by the next push.
+        found.state, found.snapshots = MAKING, {}
+        self.registry.save(found)
+        addresses = containers.set_aside()
+        try:
+            found.secrets = dict(origin.secrets)
+            self._making.copy(origin, found, say)
+            found.release, found.application = before.release, before.application
+            self._making.redeploy(found, say)
+        except BaseException:
+            say(f"Restoring the earlier data of {found.branch}")
+            containers.restore_previous(addresses)
+            self.sleeping.awake(before)
+            raise
+        found.state = ACTIVE
+        self.registry.save(found)
+        containers.remove_previous()
 
     def snapshot(self, project: str, branch: str, name: str) -> float:
         """Keep all data of an environment under a name; how long its application stood still, in seconds.

@@ -17,7 +17,7 @@ from trivet.cli.arguments import Json, OnlyEnv, Yes
 from trivet.cli.change import PlanOnly, show_refusals
 from trivet.cli.output import Output, output_for
 from trivet.cli.tell import tell
-from trivet.errors import InputError
+from trivet.errors import InputError, TrivetError
 
 MOMENT = re.compile(
     r"(?P<date>\d{4}-\d\d-\d\d)[ T]+(?P<hour>\d{1,2})[:.](?P<minute>\d\d)(?:[:.](?P<second>\d\d)(?P<fraction>\.\d+)?)?"
@@ -151,7 +151,14 @@ def _show_plan(output: Output, made: RestorePlan) -> None:
 def _show(output: Output, report: RestoreReport) -> None:
     if output.json:
         output.data({"event": "done", **report.to_dict()})
-        return
+    else:
+        _print_report(output, report)
+    # A view may have been broken in the backup too.
+    if lost := [item for item in report.result.get("missing", ()) if not item.startswith("view ")]:
+        raise TrivetError(f"the tables are restored, but not: {', '.join(lost)}", "create them with trivet db sql")
+
+
+def _print_report(output: Output, report: RestoreReport) -> None:
     output.print(f"{report.plan.purpose}: done in {report.seconds:.0f} s")
     table = Table("step", "seconds")
     for step, seconds in report.steps.items():

@@ -13,7 +13,7 @@ from trivet.api import cache
 from trivet.errors import InputError
 from trivet.node.contracts.registry import terms_of
 
-NO_URLS = ("sale.html", "ftp://a.example/", "https://[", "https://a@b.example/", "/a\r\nKeys: b", "/" + "a" * 4000)
+NO_URLS = (" ", "ftp://a.example/", "https://[", "https://a@b.example/", "/a\r\nKeys: b", "/" + "a" * 4000)
 
 
 @pytest.fixture(autouse=True)

@@ -3,15 +3,26 @@
 
 from __future__ import annotations
 
+import base64
+import os
+import subprocess
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+from trivet.api.backup_store import BackupStore
 from trivet.api.mail import keep_password, relay_variables
 from trivet.api.new_inventory import Answers, Kind, Shop, new_inventory
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
+from trivet.machines.ansible.secrets import read_vault
+from trivet.machines.ansible.settings import ansible_environment, program
+from trivet.machines.doctor import rules
+from trivet.machines.lab.lab import _shared_variables
+from trivet.machines.remote.observe import expectation_of
+from trivet.node.contracts.backup import NO_BACKUPS
+from trivet.node.verdict.assess import assess
 from trivet.release.runtime.mail import relay_of
 
 pytestmark = pytest.mark.slow
@@ -143,3 +154,43 @@ def test_a_balancer_takes_the_place_of_gateway_addresses(folder: Path) -> None:
     found = new_inventory(folder, behind)
     assert (found.gateways, found.public_addresses) == ((), ("203.0.113.5",))
     assert found.balancer and found.balancer.networks == ("10.0.0.0/29",)
+
+
+@pytest.mark.parametrize("password", ["Xy{#k9#}z", "p{{7}}q", "a{{b", "a{%b", "a{#b", "{% endraw %}'\"\\ ä", "012"])
+def test_ansible_reads_a_mail_password_as_it_was_typed(folder: Path, password: str) -> None:
+    environment = new_inventory(folder, replace(THREE, variables=relay_variables("mail.example", "shop")))
+    path = keep_password(environment, password)
+    assert str(path.relative_to(environment.inventory)) in (folder / ".gitignore").read_text()
+    assert read_vault(path)["base_mail_relay_password"] == password
+    words = ["shop-1", "-i", str(folder), "-m", "debug", "-a", "msg=is:{{base_mail_relay_password|b64encode}}"]
+    result = subprocess.run(
+        [program("ansible"), *words], env={**os.environ, **ansible_environment()}, capture_output=True, text=True
+    )
+    assert f"is:{base64.b64encode(password.encode()).decode()}" in result.stdout, result.stdout + result.stderr
+
+
+def test_a_backup_store_turns_backups_on_and_keeps_its_secrets_in_a_vault(folder: Path) -> None:
+    keys = {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "top-secret"}
+    stores = {
+        "s3": replace(BackupStore.parse("s3:https://s3.example/bucket"), credentials=keys),
+        "rest": BackupStore.parse("rest:https://shop:top-secret@store.example/"),
+        "machine": BackupStore.parse("store.example=10.0.0.40"),
+    }
+    for name, store in stores.items():
+        found = new_inventory(folder / name, replace(THREE, backup=store))
+        assert found.variables["backup_enabled"] is True and not found.lacks_backups
+        assert found.variables.get("backup_repository", "") == store.repository
+        assert found.variables.get("backup_variables", {}) == store.credentials
+        assert [node.name for node in found.machines] == ["shop-1", "shop-2", "shop-3"]
+        assert not [key for key in _shared_variables(found) if key.startswith("backup_")]
+    assert not [path for path in folder.rglob("*") if path.is_file() and "top-secret" in path.read_text()]
+    assert "trivet_backup:" in (folder / "machine/hosts.yml").read_text()
+    with pytest.raises(InputError, match="one of the nodes"):
+        new_inventory(folder / "node", replace(THREE, backup=BackupStore.parse("10.0.0.12")))
+
+
+def test_doctor_and_status_note_a_production_without_backups(folder: Path) -> None:
+    found = new_inventory(folder, THREE)
+    assert [(item.reason, item.stops) for item in rules.backups(rules.Site(found))] == [(NO_BACKUPS, False)]
+    assert NO_BACKUPS in [item.reason for item in assess(expectation_of(found), {}).notes]
+    assert not new_inventory(folder.with_name("staging"), replace(THREE, kind=Kind.STAGING)).lacks_backups

@@ -239,3 +239,44 @@ def test_a_folder_that_git_does_not_know_has_the_id_that_git_would_give(tmp_path
     git(plain / "a" / "inner", "init", "--quiet")
     with pytest.raises(InputError, match="a/inner is a Git repository of its own"):
         tree_of_directory(plain).id_of("/")
+
+
+@pytest.mark.parametrize(
+    "hiding",
+    [
+        [("update-index", "--assume-unchanged", "index.php")],
+        [("update-index", "--skip-worktree", "index.php")],
+        [("update-index", "--split-index")],
+        [("update-index", "--index-version", "4")],
+        [("sparse-checkout", "set", "--sparse-index", "sub")],
+        [("config", "core.ignoreStat", "true"), ("rm", "--cached", "index.php"), ("add", "index.php")],
+    ],
+    ids=lambda commands: commands[0][1],
+)
+def test_the_id_is_that_of_the_files_on_disk(repository: Path, tmp_path: Path, hiding: list[tuple[str, ...]]) -> None:
+    plain = Path(shutil.copytree(repository, tmp_path / "plain", symlinks=True))
+    for command in hiding:
+        git(repository, *command)
+    for folder in (repository, plain):
+        (folder / "index.php").write_text("<?php // changed\n")
+    index = (repository / ".git/index").read_bytes()
+    assert tree_of_directory(repository).id_of("/") == tree_of_directory(plain).id_of("/")
+    assert tree_of_directory(repository).contents("/").uncommitted == ("index.php",)
+    assert (repository / ".git/index").read_bytes() == index
+
+
+@pytest.mark.parametrize("options", [("--cone",), ("--cone", "--sparse-index"), ("--no-cone", "/index.php")])
+def test_a_sparse_checkout_is_refused(repository: Path, options: tuple[str, ...]) -> None:
+    git(repository, "sparse-checkout", "set", *options)
+    with pytest.raises(InputError, match="checkout is sparse"):
+        tree_of_directory(repository).id_of("/")
+
+
+def test_a_merge_conflict_is_refused(repository: Path) -> None:
+    for branch in ("one", "two"):
+        git(repository, "switch", "--create", branch, "HEAD" if branch == "one" else "HEAD~")
+        (repository / "index.php").write_text(branch)
+        git(repository, "commit", "--all", "--message", branch)
+    subprocess.run(["git", *AUTHOR, "merge", "one"], cwd=repository, capture_output=True, check=False)
+    with pytest.raises(InputError, match=r"index\.php has an unresolved merge conflict"):
+        tree_of_directory(repository).id_of("/")

@@ -67,3 +67,11 @@ def test_an_environment_that_nobody_knows_is_unknown_to_a_monitor() -> None:
     result = CliRunner().invoke(app, ["status", "no-such-environment"])
     assert isinstance(result.exception, InputError)
     assert result.exception.exit_code == 3
+
+
+def test_nodes_with_the_same_problem_share_a_line() -> None:
+    same = [Finding("search", node, State.BROKEN, BROKEN.reason, BROKEN.next_command) for node in ("shop-1", "shop-2")]
+    assert lines_of(BROKEN, *same) == [
+        "broken: shop-1, shop-2: search: opensearch does not run",
+        "  next: journalctl -u opensearch",
+    ]

@@ -48,3 +48,17 @@ def test_a_key_in_another_encoding_is_refused(kept: Kept) -> None:
     result = CliRunner().invoke(app, ["variable", "set", "shop", "env:KEY"], input=content)
     assert isinstance(result.exception, InputError) and not kept.values
     assert "standard input, line 1, column 3: byte 0xFC is not UTF-8" in result.exception.message
+
+
+@pytest.mark.parametrize("value", ["-1", "-0.5", "-1G"])
+def test_a_negative_number_is_a_value(kept: Kept, value: str) -> None:
+    for words in (["php:memory_limit", value, "--json"], ["--json", "php:memory_limit", value]):
+        assert CliRunner().invoke(app, ["variable", "set", "shop", *words]).exit_code == 0
+        assert kept.values.pop("php:memory_limit") == value
+
+
+def test_a_failed_pipe_sets_no_empty_secret(kept: Kept) -> None:
+    words = ["variable", "set", "shop", "env:KEY", "--sensitive"]
+    for piped in ("", "\n"):
+        assert isinstance(CliRunner().invoke(app, words, input=piped).exception, InputError) and not kept.values
+    assert CliRunner().invoke(app, [*words, ""]).exit_code == 0 and kept.values == {"env:KEY": ""}

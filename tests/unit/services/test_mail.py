@@ -11,7 +11,9 @@ from typing import Any
 import pytest
 
 from trivet.node.common.errors import AgentError
-from trivet.node.services.host import mail
+from trivet.node.health.facts import HostFacts
+from trivet.node.services.host import mail, mail_queue
+from trivet.node.services.host.mail_problems import mail_problems
 
 LOG = """connect to relay.test[127.0.0.9]:2600: Connection refused
 D4500D810A: to=<a@example.com>, relay=none, delay=0.2, delays=0.1/0.1/0/0, dsn=4.4.1, status=deferred (connect to relay.test[127.0.0.9]:2600: Connection refused)
@@ -95,3 +97,19 @@ def test_a_relay_that_says_nothing_in_time_leaves_the_message_waiting(
     written(sendmail, "cat >/dev/null; echo '<-- 250 2.0.0 Ok: queued as D4500D810A'")
     monkeypatch.setattr(mail, "run_command", lambda words, _seconds: subprocess.CompletedProcess(words, 0, "", ""))
     assert asked() == {"state": "waits", "relay": "", "said": "the relay has not answered within 1 s"}
+
+
+def test_lost_messages_are_counted_without_the_notices_about_them() -> None:
+    notice = LOG.splitlines()[2].replace("1D69FD806F", "AAA")
+    expired = "D4500D810A: from=<shop@example.com>, status=expired, returned to sender"
+    log = f"{LOG}1D69FD806F: sender non-delivery notification: AAA\n{notice}\n{expired}\n{TAKEN}"
+    assert mail_queue.lost_messages(log) == {"1D69FD806F", "D4500D810A"}
+
+
+def test_bounced_and_long_delayed_mail_alerts() -> None:
+    def problems(**facts: Any) -> list[tuple[str, bool]]:
+        return [(item.kind, item.alerts) for item in mail_problems(HostFacts(clock=10000.0, **facts))]
+
+    assert problems() == [] and problems(mail_bounced=2) == [("bounced", True)]
+    assert problems(mail_waiting=1, mail_waiting_since=9000.0) == [("delayed", False)]
+    assert problems(mail_waiting=1, mail_waiting_since=1000.0) == [("delayed", True)]

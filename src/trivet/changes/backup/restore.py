@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
@@ -17,7 +18,7 @@ from trivet.changes.deploy.steps import DeploySteps
 from trivet.changes.rotation.plan import Refusal
 from trivet.changes.run.events import Listener, Progressed, RunBegan, StepBegan, StepEnded
 from trivet.changes.run.recorded import Recorded, recorded
-from trivet.errors import ChangeHalted, InputError, RemoteError
+from trivet.errors import ChangeHalted, InputError, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
@@ -250,15 +251,21 @@ class Restore:
     def _in_place(self, nodes: Nodes, run: Recorded) -> None:
         stamp = self._plan.backup.id.replace("-", "_")
         node = _reader(nodes)
+        # The copy of an interrupted restore would block this one. The backup still has all of it.
+        nodes.run(node, ["mariadb", "--execute", f"DROP DATABASE IF EXISTS restored_{stamp}"], ASK_SECONDS)
         self._step("load", lambda: self._load(nodes, node, f"restored_{stamp}"))
         steps = DeploySteps(self._environment, nodes, run.owner, self._tell)
         words = ("backup", "exchange", self._wish.database, f"restored_{stamp}", f"before_{stamp}")
 
         def exchange() -> None:
-            steps.rest()
-            steps.hold()
             try:
+                steps.rest()
+                steps.hold()
                 self._report.result |= nodes.agent(node, *words, timeout=ASK_SECONDS)
+            except TrivetError:
+                with suppress(TrivetError):
+                    steps.work()
+                raise
             finally:
                 steps.release()
 

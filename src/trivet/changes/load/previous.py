@@ -4,11 +4,13 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any
 
-from trivet.changes.sync.exchange import LONGEST_NAME, Contents, drop, exchange, names_beside
+from trivet.changes.sync.exchange import LONGEST_NAME, Contents, drop, exchange, make_empty, names_beside
 from trivet.changes.sync.foreign_keys import split_keys
 from trivet.changes.sync.server import Machine, Server
 from trivet.changes.sync.target import Swap, TargetDatabase
@@ -91,9 +93,31 @@ def restore(machine: Machine, database: str) -> None:
     leaving = replace(live, tables=tuple(name for name in live.tables if name in replaced))
     with shielded():
         target.exchange(f"{target.drop_routines()}\n{document['definitions']}", leaving, found.tables)
-        keys = split_keys(target.server, scratch, leaving.tables, found.database)
-        script = exchange(found.database, Contents(), scratch, leaving.tables, scratch, keys)
+        script = _moving(target, scratch, found.database)
         target.server.script(f"{script}{record(found.database, target.swap)}{drop(scratch)};")
+
+
+@contextmanager
+def set_aside(target: TargetDatabase) -> Iterator[None]:
+    """Around a swap. The earlier previous version is dropped only once the swap has succeeded."""
+    name, aside = name_of(target.name), names_beside(target.name)[1]
+    if not target.contents(name).tables:
+        yield
+        return
+    target.server.script(f"{make_empty(aside)};\n{_moving(target, name, aside)}")
+    try:
+        yield
+    except BaseException:
+        if not target.kept:
+            target.server.script(f"{make_empty(name)};\n{_moving(target, aside, name)}{drop(aside)};")
+        raise
+    target.server.sql(drop(aside))
+
+
+def _moving(target: TargetDatabase, source: str, to: str) -> str:
+    """A script that moves all tables of a database."""
+    tables = target.contents(source).tables
+    return exchange(to, Contents(), source, tables, source, split_keys(target.server, source, tables, to))
 
 
 def _document(server: Server, found: Previous) -> dict[str, Any]:

@@ -61,7 +61,9 @@ class Connection:
 def run_script(connection: Connection, plan: Plan, dump: Dump) -> None:
     """Run SQL that defines no table in the live database: in one transaction, unless it has its own rollback."""
     session = SCRIPT_SESSION % plan.summary.rolls_back
-    remedy = "its changes to rows are undone, up to its last CREATE, ALTER, DROP or TRUNCATE; fix the cause"
+    remedy = (
+        "what ran up to its last CREATE, ALTER, DROP or TRUNCATE stays, and later changes are undone; fix the cause"
+    )
     if plan.summary.rolls_back:
         remedy = "what it has committed stays; fix the cause"
     connection.run(plan.name, session, itertools.chain(dump.blocks(), [b"COMMIT;\n"]), remedy)
@@ -103,14 +105,19 @@ class TableLoad:
             self.check_lease()
             self.progress("swapping it with the live database")
             with shielded():
-                self._swap(target, plan, loaded, definitions)
+                with previous.set_aside(target):
+                    self._swap(target, plan, loaded, definitions)
                 target.server.sql(drop(target.source))
         except LeaseHeld:
             # The scratch database may now be another run's.
             raise
-        except BaseException:
-            # After a failed undo, the scratch database may have tables that someone has written to.
-            if not target.kept:
+        except BaseException as error:
+            if target.was_undone and isinstance(error, TrivetError):
+                error.next_command = (
+                    "the old tables are back; fix the cause, and load it again. What the shop wrote during the swap is "
+                    f"in the database {target.source}, until the next load or sync"
+                )
+            elif not (target.kept or target.was_undone):
                 with suppress(TrivetError):
                     target.server.sql(drop(target.source))
             raise

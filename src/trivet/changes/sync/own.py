@@ -5,15 +5,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from trivet.changes.sync.prefix import prefixes
 from trivet.changes.sync.schema import Schema
 from trivet.errors import InputError
 from trivet.node.common.sql import identifier, literal
+from trivet.node.magento.database import CONFIG_TABLE
 from trivet.release.project.cleaning import FILE
 
 ALL = "all"
 """In the place of a condition."""
-SETTINGS = "core_config_data"
-"""Magento's table of settings."""
 NO_CHECKS = "SET SESSION foreign_key_checks = OFF"
 
 
@@ -59,12 +59,13 @@ def settings(values: Mapping[str, str], url: str, data: Schema) -> str:
     Raises:
         InputError: the database has no such table.
     """
-    if SETTINGS not in data:
-        raise InputError(f"{FILE}: target.settings: the database has no table `{SETTINGS}`: it is no Magento")
+    if not (found := prefixes(data)):
+        raise InputError(f"{FILE}: target.settings: the database has no table `{CONFIG_TABLE}`: it is no Magento")
     rows = ", ".join(
         f"('default', 0, {literal(path)}, {literal(value.replace('{url}', url))})" for path, value in values.items()
     )
-    return (
-        f"INSERT INTO {SETTINGS} (scope, scope_id, path, value) VALUES {rows}"
+    return "; ".join(
+        f"INSERT INTO {identifier(prefix + CONFIG_TABLE)} (scope, scope_id, path, value) VALUES {rows}"
         " ON DUPLICATE KEY UPDATE value = VALUES(value)"
+        for prefix in found
     )

@@ -8,6 +8,7 @@ from typing import Any
 
 from trivet.changes.backup.backups import chosen, need_backups
 from trivet.changes.sync.dumps import is_production
+from trivet.changes.sync.prefix import with_prefixes
 from trivet.changes.sync.schema import QUESTION, read
 from trivet.changes.sync.statements import steps, unruled
 from trivet.errors import InputError
@@ -113,6 +114,7 @@ def plan_sync(
     if not database:
         return SyncPlan(from_there, to_there, relationship, rules, cleaned, False, mounts)
     schema = read(from_there.ask(relationship, QUESTION))
+    rules = with_prefixes(rules, schema)
     found = steps(rules, schema) if cleaned else ()
     return SyncPlan(
         source=from_there,

@@ -22,12 +22,13 @@ from trivet.changes.sync.plan import SyncPlan
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.server import OnNode
 from trivet.changes.sync.target import TargetDatabase
-from trivet.errors import LeaseHeld, TrivetError
+from trivet.errors import LeaseHeld, RemoteError, TrivetError
 from trivet.machines.inside.application import DumpChoice, Inside, first
 from trivet.machines.inside.streams import Sink
 from trivet.machines.remote import Nodes, observe
 from trivet.machines.scratch import ScratchDatabase, image_of, scratch_database
 from trivet.model import Node
+from trivet.node.common.row_counts import count_differences, row_counts
 from trivet.node.contracts.host import DEBIAN_RELEASE
 from trivet.node.health.facts import LeaseMode
 from trivet.node.services.backup.catalogue import Backup
@@ -126,6 +127,7 @@ class _Sync:
                     self._clean(server)
                 self._keep_own(server)
                 self._place(server)
+                self._verify(server)
                 extras += self._views(server)
             self._lease.check()
             self._replace(extras)
@@ -219,6 +221,14 @@ class _Sync:
         with server.stream(words) as process:
             assert process.stdout is not None
             self._database.load(self._counted(process.stdout))
+
+    def _verify(self, server: ScratchDatabase) -> None:
+        """Compare the row counts of what was sent and what has arrived."""
+        self._tell("verifying the row counts")
+        sent = row_counts(lambda sql: server.sql(sql, timeout=STATEMENT_SECONDS), DATA)
+        arrived = row_counts(self._database.server.sql, self._database.source)
+        if wrong := count_differences(sent, arrived):
+            raise RemoteError(f"the copy is incomplete: {wrong}", "the database is unchanged; run it again")
 
     def _views(self, server: ScratchDatabase) -> str:
         names = self._view_names(server)

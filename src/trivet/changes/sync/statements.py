@@ -11,7 +11,7 @@ from trivet.changes.sync.addresses import may_have, pattern
 from trivet.changes.sync.schema import BINARIES, NUMBERS, TEXTS, Column, Schema
 from trivet.errors import InputError
 from trivet.node.common.sql import identifier, literal
-from trivet.release.project.cleaning import Method, Place, Rules, TableRule
+from trivet.release.project.cleaning import FILE, Method, Place, Rules, TableRule
 from trivet.release.project.findings import ProjectFinding, near
 
 SALT = "@trivet_salt"
@@ -91,6 +91,9 @@ def unruled(rules: Rules, schema: Schema) -> tuple[str, ...]:
 
 
 def _problems(rules: Rules, schema: Schema) -> Iterator[ProjectFinding]:
+    of_preset = [name for name, rule in rules.tables.items() if rule.place.optional]
+    if of_preset and not schema.keys() & rules.tables.keys():
+        yield ProjectFinding(FILE, 1, "like", "no rule matches a table of this database, so nothing would be sanitized")
     for name, rule in rules.tables.items():
         if name not in schema:
             yield from _missing(rule.place, f"the database has no table `{name}`{near(name, schema)}")

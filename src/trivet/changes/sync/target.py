@@ -12,6 +12,8 @@ from trivet.changes.sync.exchange import SESSION, Contents, contents_question, d
 from trivet.changes.sync.foreign_keys import MovedKey, split_keys
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.server import CLIENT, ROOT, Machine, Server
+from trivet.errors import RemoteError
+from trivet.node.common.definitions import as_text, in_base64
 from trivet.node.common.sql import identifier, literal
 from trivet.node.services.application.shell import IN_FRAGMENTS
 
@@ -43,10 +45,12 @@ class TargetDatabase:
 
     Attributes:
         kept: The database that has the outgoing tables, after an exchange; else empty.
+        was_undone: The tables of the scratch database were live for a time, and may have writes.
     """
 
     def __init__(self, machine: Machine, name: str, others: tuple[str, str] | None = None) -> None:
         self.kept = ""
+        self.was_undone = False
         self.server = Server(machine)
         self.name = name
         self.source, self._away = others or names_beside(name)
@@ -102,6 +106,7 @@ class TargetDatabase:
         swap, now = self.swap, self.contents(self.name)
         now = replace(now, tables=swap.incoming, views=tuple(set(now.views) - set(swap.broken_views)))
         if self.contents(self._away).tables or set(swap.incoming) - set(self.contents(self.source).tables):
+            self.was_undone = True
             keys = [key.reversed() for key in swap.keys]
             self.server.script(exchange(self.name, now, self.source, swap.outgoing, self._away, keys))
         else:
@@ -132,5 +137,9 @@ class TargetDatabase:
     def definitions(self, database: str, views: Sequence[str]) -> str:
         """SQL that creates the triggers, routines and events of a database, and some of its views."""
         run, dump = self.server.machine.run, ["mariadb-dump", *ROOT, "--no-data", "--skip-lock-tables"]
-        others = run([*dump, "--no-create-info", "--triggers", "--routines", "--events", database])
-        return others + (run([*dump, "--skip-triggers", "--", database, *views]) if views else "")
+        commands = [[*dump, "--no-create-info", "--triggers", "--routines", "--events", database]]
+        commands += [[*dump, "--skip-triggers", "--", database, *views]] if views else []
+        try:
+            return "".join(as_text(run(in_base64(command))) for command in commands)
+        except ValueError as problem:
+            raise RemoteError(f"{database}: {problem}", "create it again with a UTF-8 client") from problem

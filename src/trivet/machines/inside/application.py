@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import fnmatch
+import inspect
 import posixpath
 import subprocess
 import tarfile
@@ -14,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError, RemoteError
+from trivet.machines.inside import unpack
 from trivet.machines.inside.streams import ErrorOutput, Sink, copy, fed, output_of, unpacked
 from trivet.machines.remote import NodeCommand, Nodes, node_command
 from trivet.model import Environment, Node
@@ -220,9 +222,7 @@ class Inside:
         packing = self.shell(
             ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", source, "."], terminal=False
         )
-        unpacking = to.shell(
-            ["tar", "--extract", "--no-same-owner", "--no-overwrite-dir", "--directory", target], terminal=False
-        )
+        unpacking = to.shell(_unpacking(target), terminal=False)
         number = 0
         with ErrorOutput() as said, output_of(packing, f"{source} of {self.node.name}", ended_well=(0, 1)) as stream:
             with unpacking.running(stdin=subprocess.PIPE, stderr=said.stream) as process:
@@ -275,7 +275,7 @@ class Inside:
         path = self.need_mount(mount)
         if not source.is_dir():
             raise InputError(f"{source} is no folder")
-        words = ["tar", "--extract", "--no-same-owner", "--no-overwrite-dir", "--directory", path]
+        words = _unpacking(path)
         number = 0
 
         def counted(member: tarfile.TarInfo) -> tarfile.TarInfo:
@@ -364,6 +364,10 @@ def enter(environment: Environment, node: str = "", *, mount: str = "", applicat
         names = ", ".join(item.name for item in environment.machines)
         raise InputError(f"each node has a mount {mount} of its own: name one by --node ({names})")
     return found
+
+
+def _unpacking(folder: str) -> list[str]:
+    return ["/usr/bin/python3", "-I", "-c", inspect.getsource(unpack), folder]
 
 
 def _within(name: str) -> str:

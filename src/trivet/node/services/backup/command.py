@@ -270,12 +270,18 @@ def _made_here(node: NodeConfig) -> bool:
 
 def run_forget(args: argparse.Namespace, config: Config) -> dict[str, Any]:
     """What only they had goes with them: a store that is full has room then."""
-    store = Store(load())
+    settings = load()
+    if settings.append_only:
+        raise AgentError("the store is append-only (backup_append_only): remove backups there, with restic")
+    store = Store(settings)
     there = stored.read_all(store)
     names = [name if name in there.damaged else stored.named(there, name).id for name in args.id]
     store.forget(there.of(names), prune=True)
+    after = stored.read_all(store)
     with contextlib.suppress(AgentError, OSError):
-        make.correct(Notes(NodeConfig.from_mapping(config)), stored.read_all(store), time.time())
+        make.correct(Notes(NodeConfig.from_mapping(config)), after, time.time())
+    if left := [name for name in names if after.of([name])]:
+        raise AgentError(f"the store still has {', '.join(left)}")
     return {"forgotten": args.id}
 
 

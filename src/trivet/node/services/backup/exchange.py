@@ -15,7 +15,9 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from trivet.node.common.command import run_command
+from trivet.node.common.definitions import as_text, in_base64
 from trivet.node.common.errors import AgentError
+from trivet.node.common.row_counts import count_differences, row_counts
 from trivet.node.common.sql import identifier, literal
 from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.health.config import MARIADB_SOCKET
@@ -94,16 +96,29 @@ def load_beside(server: Server, database: str, tables: Sequence[str], into: str,
     rows = {name: _rows(server.ask, database, name, there[name]) for name in wanted}
     live(f"CREATE DATABASE {identifier(into)}")
     tell(f"loading {len(wanted)} tables of {database} into {into}")
+    try:
+        _fill(server, database, {name: there[name] for name in wanted}, rows, into, tell)
+        _define(server.ask, str(server.socket), database, definitions(into))
+    except AgentError:
+        # It would look like a copy, and block the next attempt.
+        with suppress(AgentError):
+            live(f"DROP DATABASE {identifier(into)}")
+        raise
+    return rows
+
+
+def _fill(server: Server, database: str, engines: dict[str, str], rows: dict[str, int], into: str, tell: Tell) -> None:
     dump = [*DUMP, f"--socket={server.socket}", "--skip-triggers", "--dump-history"]
-    copied([*dump, "--no-data", database, *wanted], into)
-    changed = _replicated(into, {name: there[name] for name in wanted if rows[name]}, tell)
-    copied([*dump, "--no-create-info", database, *wanted], into)
+    copied([*dump, "--no-data", database, *engines], into)
+    changed = _replicated(into, {name: engine for name, engine in engines.items() if rows[name]}, tell)
+    copied([*dump, "--no-create-info", database, *engines], into)
     for name, engine in changed.items():
         _change_engine(into, name, engine)
-    if lost := set(wanted) - set(_tables(into)):
+    if lost := set(engines) - set(_tables(into)):
         raise AgentError(f"{into} was not loaded whole: it lacks {', '.join(sorted(lost))}")
-    _define(server.ask, str(server.socket), database, definitions(into))
-    return rows
+    found = row_counts(live, into)
+    if wrong := count_differences({name: rows[name] for name in found}, found):
+        raise AgentError(f"{into} was not loaded whole: {wrong}")
 
 
 def _engines(ask: Ask, database: str) -> dict[str, str]:
@@ -218,8 +233,11 @@ def _define(ask: Ask, socket: str, database: str, path: Path) -> None:
         AgentError: they cannot be read.
     """
     server = [*DUMP, f"--socket={socket}", "--no-data", "--no-create-info"]
-    dumped = run_command([*server, "--triggers", "--routines", "--events", database], LOAD_SECONDS).stdout
-    dumped = ASLEEP.sub(r"\1ENABLE ", dumped)
+    output = run_command(in_base64([*server, "--triggers", "--routines", "--events", database]), LOAD_SECONDS).stdout
+    try:
+        dumped = ASLEEP.sub(r"\1ENABLE ", as_text(output))
+    except ValueError as problem:
+        raise AgentError(f"{database}: {problem}") from problem
     names = json.dumps(lines(ask(DEFINED.format(literal(database)))))
     path.parent.mkdir(parents=True, exist_ok=True, mode=0o711)
     path.touch(mode=0o600)

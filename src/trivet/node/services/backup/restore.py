@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import re
 import shutil
@@ -230,8 +231,7 @@ def install(name: str) -> str:
     server = Restored(FOLDER)
     if not server.data.is_dir():
         raise AgentError(f"no data of {name} were prepared on this node")
-    kept = DIRECTORY.default / f"before-{name}"
-    shutil.rmtree(kept, ignore_errors=True)
+    kept = _unused(DIRECTORY.default / f"before-{name}")
     kept.mkdir(mode=0o700)
     run_command(["systemctl", "stop", "mariadb"], STOP_SECONDS)
     for source, target in ((MARIADB_DIRECTORY, kept), (server.data, MARIADB_DIRECTORY)):
@@ -306,7 +306,7 @@ def _restore_files(root: Path, store: Store, backup: Backup, path: str, into: st
             raise AgentError(f"{target} is there already")
         answer = {"restored": str(target)}
         if os.path.lexists(target):
-            kept = target.with_name(f"{target.name}.before-{backup.id}")
+            kept = _unused(target.with_name(f"{target.name}.before-{backup.id}"))
             target.rename(kept)
             answer["kept"] = str(kept)
         target.parent.mkdir(parents=True, exist_ok=True)
@@ -314,6 +314,12 @@ def _restore_files(root: Path, store: Store, backup: Backup, path: str, into: st
     finally:
         shutil.rmtree(work, ignore_errors=True)
     return answer
+
+
+def _unused(path: Path) -> Path:
+    """A second restore of a backup must not overwrite what the first has kept: that may be the only copy."""
+    numbered = (path.with_name(f"{path.name}-{number}") for number in itertools.count(2))
+    return next(item for item in itertools.chain([path], numbered) if not os.path.lexists(item))
 
 
 def _literal(path: Path) -> str:

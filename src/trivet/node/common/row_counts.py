@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Verifies a copy of a database by the number of rows in each table."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from trivet.node.common.sql import identifier, literal
+
+AT_ONCE = 100
+SHOWN = 5
+
+
+def row_counts(query: Callable[[str], str], database: str) -> dict[str, int]:
+    """The rows of each table that stores its own."""
+    listed = query(
+        f"SELECT HEX(TABLE_NAME) FROM information_schema.TABLES WHERE TABLE_SCHEMA = {literal(database)}"
+        " AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') AND ENGINE IN ('InnoDB', 'MyISAM', 'Aria')"
+    )
+    names = [bytes.fromhex(name).decode() for name in listed.split()]
+    counts: list[int] = []
+    for start in range(0, len(names), AT_ONCE):
+        tables = (f"{identifier(database)}.{identifier(name)}" for name in names[start : start + AT_ONCE])
+        counts += map(int, query("; ".join(f"SELECT COUNT(*) FROM {table}" for table in tables)).split())
+    return dict(zip(names, counts, strict=True))
+
+
+def count_differences(expected: Mapping[str, int], found: Mapping[str, int]) -> str:
+    """The first tables that differ, in words; empty if none does."""
+    wrong = [name for name, count in expected.items() if found.get(name) != count]
+    return "; ".join(f"{name} has {found.get(name, 'no')} rows instead of {expected[name]}" for name in wrong[:SHOWN])
