@@ -8,10 +8,12 @@ import subprocess
 import urllib.request
 
 import pytest
+import yaml
 from testinfra.host import Host
 
 from trivet.machines.lab import LabState
 from trivet.node.contracts.debian import RELEASES
+from trivet.paths import collection_root
 
 UNITS = (
     "haproxy",
@@ -81,13 +83,24 @@ def test_mariadb_has_its_temporary_files_on_disk(nodes: list[Host]) -> None:
     assert nodes[0].check_output('stat --file-system --format=%T "$(mariadb -Ne "SELECT @@tmpdir")"') != "tmpfs"
 
 
-def test_a_restart_of_networkd_keeps_addresses_routes_and_rules(lab: LabState, nodes: list[Host]) -> None:
-    node, show = nodes[0], "ip rule; ip route show table 99; ip -4 -brief address"
-    assert node.service("systemd-networkd").is_running
-    node.check_output("ip rule add to 198.51.100.0/24 table 99; ip route add blackhole 198.51.100.0/24 table 99")
-    try:
-        before = node.check_output(show)
-        node.check_output("systemctl restart systemd-networkd && /lib/systemd/systemd-networkd-wait-online --any")
-        assert node.check_output(show) == before and lab.gateways[0] in before
-    finally:
-        node.run("ip rule del table 99; ip route flush table 99")
+NETWORKD = """
+mount -t tmpfs tmpfs /run; mount -t sysfs -o ro sysfs /sys 2>/dev/null || :
+mkdir -p /run/systemd/netif /run/systemd/network/test.network.d
+cd /run/systemd/network
+printf '[Match]\\nName=one\\n[Network]\\nAddress=192.0.2.11/24\\nConfigureWithoutCarrier=yes\\n' >test.network
+printf %s "$1" >/run/systemd/network/test.network.d/trivet.conf
+ip link add one type veth peer name two; ip link set one up; ip link set two up
+ip address add 192.0.2.21/32 dev one
+ip rule add to 198.51.100.0/24 table 99; ip route add blackhole 198.51.100.0/24 table 99
+timeout 30 /lib/systemd/systemd-networkd >&2 &
+until ip -4 address show one | grep -q 192.0.2.11; do kill -0 $!; sleep 0.2; done
+sleep 1; kill $!
+ip rule; ip route show table 99; ip -4 -brief address
+"""
+
+
+def test_a_start_of_networkd_keeps_addresses_routes_and_rules(nodes: list[Host]) -> None:
+    """In a namespace, since networkd does not manage the lab's interfaces."""
+    drop_in = yaml.safe_load((collection_root() / "roles/base/vars/main.yml").read_text())["__base_networkd_drop_in"]
+    after = nodes[0].check_output("unshare --net --mount sh -ec %s sh %s", NETWORKD, drop_in["content"])
+    assert "lookup 99" in after and "blackhole" in after and "192.0.2.21" in after
