@@ -14,6 +14,7 @@ from collections.abc import Iterable
 from typing import BinaryIO
 
 from trivet.errors import InputError
+from trivet.node.contracts.gateway import HTTP_PORT, HTTPS_PORT
 
 SPACES = dict.fromkeys("\u00a0\u202f", "a no-break space") | dict.fromkeys(
     "\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u205f\u3000", "a typographic space"
@@ -170,8 +171,11 @@ def host(name: str) -> str:
 
 def host_of(text: str) -> str:
     """A host name, typed alone or pasted as a URL without a path. Any other URL fails :func:`is_host`."""
-    url = re.fullmatch(r"(?i)(?:http://([^/]+?)(?::80)?|(?:https://)?([^/]+?)(?::443)?)/?", trimmed(text))
-    return host(url[1] or url[2] if url else text)
+    url = re.fullmatch(r"(?i)(?:(?P<scheme>https?)://)?(?P<name>[^/]+)/?", trimmed(text))
+    if url is None:
+        return host(text)
+    port = HTTP_PORT if (url["scheme"] or "").lower() == "http" else HTTPS_PORT
+    return host(url["name"].removesuffix(f":{port.default}"))
 
 
 def trimmed(text: str) -> str:

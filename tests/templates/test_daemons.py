@@ -112,7 +112,7 @@ def test_a_held_request_is_given_more_patience(
 ) -> None:
     """Else HAProxy would end it before the agent answers, by its own timeouts or by those of the client."""
     proxy = production.written("haproxy")["/etc/haproxy/haproxy.cfg"].content
-    patience = re.search(r"set-timeout server (\d+)s if !{ srv_is_up\(handover/web\) }", proxy)
+    patience = re.search(r"set-timeout server (\d+)s if is_held !is_admin", proxy)
     assert patience is not None and int(patience[1]) > REQUEST_SECONDS
     ask = "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET %s HTTP/1.0\\r\\n\\r\\n' >&3 && head -n 1 <&3"
     command = (

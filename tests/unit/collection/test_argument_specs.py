@@ -28,7 +28,8 @@ def defaults(role: str) -> dict[str, Any]:
 
 def contracts_default(name: str, value: Any) -> Any:
     asked = LOOKUP.fullmatch(value) if isinstance(value, str) else None
-    if asked is None:
+    # A setting of the whole environment belongs to no role.
+    if asked is None or asked[1].startswith("trivet_"):
         return value
     assert asked[1] == name, "a role's default asks for the setting of its own name"
     return settings_of(Terms())[name]
@@ -57,7 +58,7 @@ def test_documented_defaults_are_the_defaults(role: str) -> None:
 
 def test_every_setting_of_a_contract_is_a_default_of_one_role() -> None:
     texts = [(ROOT / "roles" / role / "defaults" / "main.yml").read_text() for role in ROLES]
-    found = [name for text in texts for name in LOOKUP.findall(text)]
+    found = [name for text in texts for name in LOOKUP.findall(text) if not name.startswith("trivet_")]
     # What describes the topology belongs to no role.
     assert sorted(found) == sorted(name for name in SETTINGS if not name.startswith("trivet_"))
 

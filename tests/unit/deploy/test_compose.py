@@ -155,7 +155,7 @@ def test_only_behind_the_cache_a_magento_is_told_to_purge(together: Composed, tm
     assert kind not in on.beside[0].environment
     assert all(f"X-Trivet-Instance {one.name} " in one.nginx for one in on.together)
     off = composed(False, {}).instance
-    for word in (kind, "X-Trivet", "proxy_no_cache", "fastcgi_buffer_size 64k", "proxy_buffer_size 64k"):
+    for word in (kind, "X-Trivet", "proxy_no_cache"):
         assert word in str(on) and word not in str(off)
     for name, value in ((kind, "42"), (override, "[1]"), (override, "{")):
         with pytest.raises(InputError, match=name):

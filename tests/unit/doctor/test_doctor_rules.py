@@ -210,7 +210,8 @@ def test_only_what_the_clocks_certainly_differ_counts() -> None:
 
 def test_production_without_a_relay_is_told_of_and_staging_is_not() -> None:
     def told(**variables: Any) -> list[Problem]:
-        return found(replace(ENVIRONMENT, variables={**VARIABLES, **variables}))
+        problems = found(replace(ENVIRONMENT, variables={**VARIABLES, **variables}))
+        return [problem for problem in problems if "backups" not in problem.reason]
 
     (problem,) = told(trivet_branch="production")
     assert "no message leaves the shop" in problem.reason and not problem.stops

@@ -68,6 +68,7 @@ def test_relationships_lead_to_the_local_ports() -> None:
         "database-slave": ("127.0.0.1", 3304),
         "redis": ("127.0.0.1", 6370),
         "redis-slave": ("127.0.0.1", 6371),
+        "redis-session": ("127.0.0.1", 6372),
         "valkey-slave": ("127.0.0.1", 6371),
         "opensearch": ("127.0.0.1", 9200),
         "rabbitmq": ("127.0.0.1", 5672),
@@ -96,6 +97,7 @@ def test_the_replica_of_a_cache_has_the_name_of_either_backend(tmp_path: Path) -
         "valkey": 6370,
         "valkey-slave": 6371,
         "redis-slave": 6371,
+        "valkey-session": 6372,
     }
 
 

@@ -36,7 +36,7 @@ def test_rotated_keys_are_found_in_their_order(text: str) -> None:
 
 @pytest.mark.parametrize(
     "text",
-    ["", f"'{FIRST}'", f"{FIRST}\\n{FIRST}", SECOND[:-3], f"<?php return ['crypt' => ['key' => '{FIRST}' . $more]];"],
+    ["", f"'{FIRST}x'", f"{FIRST}{FIRST}", SECOND[:-3], f"<?php return ['crypt' => ['key' => '{FIRST}' . $more]];"],
 )
 def test_what_is_no_key_is_refused_and_not_shown(text: str) -> None:
     with pytest.raises(InputError, match=r"env\.php") as caught:

@@ -46,8 +46,6 @@ SETTINGS_FILE = Place(
     default=Path("/etc/trivet/cache.json"),
     what="0600, written by role `cache`: how many pages are warmed, and the token of a CDN",
 )
-HEADER_KIB = 64
-"""Of all headers of an answer. ``X-Magento-Tags`` of a large category has half of it."""
 VARNISH_UNIT, RELAY_UNIT = "varnish", "trivet-purge"
 BACKEND = Backend(name="cache", servers=PORT, asks="cache", chooses="by a hash of the path")
 

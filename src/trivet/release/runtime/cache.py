@@ -4,17 +4,15 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Mapping
 
 from trivet.errors import InputError
-from trivet.node.contracts.cache import HEADER_KIB, INSTANCE_HEADER, PURGE_PORT
+from trivet.node.contracts.cache import INSTANCE_HEADER, PURGE_PORT
 
 KIND, VARNISH = "CONFIG__DEFAULT__SYSTEM__FULL_PAGE_CACHE__CACHING_APPLICATION", "2"
 """Wins over the database, where a shop from Magento Cloud has Fastly."""
 OVERRIDE = "MAGENTO_DC__OVERRIDE"
 """JSON whose keys take the place of those of ``env.php``."""
-_HEADER_BUFFER = re.compile(r"^((?:fastcgi|proxy)_buffer_size) \w+;", re.MULTILINE)
 
 
 def magento_variables(given: Mapping[str, str]) -> dict[str, str]:
@@ -36,14 +34,10 @@ def magento_variables(given: Mapping[str, str]) -> dict[str, str]:
 
 def server(directives: str, instance: str) -> str:
     """An application's directives for nginx. Varnish keeps only pages that name the instance that serves."""
-    return f"add_header {INSTANCE_HEADER.default} {instance} always;\n{_with_room_for_tags(directives)}"
+    return f"add_header {INSTANCE_HEADER.default} {instance} always;\n{directives}"
 
 
 def sites(by_host: Mapping[str, str]) -> dict[str, str]:
     """Those of hosts with a cache of ``routes.yaml``. No purge reaches that one, so it keeps no page with tags."""
     never = "proxy_no_cache $upstream_http_x_magento_tags;"
-    return {host: f"{never}\n{_with_room_for_tags(directives)}" for host, directives in by_host.items()}
-
-
-def _with_room_for_tags(directives: str) -> str:
-    return _HEADER_BUFFER.sub(rf"\1 {HEADER_KIB}k;", directives)
+    return {host: f"{never}\n{directives}" for host, directives in by_host.items()}
