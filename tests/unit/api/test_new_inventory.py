@@ -90,7 +90,7 @@ def test_integration_has_one_node_and_may_serve_the_demo(folder: Path) -> None:
         ({"nodes": ["10.0.0.11"] * 3}, "have the same address"),
         ({"gateways": ["10.0.0.11", "10.0.0.22", "10.0.0.23"]}, "both a gateway address and the address of shop-1"),
         ({"size": "7"}, "size"),
-        ({"domains": ["no domain"]}, "^trivet_domains"),
+        ({"domains": ["no domain"]}, "^--domain"),
         ({"nodes": ["admin@10.0.0.11", "10.0.0.12", "10.0.0.13"]}, "write --node 10.0.0.11 --user admin"),
         ({"nodes": ["10.0.0.11:22", "10.0.0.12", "10.0.0.13"]}, "write --node 10.0.0.11 --port 22"),
         ({"gateways": ["10.0.0.21/24", "10.0.0.22", "10.0.0.23"]}, "^--gateway .* write --gateway 10.0.0.21$"),

@@ -53,7 +53,11 @@ def test_a_rule_that_comes_with_trivet_need_not_fit_every_shop(
     given_schema: dict[str, dict[str, tuple[str, int, bool]]], said: dict[str, dict[str, Method]]
 ) -> None:
     schema = {t: {c: Column(c, "varchar", 255) for c in columns} for t, columns in given_schema.items()}
-    assert {step.table for step in steps(rules_of(said, optional=True), schema)} <= set(schema)
+    if said and not said.keys() & schema.keys():
+        with pytest.raises(InputError, match="no rule matches"):
+            steps(rules_of(said, optional=True), schema)
+    else:
+        assert {step.table for step in steps(rules_of(said, optional=True), schema)} <= set(schema)
 
 
 @pytest.mark.parametrize(

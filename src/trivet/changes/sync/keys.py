@@ -55,7 +55,7 @@ def given_keys(text: str, name: str, *, force: bool = False) -> tuple[str, ...]:
 
 
 def _keys_in_line(line: str) -> list[str]:
-    if len(_bytes(line.strip())) == KEY_BYTES and re.fullmatch(r"[^\s'\",:]+", line.strip()):
+    if len(_bytes(line.strip())) == KEY_BYTES and re.fullmatch(r"[^\s'\",:;]+", line.strip()):
         return [line.strip()]
     words = _LABEL.sub("", re.sub(r"(?:^|\s)(?:#|//).*", "", line)).replace("\\n", " ")
     return [key for word in re.split(r"[\s,;]+", words) if (key := word.strip("'\"`" + QUOTES + "".join(UNSEEN)))]
