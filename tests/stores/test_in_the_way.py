@@ -148,3 +148,24 @@ def test_a_damaged_snapshot_ends_no_backup(settings: Settings, shared: Path, tmp
     path.write_bytes(path.read_bytes()[:20])
     shutil.rmtree(tmp_path / "cache")
     assert store.take([str(shared)], TAGS).snapshot != second.snapshot
+
+
+def test_a_reader_waits_for_a_lock_that_is_taken_at_the_last_moment(
+    settings: Settings, shared: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    store = Store(settings)
+    snapshot = store.save("note", "content", TAGS).snapshot
+    monkeypatch.setattr(module, "PAUSE_SECONDS", 0.1)
+    monkeypatch.setattr(store, "free", lambda: None)
+
+    def locked() -> None:
+        killed(held(settings, "demo-3"))
+        threading.Timer(5, lambda: [path.unlink() for path in (Path(settings.repository) / "locks").iterdir()]).start()
+
+    locked()
+    with pytest.raises(SystemExit, match=r"^0$"):
+        store.become(["dump", snapshot, "/note"])
+    assert capfd.readouterr().out == "content"
+    locked()
+    store.run(["restore", snapshot, "--target", str(shared)])
+    assert (shared / "note").read_text() == "content"

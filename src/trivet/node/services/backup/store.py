@@ -12,6 +12,7 @@ import fcntl
 import json
 import os
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator, Mapping, Sequence
@@ -31,6 +32,8 @@ SAVE_SECONDS = 600.0
 PRUNE_SECONDS = 6 * 3600.0
 PATIENCE_SECONDS = 600.0
 """How long others may have the store for themselves, as they do to remove what nobody needs."""
+FORGET_SECONDS = 30.0
+"""How long a query waits for the lock. Every backup ends with a short `forget`, which needs the store alone."""
 PAUSE_SECONDS = 5.0
 PRUNING = DIRECTORY.default / "pruning"
 """Is there while this node has the store for itself, and stays when it dies meanwhile."""
@@ -216,19 +219,33 @@ class Store:
 
     def dump(self, snapshot: str, path: str, target: IO[bytes] | int) -> None:
         """Write a file, or a folder as a tar archive, to a stream; from the store itself, not from the cache."""
-        self.free()
-        with tempfile.TemporaryFile("w+") as errors:
-            words = self._words(["--no-cache", "dump", snapshot, path])
-            code = subprocess.run(words, stdout=target, stderr=errors, env=self._environment(), check=False).returncode
-            if code != 0:
-                errors.seek(0)
-                raise AgentError(f"{path} of {snapshot}: {explained(errors.read())}")
+        done = self._streamed(["dump", snapshot, path], target)
+        if done.returncode != 0:
+            raise AgentError(f"{path} of {snapshot}: {explained(done.stderr)}")
 
     def become(self, words: Sequence[str]) -> NoReturn:
-        """Have restic in the place of this process, with its output and exit code; it uses no cache."""
-        self.free()
-        command = self._words(["--no-cache", *words])
-        os.execvpe(command[0], command, self._environment())
+        """End this process with the output and the exit code of restic, which uses no cache."""
+        done = self._streamed(words, None)
+        sys.stderr.write(done.stderr)
+        sys.exit(done.returncode)
+
+    def _streamed(self, words: Sequence[str], target: IO[bytes] | int | None) -> subprocess.CompletedProcess[str]:
+        """Another node may take the lock just after :meth:`free`. restic then fails before it writes anything."""
+        until = time.monotonic() + PATIENCE_SECONDS
+        while True:
+            self.free()
+            done = subprocess.run(
+                self._words(["--no-cache", *words]),
+                stdout=target,
+                stderr=subprocess.PIPE,
+                text=True,
+                errors="replace",
+                env=self._environment(),
+                check=False,
+            )
+            if done.returncode == 0 or not lock_of(done.stderr) or time.monotonic() >= until:
+                return done
+            time.sleep(PAUSE_SECONDS)
 
     def forget(self, snapshots: Sequence[str], *, prune: bool = False) -> None:
         """Have the store keep these no more; with ``prune`` what only they had is removed."""
@@ -260,6 +277,10 @@ class Store:
             seconds: that it may take.
             patience: seconds to wait for those who have the store for themselves.
         """
+        if "restore" in words[:2]:
+            patience = PATIENCE_SECONDS
+        elif {"dump", "list", "ls", "snapshots"}.intersection(words[:2]):
+            patience = min(PATIENCE_SECONDS, FORGET_SECONDS)
         until = time.monotonic() + patience
         done = self._attempt(words, seconds)
         if done.returncode != 0 and any(said in done.stderr for said in LOCKED):
