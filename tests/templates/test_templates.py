@@ -1075,3 +1075,12 @@ def test_the_agents_of_a_lab_know_what_it_is_called(production: Environment) -> 
     for given, label in (({}, "production"), ({"trivet_lab": "demo"}, "demo")):
         written = production.written("agent", **given)["/etc/trivet/node.json"]
         assert NodeConfig.from_mapping(json.loads(written.content)).label == label
+
+
+def test_the_default_http_limits_are_those_of_earlier_releases(production: Environment) -> None:
+    def text(role: str) -> str:
+        return "\n".join(file.content for file in production.written(role).values())
+
+    assert "timeout server 120s" in text("haproxy")
+    assert "client_max_body_size 64m;" in text("nginx") and "fastcgi_read_timeout 600s;" in text("nginx")
+    assert re.search(r"upload_max_filesize ?= ?\"?64M", text("php_fpm"))

@@ -14,4 +14,4 @@ backup_proof_hours: 24
 backup_point_in_time_days: 7
 
 backup_database_mib: 0
-backup_excluded: ["**/var/cache", "**/var/page_cache", "**/var/view_preprocessed", "**/var/tmp", "**/var/session", "**/var/locks"]
+backup_excluded: ["**/var/cache", "**/var/page_cache", "**/var/view_preprocessed", "**/var/tmp", "**/var/session"]

@@ -52,10 +52,10 @@ argument_specs:
         type: int
         default: 0
       backup_excluded:
-        description: Patterns of shared files that are left out, as restic has them.
+        description: Patterns of shared files that are left out, as restic has them. C(var/locks) always is.
         type: list
         elements: str
-        default: ["**/var/cache", "**/var/page_cache", "**/var/view_preprocessed", "**/var/tmp", "**/var/session", "**/var/locks"]
+        default: ["**/var/cache", "**/var/page_cache", "**/var/view_preprocessed", "**/var/tmp", "**/var/session"]
   validate:
     short_description: The input of the role, checked before anything is touched
     options: *options

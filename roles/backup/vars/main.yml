@@ -22,7 +22,7 @@ __backup_file:
   options: "{{ __backup_ssh_options if __backup_own_machine else backup_options }}"
   hours: "{{ backup_hours | float }}"
   database_mib: "{{ backup_database_mib | int }}"
-  excluded: "{{ backup_excluded }}"
+  excluded: "{{ backup_excluded + ['**/var/locks'] }}"
   append_only: "{{ backup_append_only | bool }}"
   point_in_time_days: "{{ backup_point_in_time_days | float }}"
   proof_hours: "{{ backup_proof_hours | float }}"
