@@ -196,6 +196,8 @@ def test_a_web_node_is_made_once_and_removed_once(cloud: Cloud) -> None:
     (made,) = cloud.instances(name)
     assert made["PrivateIpAddress"] == address
     assert made["KeyName"] == "operator"
+    disks = cloud.ec2.describe_volumes(VolumeIds=[disk["Ebs"]["VolumeId"] for disk in made["BlockDeviceMappings"]])
+    assert [disk["Size"] for disk in disks["Volumes"]] == [40]
     assert made["MetadataOptions"]["HttpTokens"] == "required"
     assert {"Key": "trivet-environment", "Value": cloud.environment.name} in made["Tags"]
     cloud.ec2.stop_instances(InstanceIds=[made["InstanceId"]])

@@ -89,6 +89,8 @@ def test_one_node_orders_for_all_and_renews_under_load_with_a_node_off(nodes: li
     assert renew(nodes[2]) == [True]
     (second,) = {shown(node) for node in nodes}
     assert second != first and record.stat().st_mode & 0o077 == 0
+    assert nodes[0].agent("acme", "renew", "--force")["changed"]
+    assert shown(nodes[0]).public_key() != second.public_key()
 
 
 def test_a_failed_order_changes_nothing_and_is_not_repeated_at_once(nodes: list[Node]) -> None:

@@ -91,3 +91,10 @@ def test_wheels_are_named_by_what_goes_into_them(tmp_path: Path) -> None:
     assert module.digest_of(tmp_path, "3.11") == first
     (tmp_path / "src/trivet/file.py").write_text("y")
     assert module.digest_of(tmp_path, "3.11") != first
+
+
+def test_vault_files_are_recognised_by_their_content(tmp_path: Path) -> None:
+    (folder := tmp_path / "group_vars/all").mkdir(parents=True)
+    (folder / "mail_password.yml").write_text("$ANSIBLE_VAULT;1.1;AES256\n6162\n")
+    (folder / "environment.yml").write_text("trivet_size: 6\n")
+    assert lookup("grid_inventory").vault_files(tmp_path) == [folder / "mail_password.yml"]

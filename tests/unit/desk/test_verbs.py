@@ -7,6 +7,7 @@ import pytest
 from typer.main import get_command
 
 from trivet.cli.main import app
+from trivet.desk.openid import scopes
 from trivet.desk.order import Order
 from trivet.desk.places import Place
 from trivet.model.verb import Trait
@@ -43,3 +44,9 @@ def test_verbs_of_one_path_have_the_same_arguments() -> None:
 
 def test_what_takes_an_operator_has_a_plan_that_a_second_one_can_approve() -> None:
     assert all(FORMS[name].planned for name, verb in VERBS.items() if verb.role == "operator")
+
+
+def test_the_scope_groups_is_requested_where_it_is_advertised() -> None:
+    assert scopes("openid", {"scopes_supported": ["openid", "groups"]}) == "openid groups"
+    assert scopes("groups openid", {"scopes_supported": ["groups"]}) == "groups openid"
+    assert scopes("openid", {"scopes_supported": ["openid"]}) == scopes("openid", {}) == "openid"
