@@ -162,7 +162,7 @@ def host(name: str) -> str:
     Invisible characters and a final dot are dropped. Letters such as ``ß`` stay themselves, as in browsers (UTS 46)
     and unlike in Python's codec ``idna``.
     """
-    name = "".join(character for character in name if character not in UNSEEN).strip().removesuffix(".")
+    name = "".join(character for character in name if character not in UNSEEN).removesuffix(".")
     if name.isascii():
         return name.lower()
     labels = unicodedata.normalize("NFKC", unicodedata.normalize("NFKC", name).lower()).replace("。", ".").split(".")
