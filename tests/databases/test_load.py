@@ -184,7 +184,13 @@ def test_an_interrupt_changes_nothing(shop: Shop) -> None:
     ],
 )
 def test_a_failed_swap_is_undone(shop: Shop, dump: str, message: str) -> None:
-    assert_refused(shop, dump, message)
+    before = shop.state()
+    with pytest.raises(TrivetError, match=message) as raised:
+        shop.load(dump)
+    # Tables that were live for a moment are kept, and the error says so.
+    if "shop__next" in str(raised.value.next_command):
+        shop.server.ask("DROP DATABASE shop__next")
+    assert shop.state() == before
     assert references(shop) == ["shop.sale>shop.item"]
 
 

@@ -44,7 +44,7 @@ def test_keys_and_domains_follow(shop: Shop, tmp_path: Path, monkeypatch: pytest
     for pair, why in {
         "oldx.test=de.new.test": "did you mean `old.test`",
         "old.test=other.test": "does not answer to other.test",
-        "https://old.test/=new.test": "is not OLD=NEW",
+        "https://old.test/de/=new.test": "is not OLD=NEW",
         "de.old.test=de.new.test": "two new names",
     }.items():
         with pytest.raises(InputError, match=why):
