@@ -26,6 +26,12 @@
         name: trivet.commerce.files
         tasks_from: take_over
 
+    # The role php_fpm activates the environment's release, whose configuration nginx must check.
+    - name: Install nginx
+      ansible.builtin.include_role:
+        name: trivet.commerce.nginx
+        tasks_from: install
+
     - name: Set one service after the other up
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
