@@ -86,7 +86,7 @@ def test_mariadb_has_its_temporary_files_on_disk(nodes: list[Host]) -> None:
 NETWORKD = """
 mount -t tmpfs tmpfs /run; mount -t sysfs -o ro sysfs /sys 2>/dev/null || :
 mkdir -p /run/systemd/netif /run/systemd/network/test.network.d
-cd /run/systemd/network
+chown systemd-network: /run/systemd/netif; cd /run/systemd/network
 printf '[Match]\\nName=one\\n[Network]\\nAddress=192.0.2.11/24\\nConfigureWithoutCarrier=yes\\n' >test.network
 printf %s "$1" >/run/systemd/network/test.network.d/trivet.conf
 ip link add one type veth peer name two; ip link set one up; ip link set two up

@@ -65,7 +65,7 @@ def test_a_package_that_demands_a_password_is_installed_and_upgraded(
     try:
         with serve_directory(tmp_path) as port:
             assert (result := install(old, old)).returncode == 0, result.stdout + result.stderr
-            assert "Each major version has its own key" in install(new, old).stdout
+            assert "Each major version has its own key" in install(new, old).stderr
             assert node.file(OPTIONS).content_string == f"options of {old}\nedited\n"
             assert (result := install(new, old, new)).returncode == 0, result.stdout + result.stderr
             assert node.file(OPTIONS).content_string == f"options of {new}\n"

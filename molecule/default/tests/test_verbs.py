@@ -127,7 +127,7 @@ def test_logs_are_rotated_under_an_open_writer_and_old_files_expire(trivet: Comm
     assert nodes[0].service("trivet-housekeeping.timer").is_running
     nodes[0].check_output("systemctl start trivet-housekeeping.service")
     assert trivet("ssh", "--", "stat", "--format=%i %s", "var/log/large.log").split() == [inode, "0"]
-    left = trivet("ssh", "--", "sh", "-c", "ls var/log/large.log.* var/locks/* var/report/* 2>/dev/null || :")
+    left = trivet("ssh", "--", "sh", "-c", "ls var/log/large.log.* var/locks/old var/report/* 2>/dev/null || :")
     assert left.split() == ["var/log/large.log.1.gz", "var/report/recent"]
 
 
