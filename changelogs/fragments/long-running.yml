@@ -24,6 +24,7 @@ bugfixes:
   - A second restore of a backup no longer removes what the first one kept.
   - A verification or a restore waits while another node has locked the store. A good backup was reported as unreadable.
   - "``trivet replace`` works in an environment that has a deployed release."
+  - A new RabbitMQ node no longer crashes when it joins the cluster on a busy machine.
   - A mail password may contain ``{{``, ``{%`` and ``{#``.
   - A restart of systemd-networkd keeps the mesh and the gateway address, and cloud-init keeps the names of the nodes.
   - The vendor's OpenSearch 2.19.4 installs, and upgrades to 3.

@@ -190,7 +190,7 @@ class Member:
             time.sleep(POLL_SECONDS)
 
     def _join(self, peer: str) -> None:
-        self.broker.evaluate("rabbit:stop(), ok", JOIN_SECONDS)
+        self.broker.evaluate(_STOP, JOIN_SECONDS)
         try:
             self.broker.evaluate(_JOIN % {"node": atom(peer)}, JOIN_SECONDS)
         except Refused as problem:
@@ -301,6 +301,11 @@ _IS_MEMBER = """
 """
 # RabbitMQ 3.12 and later: its database may be another one than Mnesia, and joining brings the feature flags along.
 _HAS_DATABASES = "code:which(rabbit_db_cluster) =/= non_existing"
+# A broker counts as running before its boot has returned. Stopping it in between terminates the Erlang VM.
+_STOP = """
+(fun Booted() -> case init:get_status() of {started, _} -> ok; _ -> timer:sleep(100), Booted() end end)(),
+rabbit:stop(), ok
+"""
 _JOIN = f"""
 case
   case {_HAS_DATABASES} of
