@@ -18,9 +18,11 @@ def unpack(stream: IO[bytes], folder: Path) -> None:
     """Unpack folders, files and links.
 
     Raises:
-        OSError: A file cannot be written.
+        OSError: The folder does not exist, or a file cannot be written.
         tarfile.TarError: The stream ends within a file, or a name leads out of the folder.
     """
+    # A missing mount is never created: its files would be on this node alone.
+    folder.stat()
     with tarfile.open(fileobj=stream, mode="r|") as archive:
         for member in archive:
             path = _below(folder, member.name)
