@@ -15,6 +15,7 @@ from trivet.machines.lab import LabState
 NAME = "elasticsearch"
 OPTIONS = f"/etc/{NAME}/jvm.options"
 POSTINST = f'#!/bin/sh -e\ntest "${{#OPENSEARCH_INITIAL_ADMIN_PASSWORD}}" -ge 12\necho edited >>{OPTIONS}\n'
+FIELDS = "Maintainer: Trivet <trivet@example.org>\nDescription: stub\n"
 PLAY = """
 - hosts: trivet_nodes
   gather_facts: false
@@ -27,7 +28,7 @@ APT_FILES = "/etc/apt/sources.list.d/trivet-search.sources /etc/apt/preferences.
 def repository(folder: Path, version: str) -> str:
     """With a key of its own. Return its fingerprint."""
     files = {
-        "DEBIAN/control": f"Package: {NAME}\nVersion: {version}\nArchitecture: all\nDescription: stub\n",
+        "DEBIAN/control": f"Package: {NAME}\nVersion: {version}\nArchitecture: all\n{FIELDS}",
         "DEBIAN/conffiles": f"{OPTIONS}\n",
         "DEBIAN/postinst": POSTINST,
         OPTIONS[1:]: f"options of {version}\n",
@@ -65,7 +66,9 @@ def test_a_package_that_demands_a_password_is_installed_and_upgraded(
     try:
         with serve_directory(tmp_path) as port:
             assert (result := install(old, old)).returncode == 0, result.stdout + result.stderr
-            assert "Each major version has its own key" in install(new, old).stderr
+            refused = install(new, old)
+            output = " ".join((refused.stdout + refused.stderr).split())
+            assert refused.returncode != 0 and "Each major version has its own key" in output, output
             assert node.file(OPTIONS).content_string == f"options of {old}\nedited\n"
             assert (result := install(new, old, new)).returncode == 0, result.stdout + result.stderr
             assert node.file(OPTIONS).content_string == f"options of {new}\n"
