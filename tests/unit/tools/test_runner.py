@@ -1,0 +1,160 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""``bin/test`` in a small repository whose parts and commands only log their calls."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+from testing.results import covers
+
+from trivet.paths import collection_root
+
+FILES = {
+    ".gitignore": ".cache\n__pycache__\n",
+    "bin/environment": 'venv=$PWD/venv\nsay() { echo "$*" >&2; }\nmake_environment() { :; }\n',
+    "venv/bin/python": f'#!/bin/sh\nexec {sys.executable} "$@"\n',
+    "venv/bin/trivet": '#!/bin/sh\necho "$1 $2 $3" >>.cache/calls\n',
+    "tools/testing/lab_logs.py": "print('save logs', file=open('.cache/calls', 'a'))\n",
+    "tests/results.tsv": "piece\tcommit\tresult\tseconds\tfinished\n",
+    "tests/parts": """USUAL= LONG=
+names() { :; }
+pieces() { printf '%s\\n' a/1 b/1 c/1; }
+folder() { echo "tests/$1"; }
+labs_of() { echo "lab-$1"; }
+run_part() {
+  echo "run $1" >>.cache/calls
+  test ! -e ".cache/fail-${1%/*}"
+  test ! -e ".cache/wait-${1%/*}" || sleep 60
+}
+""",
+    "src/product.py": "",
+    ".cache/calls": "",
+}
+
+
+class Repository:
+    def __init__(self, root):
+        self.root = root
+        for name, text in FILES.items():
+            self.write(name, text)
+        for name in ("bin/test", "tools/testing/results.py"):
+            shutil.copy(collection_root() / name, root / name)
+        self.git("init", "--quiet")
+        self.commit()
+
+    def write(self, name, text=""):
+        (path := self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        path.chmod(0o755)
+
+    def git(self, *arguments):
+        identity = ["-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false"]
+        subprocess.run(["git", *identity, *arguments], cwd=self.root, check=True)
+
+    def commit(self):
+        self.git("add", "--all")
+        self.git("commit", "--quiet", "--message=change")
+
+    def start(self, *arguments, **variables):
+        self.write(".cache/calls")
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("TRIVET_")} | variables
+        command = ["bash", self.root / "bin/test", *arguments]
+        return subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def test(self, *arguments, **variables):
+        process = self.start(*arguments, **variables)
+        self.output, _ = process.communicate(timeout=60)
+        return process.returncode
+
+    @property
+    def calls(self):
+        return (self.root / ".cache/calls").read_text().splitlines()
+
+    @property
+    def pieces(self):
+        return [call.removeprefix("run ") for call in self.calls if call.startswith("run ")]
+
+
+@pytest.fixture
+def repository(tmp_path: Path) -> Repository:
+    return Repository(tmp_path)
+
+
+def test_stale_continues_after_a_failure_and_repeats_only_that_piece(repository):
+    assert repository.test("--status") == 1 and "0 passed, 0 failed, 3 not run" in repository.output
+    repository.write(".cache/fail-b")
+    assert repository.test("stale") == 1 and repository.pieces == ["a/1", "b/1", "c/1"]
+    assert repository.test("--status") == 1 and re.search(r"b/1 +failed", repository.output)
+    (repository.root / ".cache/fail-b").unlink()
+    repository.commit()
+    assert repository.test("stale") == 0 and repository.pieces == ["b/1"]
+    assert repository.test("--status") == 0 and "3 passed" in repository.output and "changed" not in repository.output
+
+
+def test_next_takes_failed_then_changed_tests_then_the_oldest(repository):
+    rows = [("a/1", "passed", 3), ("b/1", "passed", 2), ("c/1", "passed", 4), ("c/1", "failed", 5)]
+    repository.git("tag", "tested")
+    lines = [f"{piece}\ttested\t{result}\t1\t2020-01-0{day}T00:00:00Z\n" for piece, result, day in rows]
+    repository.write("tests/results.tsv", FILES["tests/results.tsv"] + "".join(lines))
+    repository.write("tests/a/test_new.py")
+    repository.commit()
+    for expected in ("c/1", "a/1", "b/1"):
+        assert repository.test("next") == 0 and repository.pieces == [expected]
+
+
+def test_a_result_of_an_unknown_commit_is_stale(repository):
+    repository.write("tests/results.tsv", FILES["tests/results.tsv"] + "a/1\t0123456789\tpassed\t1\t2020\n")
+    assert repository.test("--status") == 1 and re.search(r"a/1 .* code changed since", repository.output)
+
+
+def test_uncommitted_code_is_not_recorded(repository):
+    repository.write("src/product.py", "changed")
+    assert repository.test("a/1") == 0 and "not recorded" in repository.output
+    assert (repository.root / "tests/results.tsv").read_text() == FILES["tests/results.tsv"]
+
+
+def test_a_failed_piece_saves_its_logs_and_removes_its_lab(repository):
+    repository.write(".cache/fail-a")
+    assert repository.test("a/1", "b/1") == 1
+    assert repository.calls == ["lab down lab-a", "run a/1", "save logs", "lab down lab-a"]
+    assert repository.test("a/1", TRIVET_KEEP_LABS="1") == 1 and repository.calls == ["run a/1", "save logs"]
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
+def test_an_interrupted_piece_removes_its_lab_and_has_no_result(repository, number):
+    repository.write(".cache/wait-b")
+    process = repository.start("stale")
+    deadline = time.monotonic() + 60
+    while "run b/1" not in repository.calls:
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+    time.sleep(0.5)
+    process.send_signal(number)
+    process.communicate(timeout=30)
+    assert process.returncode == 130 and repository.calls[-3:] == ["run b/1", "save logs", "lab down lab-b"]
+    (repository.root / ".cache/wait-b").unlink()
+    assert repository.test("stale") == 0 and repository.pieces == ["b/1", "c/1"]
+
+
+@pytest.mark.parametrize(
+    ("path", "expected"),
+    [
+        ("roles/nginx/tasks/main.yml", True),
+        ("tests/push/test_push.py", True),
+        ("tests/failures/commands.py", True),
+        ("docs/examples/aws-policy.json", True),
+        ("tests/failures/test_total_loss.py", False),
+        ("docs/how-to/push.md", False),
+        ("tests/results.tsv", False),
+    ],
+)
+def test_which_files_make_a_result_stale(path, expected):
+    assert covers("tests/push", path) is expected

@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The latest result of each long test piece, and which piece to run next.
+
+``bin/test`` runs it from the repository's root. It takes one line for each piece on standard input: name and folder.
+"""
+
+from __future__ import annotations
+
+import argparse
+import csv
+import subprocess
+import sys
+from collections.abc import Mapping
+from dataclasses import astuple, dataclass, fields
+from datetime import UTC, datetime
+from enum import IntEnum
+from fnmatch import fnmatch
+from functools import cache
+from pathlib import Path
+
+FILE = Path("tests/results.tsv")
+PASSED, FAILED = "passed", "failed"
+NEVER_COVERED = (str(FILE), "*.md", "docs/*", "changelogs/*", "tests/unit/*", "tools/pages/*", "tools/surface/*")
+COVERED_BY_ALL = ("docs/examples/*", "molecule/shared/*", "tests/applications/*")
+TEST_FILES = "*/test_*.py"
+
+
+@dataclass(frozen=True)
+class Result:
+    """One line of the record."""
+
+    piece: str
+    commit: str
+    result: str
+    seconds: str
+    finished: str
+
+
+class State(IntEnum):
+    """Of a piece, in the order in which pieces run."""
+
+    FAILED = 0
+    TESTS_CHANGED = 1
+    NOT_RUN = 2
+    CODE_CHANGED = 3
+    CURRENT = 4
+
+
+def git(*arguments: str) -> str:
+    """The output of a Git command."""
+    return subprocess.run(["git", *arguments], check=True, capture_output=True, text=True).stdout.strip()
+
+
+def read() -> dict[str, Result]:
+    """The record, by piece."""
+    with FILE.open(encoding="utf-8", newline="") as file:
+        return {row["piece"]: Result(**row) for row in csv.DictReader(file, delimiter="\t")}
+
+
+def record(result: Result) -> None:
+    """Replace a piece's line."""
+    rows = sorted(astuple(item) for item in (read() | {result.piece: result}).values())
+    lines = ["\t".join(row) + "\n" for row in [tuple(field.name for field in fields(Result)), *rows]]
+    staged = FILE.with_suffix(".new")
+    staged.write_text("".join(lines), encoding="utf-8")
+    staged.replace(FILE)
+
+
+@cache
+def changed_since(commit: str) -> list[str] | None:
+    """The files of the working tree that differ from a commit; None if this clone lacks the commit."""
+    try:
+        tracked = git("diff", "--name-only", "--no-renames", "-z", commit, "--")
+    except subprocess.CalledProcessError:
+        return None
+    return [
+        name for name in f"{tracked}\0{git('ls-files', '--others', '--exclude-standard', '-z')}".split("\0") if name
+    ]
+
+
+def covers(folder: str, path: str) -> bool:
+    """Whether a file can change the result of the tests in a folder: all of the product can, and other tests cannot."""
+    if any(fnmatch(path, pattern) for pattern in (f"{folder}/*.py", *COVERED_BY_ALL)):
+        return True
+    return not any(fnmatch(path, pattern) for pattern in (TEST_FILES, *NEVER_COVERED))
+
+
+def state(result: Result | None, folder: str) -> State:
+    """Compare a result with the working tree."""
+    if result is None:
+        return State.NOT_RUN
+    if result.result != PASSED:
+        return State.FAILED
+    if (changed := changed_since(result.commit)) is None:
+        return State.CODE_CHANGED
+    covered = [path for path in changed if covers(folder, path)]
+    if any(path.startswith(f"{folder}/") for path in covered):
+        return State.TESTS_CHANGED
+    return State.CODE_CHANGED if covered else State.CURRENT
+
+
+def by_urgency(folders: Mapping[str, str]) -> list[tuple[str, State]]:
+    """The pieces by state, then the oldest first."""
+    results = read()
+    states = [(piece, state(results.get(piece), folder)) for piece, folder in folders.items()]
+    return sorted(states, key=lambda item: (item[1], results[item[0]].finished if item[0] in results else ""))
+
+
+def print_status(folders: Mapping[str, str]) -> bool:
+    """Print the record. Return whether every piece has passed."""
+    results = {piece: result for piece, result in read().items() if piece in folders}
+    for piece, folder in folders.items():
+        if (result := results.get(piece)) is None:
+            print(f"{piece:<18}not run")
+            continue
+        note = {State.TESTS_CHANGED: "  tests changed since", State.CODE_CHANGED: "  code changed since"}
+        columns = f"{piece:<18}{result.result:<8}{result.seconds:>5} s  {result.commit}  {result.finished}"
+        print(columns + note.get(state(result, folder), ""))
+    passed = sum(result.result == PASSED for result in results.values())
+    minutes = round(sum(int(result.seconds) for result in results.values()) / 60)
+    counts = f"{passed} passed, {len(results) - passed} failed, {len(folders) - len(results)} not run"
+    print(f"{counts}; {minutes} minutes in all")
+    return passed == len(folders)
+
+
+def tested_commit(folder: str) -> str:
+    """HEAD; empty if the tests of a folder would run with uncommitted changes, or outside a Git clone."""
+    changed = changed_since("HEAD")
+    if changed is None or any(covers(folder, path) for path in changed):
+        return ""
+    return git("rev-parse", "--short=10", "HEAD")
+
+
+def main() -> int:
+    """Run a command, and return its exit code."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    commands = parser.add_subparsers(dest="command", required=True)
+    for name in ("status", "next", "stale"):
+        commands.add_parser(name)
+    commands.add_parser("commit").add_argument("piece")
+    recording = commands.add_parser("record")
+    recording.add_argument("piece")
+    recording.add_argument("commit")
+    recording.add_argument("result", choices=(PASSED, FAILED))
+    recording.add_argument("seconds")
+    given = parser.parse_args()
+    folders = dict(line.split() for line in sys.stdin)
+    match given.command:
+        case "status":
+            return 0 if print_status(folders) else 1
+        case "next":
+            print(by_urgency(folders)[0][0])
+        case "stale":
+            print(*(piece for piece, found in by_urgency(folders) if found is not State.CURRENT))
+        case "commit":
+            print(tested_commit(folders[given.piece]))
+        case "record":
+            finished = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+            record(Result(given.piece, given.commit, given.result, given.seconds, finished))
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
