@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Three nodes behind a load balancer that checks as slowly as a cloud's, under load: `bin/test balancer`.
 
-The lab is the one that TRIVET_BALANCER_LAB names, by default ``balanced``. It is made where it is not there, and left
-standing.
+The lab is the one that TRIVET_BALANCER_LAB names, by default ``balanced``. It is created if missing.
 """
 
 from __future__ import annotations

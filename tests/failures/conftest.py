@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A lab like production for changes that are broken off: `bin/test failures`.
 
-The lab is the one that TRIVET_FAILURES_LAB names, by default ``failures``; it is made when missing, and left standing.
+The lab is the one that TRIVET_FAILURES_LAB names, by default ``failures``; it is created if missing.
 """
 
 from __future__ import annotations

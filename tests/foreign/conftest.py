@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A lab of one node for an application that is no shop: `bin/test foreign`.
 
-The lab is the one that TRIVET_FOREIGN_LAB names, by default ``wiki``; it is made when missing, and left standing. Its
+The lab is the one that TRIVET_FOREIGN_LAB names, by default ``wiki``; it is created if missing. Its
 inventory is `tests/foreign/inventory`, as an operator writes one.
 """
 

@@ -2,7 +2,7 @@
 """Nodes and a grid machine, set up without a clone: `bin/test installed`.
 
 The last commit is installed twice: by pip, and as a collection. The lab is the one that TRIVET_INSTALLED_LAB names, by
-default ``installed``; it is made when missing, and left standing.
+default ``installed``; it is created if missing.
 """
 
 from __future__ import annotations

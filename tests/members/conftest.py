@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A lab whose grid has three machines, and a small application in it: `pytest tests/members`.
 
-The lab is the one that TRIVET_MEMBERS_LAB names, by default ``members``; it is made when missing, and left standing.
+The lab is the one that TRIVET_MEMBERS_LAB names, by default ``members``; it is created if missing.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Three nodes begin to encrypt what goes between them while customers go on: `bin/test mesh`.
 
-The lab is the one that TRIVET_MESH_LAB names, by default ``mesh``. It is made where it is not there, and left standing.
+The lab is the one that TRIVET_MESH_LAB names, by default ``mesh``. It is created if missing.
 """
 
 from __future__ import annotations

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Metrics, alerts and autoscaling on three nodes: `bin/test metrics`. The tests follow one another.
 
-The lab is the one that TRIVET_METRICS_LAB names, by default ``measured``. It is made where it is not there, and left
-standing.
+The lab is the one that TRIVET_METRICS_LAB names, by default ``measured``. It is created if missing.
 """
 
 from __future__ import annotations

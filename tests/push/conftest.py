@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A lab like production with a grid machine, and clones of the demo shop that are pushed to it: `pytest tests/push`.
 
-The lab is the one that TRIVET_PUSH_LAB names, by default ``push``; it is made when missing, and left standing.
+The lab is the one that TRIVET_PUSH_LAB names, by default ``push``; it is created if missing.
 """
 
 from __future__ import annotations

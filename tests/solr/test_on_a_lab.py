@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Solr on three nodes and in branches. The tests follow one another.
 
-The lab is the one that TRIVET_SOLR_LAB names, by default ``solr``. It is made where it is not there, and left standing.
+The lab is the one that TRIVET_SOLR_LAB names, by default ``solr``. It is created if missing.
 TRIVET_SOLR_RELEASE names its Debian.
 """
 

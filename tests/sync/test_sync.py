@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Staging gets the data of production, from one environment to the other: `bin/test sync`.
 
-The labs are those that TRIVET_SYNC_FROM and TRIVET_SYNC_TO name. They are made where they are not there, and left
-standing.
+The labs are those that TRIVET_SYNC_FROM and TRIVET_SYNC_TO name. They are created if missing.
 """
 
 from __future__ import annotations

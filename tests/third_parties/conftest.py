@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One node and a grid machine, with what they get from others: `bin/test third-parties`. Tests follow one another.
 
-The lab is the one that TRIVET_THIRD_PARTIES_LAB names, by default ``third-parties``. It is made where it is not there,
-and left standing.
+The lab is the one that TRIVET_THIRD_PARTIES_LAB names, by default ``third-parties``. It is created if missing.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Three nodes go from Debian 12 to 13 under load, and the runner is killed in the middle: `bin/test upgrade`.
 
-The lab is the one that TRIVET_UPGRADE_LAB names, by default ``upgrade``. It is made anew, and left standing.
+The lab is the one that TRIVET_UPGRADE_LAB names, by default ``upgrade``. It is created anew.
 """
 
 from __future__ import annotations
