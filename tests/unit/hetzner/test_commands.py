@@ -43,7 +43,7 @@ def trivet(converged: list[Environment], monkeypatch: pytest.MonkeyPatch, capsys
     """Runs a command; gives its exit code, and all that it said."""
 
     def run(line: str, *, piped: str = "", typed: str | None = None) -> tuple[object, str]:
-        keyboard = io.StringIO(piped) if typed is None else Keyboard(typed)
+        keyboard = io.TextIOWrapper(io.BytesIO(piped.encode())) if typed is None else Keyboard(typed)
         monkeypatch.setattr("sys.stdin", keyboard)
         monkeypatch.setattr("getpass.getpass", lambda *question: keyboard.readline().rstrip("\n"))
         with pytest.raises(SystemExit) as end, report_errors():
@@ -70,7 +70,7 @@ def test_from_a_token_to_nodes_with_an_error_on_the_way(
     place.mkdir()
     monkeypatch.chdir(place)
     api.faults = [Fault("POST /servers", "resource_unavailable", every=2)]
-    code, said = trivet("init shop --provider hetzner --shop demo", typed=f"shop.example\n.\n\n{TOKEN}\nfsn1\ny\n")
+    code, said = trivet("init shop --provider hetzner --shop demo", typed=f"shop.example\n.\n\n\n{TOKEN}\nfsn1\ny\n")
     assert code == 2 and "fsn1 (Falkenstein)" in said and "35.71 EUR a month" in said
     assert "making the server shop-2 failed" in said and "trivet destroy shop ends the bill" in said
     monkeypatch.setenv("HCLOUD_ENDPOINT", "nowhere")
@@ -89,7 +89,7 @@ def test_from_a_token_to_nodes_with_an_error_on_the_way(
 def test_nothing_is_written_or_made_before_the_price_is_accepted(
     api: Api, trivet: Trivet, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    code, said = trivet(RENT, typed=f"\n{TOKEN}\nn\n")
+    code, said = trivet(RENT, typed=f"\n\n{TOKEN}\nn\n")
     assert code == 1 and "server cx23: 2 shared CPUs, 4 GB" in said and "30.00" in said
     monkeypatch.setenv("HCLOUD_TOKEN", TOKEN)
     code, said = trivet(f"{RENT} --plan --json --kind integration")
