@@ -83,7 +83,7 @@ def test_another_project_is_not_there(stage: Stage) -> None:
     [
         *(
             ("main/branch", {"name": name}, 400)
-            for name in ("", "--help", "a b", "a\n", "a:b", "../x", "\ud800", "x" * 201, 7)
+            for name in ("", "--help", "a b", "a\n", "a:b", "../x", "\ud800", "x" * 201, 7.5, True)
         ),
         *(("main/branch", body, 400) for body in ("[]", "{", '{"name": ["x"]}', b"\xff")),
         pytest.param("main/branch", "[" * 100_000, 400, id="deep"),
