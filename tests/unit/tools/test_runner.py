@@ -121,6 +121,11 @@ def test_uncommitted_code_is_not_recorded(repository):
     assert (repository.root / "tests/results.tsv").read_text() == FILES["tests/results.tsv"]
 
 
+def test_a_run_on_a_kept_lab_is_not_recorded(repository):
+    assert repository.test("a/1", TRIVET_KEEP_LABS="1") == 0 and "not recorded" in repository.output
+    assert (repository.root / "tests/results.tsv").read_text() == FILES["tests/results.tsv"]
+
+
 def test_a_failed_piece_saves_its_logs_and_removes_its_lab(repository):
     repository.write(".cache/fail-a")
     assert repository.test("a/1", "b/1") == 1
