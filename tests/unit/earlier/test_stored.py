@@ -15,6 +15,7 @@ from typing import Any
 
 import pytest
 
+from tests.unit.earlier.fixtures import data, has, lines
 from tests.unit.rotation.simulation import Handle, World
 from trivet.branches.members import Members
 from trivet.branches.state import Registry
@@ -48,10 +49,6 @@ from trivet.release.build.store import Store
 STORED = Path(__file__).parents[2] / "stored" / "0ffdd6b"
 LATER = r"a later Trivet made it \(format 2, this one reads 1\)"
 RELEASE, LAB, ACTIVITY = "lab/releases/*/release.json", "lab/old/lab.json", "lab/activities/*.json"
-
-
-def data(path: Path) -> Any:
-    return json.loads(path.read_text())
 
 
 def node_with(volume: Path) -> NodeConfig:
@@ -88,19 +85,6 @@ MEANT: dict[str, Callable[[Path], bool]] = {
 """Whether each of the others means what it meant."""
 READERS = WHOLE | MEANT
 UNNUMBERED = {"lab/.trivet/backup/last.json", "lab/backup.json", "lease.json", "drain/web", "chaos.json"}
-
-
-def lines(path: Path) -> list[Any]:
-    return [json.loads(row) for row in path.read_text().splitlines()]
-
-
-def has(read: Any, written: Any) -> bool:
-    """Whether all that was written is there; what a later version adds to it does not count."""
-    if isinstance(written, dict):
-        return all(has(read[key], value) for key, value in written.items())
-    if isinstance(written, list):
-        return all(has(*pair) for pair in zip(read, written, strict=True))
-    return bool(read == written)
 
 
 def add(path: Path, **keys: Any) -> None:
