@@ -12,7 +12,7 @@ from trivet.changes.run.recorded import recorded
 from trivet.errors import InputError
 from trivet.machines.ansible import ensure_secrets, run_playbook
 from trivet.machines.ansible.playbook import Listener, PlaybookResult
-from trivet.machines.ansible.secrets import check_secrets, secrets_file
+from trivet.machines.ansible.secrets import check_secrets, has_secrets, secrets_file
 from trivet.machines.ansible.tags import tags_of
 from trivet.machines.doctor import examine, refuse
 from trivet.machines.remote import Nodes
@@ -103,10 +103,10 @@ def _check_identity(environment: Environment, present: Mapping[str, dict[str, An
     Raises:
         InputError: when a node is another one's, or when the secrets that the nodes were set up with are not here.
     """
-    if present and not secrets_file(environment).exists():
+    if present and not has_secrets(environment):
         raise InputError(
             f"{', '.join(present)} of {environment.name} were set up already, and {secrets_file(environment)} is "
-            f"missing; with new secrets they would not know each other; nothing was touched",
+            f"missing or has no trivet_secrets; with new secrets they would not know each other; nothing was touched",
             "bring that file, and the vault password, from the machine that has them",
         )
     for name, identity in present.items():

@@ -25,6 +25,7 @@ ADDABLE = ("agent_channel_secret",)
 """Secrets of the nodes among themselves: an environment of an earlier release gets them when it converges."""
 RENEWABLE = ("mesh_secret",)
 """Removing it from the vault is the documented way to renew it."""
+SENSITIVE = "trivet_sensitive_variables"
 EFFECTS = {
     "application_key": "changes the database passwords and PROJECT_ENTROPY at the next deploy",
     "backup_password": "opens no existing backup",
@@ -47,6 +48,17 @@ def secrets_file(environment: Environment) -> Path:
     return folder / "group_vars" / "all" / "secrets.yml"
 
 
+def has_secrets(environment: Environment) -> bool:
+    """Whether secrets were generated. Before that, the vault file can already hold sensitive variables."""
+    path = secrets_file(environment)
+    # The environment can be older than the file. Opening the vault is slow, so that is done last.
+    return path.exists() and not (_has_only_variables(environment.variables) and _has_only_variables(read_vault(path)))
+
+
+def _has_only_variables(content: Mapping[str, Any]) -> bool:
+    return SENSITIVE in content and not content.get("trivet_secrets")
+
+
 def ensure_secrets(
     environment: Environment,
     *,
@@ -65,10 +77,10 @@ def ensure_secrets(
         InputError: The file cannot be decrypted, or lacks a secret that cannot be generated.
     """
     path = secrets_file(environment)
-    content: dict[str, Any] = {"trivet_secrets": {}}
+    content: dict[str, Any] = read_vault(path) if path.exists() else {"trivet_secrets": {}}
     addable = secret_names(environment)
-    if path.exists():
-        content, addable = read_vault(path), (*ADDABLE, *_of_services(environment))
+    if path.exists() and not _has_only_variables(content):
+        addable = (*ADDABLE, *_of_services(environment))
         check_secrets(environment, optional=addable)
     missing = [name for name in addable if not content["trivet_secrets"].get(name)]
     for name in regenerate:
@@ -101,9 +113,10 @@ def check_secrets(environment: Environment, optional: tuple[str, ...] = ()) -> N
         InputError: naming the file and the key.
     """
     path = secrets_file(environment)
-    if not path.exists():
+    if not has_secrets(environment):
+        problem = "has no trivet_secrets" if path.exists() else "does not exist"
         raise InputError(
-            f"{path} does not exist: the secrets of {environment.name} are missing",
+            f"{path} {problem}: the secrets of {environment.name} are missing",
             f"trivet converge {environment.label} generates them on a first run",
         )
     present = read_vault(path)["trivet_secrets"]

@@ -11,6 +11,7 @@ from typing import Any
 import yaml
 
 from trivet.errors import InputError
+from trivet.machines.ansible.secrets import SENSITIVE as SENSITIVE
 from trivet.machines.ansible.secrets import read_vault, secrets_file, write_vault
 from trivet.machines.ansible.written import yaml_of
 from trivet.model.environment import Environment
@@ -18,7 +19,7 @@ from trivet.node.common.atomic import replace_file
 from trivet.release.project.variables import ENVIRONMENT, NAME
 from trivet.user_input import LARGEST_BYTES, LARGEST_MIB, PROCESS_VARIABLE_NAME
 
-PLAIN, SENSITIVE = "trivet_variables", "trivet_sensitive_variables"
+PLAIN = "trivet_variables"
 HEAD = "# Variables of the application, for `trivet variable`; edit them by hand as you like.\n---\n"
 
 
@@ -161,10 +162,10 @@ def _store(environment: Environment, key: str, values: dict[str, str]) -> bool:
 
 
 def _content(path: Path, key: str) -> dict[str, Any]:
-    if key == SENSITIVE:
-        return read_vault(path)
     if not path.exists():
         return {}
+    if key == SENSITIVE:
+        return read_vault(path)
     try:
         found = yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader) or {}
     except yaml.YAMLError as error:
