@@ -79,13 +79,20 @@ def variables_of_inventory(environment: Environment) -> Variables:
 
 class _OfInventory:
     def __init__(self, environment: Environment) -> None:
-        self._environment = environment
+        self._loaded: Environment | None = environment
+        self._inventory = environment.inventory
+        self._label = environment.label
         self.name = environment.name
         self.told_by = f"ansible-vault view {variables_file(environment).with_name('secrets.yml')}"
 
+    @property
+    def _environment(self) -> Environment:
+        """Loaded again after each change."""
+        self._loaded = self._loaded or load_environment(str(self._inventory))
+        return self._loaded
+
     def applied_by(self, name: str) -> str:
-        label = self._environment.label
-        return f"trivet deploy {label} DIR" if name.startswith(BUILD) else f"trivet redeploy {label}"
+        return f"trivet deploy {self._label} DIR" if name.startswith(BUILD) else f"trivet redeploy {self._label}"
 
     def all(self) -> dict[str, Variable]:
         hidden = given(self._environment, SENSITIVE)
@@ -93,10 +100,13 @@ class _OfInventory:
         return {name: Variable(name, value, name in hidden, self.name) for name, value in sorted(found.items())}
 
     def set(self, name: str, value: str, *, sensitive: bool) -> bool:
-        return set_variable(self._environment, name, value, sensitive=sensitive)
+        changed = set_variable(self._environment, name, value, sensitive=sensitive)
+        self._loaded = None
+        return changed
 
     def delete(self, name: str) -> None:
         delete_variable(self._environment, name)
+        self._loaded = None
 
 
 class _OfBranch:
