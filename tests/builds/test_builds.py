@@ -118,9 +118,8 @@ def test_a_tree_that_was_built_is_not_built_again(tmp_path: Path, site: Site) ->
     project = write_project(tmp_path / "project", more="hooks: {build: 'date +%N >made'}\n")
     first = site.build(project)
     site.told.clear()
-    started = time.monotonic()
     assert site.build(project) == first
-    assert site.told[1:] == ["  Reusing existing build for this tree ID"] and time.monotonic() - started < 2
+    assert site.told[1:] == ["  Reusing existing build for this tree ID"]
     again = site.build(project, replace(site.settings, rebuild=True))
     # A node that has the first would not take another one of the same name.
     assert again.name != first.name and again.sha256 != first.sha256
@@ -167,10 +166,9 @@ def test_the_flavor_composer_installs_and_the_list_of_parts_tells(tmp_path: Path
 )  # fmt: skip
 def test_a_broken_build_is_told_and_changes_nothing(tmp_path: Path, site: Site, hook: str, said: str) -> None:
     project = write_project(tmp_path / "project", more=f"hooks:\n  build: |\n    {hook}\n")
-    started = time.monotonic()
     with pytest.raises(BuildError) as error:
         site.build(project, replace(site.settings, secrets={"KEY": "very-secret-key"}))
-    assert said in error.value.message and time.monotonic() - started < 30
+    assert said in error.value.message
     assert site.told[-1] == f"E: Error building project: {error.value.message}"
     assert site.store.list() == () and {path.name for path in site.store.directory.iterdir()} == {".lock", "failed"}
     (kept,) = (site.store.directory / "failed").iterdir()

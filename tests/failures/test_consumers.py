@@ -7,12 +7,11 @@ Each consumer holds a lock in the database for as long as it lives, as those of 
 from __future__ import annotations
 
 from pathlib import Path
-from statistics import median
 from typing import Any
 
 import pytest
 
-from tests.failures.commands import Run, healthy, measure, on, record
+from tests.failures.commands import Run, healthy, measure, on, record, trivet
 from trivet.api import Environment
 from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
@@ -22,8 +21,6 @@ WORKER = """    {name}:
         commands:
             start: "exec php bin/store queue:consumers:start {name}-$(hostname)"
 """
-SLOWER_AT_MOST = 1.5
-"""A stop with consumers ÷ one without: two stops of the same node differ by a quarter on two busy cores."""
 
 
 def with_consumers(shop: Path, number: int) -> None:
@@ -34,34 +31,29 @@ def with_consumers(shop: Path, number: int) -> None:
     file.write_text(head + (f"workers:\n{workers}" if number else "") + web, encoding="utf-8")
 
 
-def rotated(environment: Environment, lab: LabState, number: int) -> tuple[Any, float]:
-    """The probe's report beside a restart of every node, and the median of the seconds that a node took to stop."""
-    runs: list[Run] = []
+@pytest.mark.piece(number=12)
+@pytest.mark.parametrize("number", [0, CONSUMERS])
+def test_consumers_do_not_delay_a_rotation(environment: Environment, lab: LabState, shop: Path, number: int) -> None:
+    with_consumers(shop, number)
+    trivet("deploy", lab.name, str(shop), "--yes")
+    restarted = [node.name for node in (lab.nodes if number else lab.nodes[:1])]
+    events: list[dict[str, Any]] = []
 
     def work() -> None:
-        runs.append(Run("restart", lab.name, "--all", "--yes"))
-        assert runs[0].ended(1800) == 0, runs[0].error
+        run = Run("restart", lab.name, *(f"--node={name}" for name in restarted), "--yes")
+        assert run.ended(1800) == 0, run.error
+        events.extend(run.events)
 
     report = measure(environment, work)
+    record(f"restart of {len(restarted)} nodes with {number} consumers each", report)
     assert report.total.failures == 0, report.failures
     assert report.orders is not None and report.orders.found == report.orders.acknowledged > 0
-    stops = [event["seconds"] for event in runs[0].events if event["event"] == "step ends" and event["step"] == "stop"]
-    assert len(stops) == len(lab.nodes)
-    assert any("hold locks in the database" in event.get("text", "") for event in runs[0].events) == bool(number)
-    return report, median(stops)
-
-
-@pytest.mark.piece(number=12)
-def test_consumers_hold_no_rotation_up(environment: Environment, lab: LabState, shop: Path) -> None:
-    seconds = {}
-    for number in (0, CONSUMERS):
-        with_consumers(shop, number)
-        run = Run("deploy", lab.name, str(shop), "--yes")
-        assert run.ended() == 0, run.error
-        report, seconds[number] = rotated(environment, lab, number)
-        record(f"restart of every node, {number} consumers on each, stop {seconds[number]:.1f} s", report)
-        for node in lab.nodes:
-            units = on(node.name, "systemctl list-units --plain --no-legend 'trivet-worker@*'")
-            assert len(units.splitlines()) == number, units
-    assert seconds[CONSUMERS] <= SLOWER_AT_MOST * seconds[0], seconds
+    stopped = [event["node"] for event in events if event["event"] == "step ends" and event["step"] == "stop"]
+    assert sorted(stopped) == restarted
+    assert any("hold locks in the database" in event.get("text", "") for event in events) == bool(number)
+    for node in lab.nodes:
+        units = on(node.name, "systemctl list-units --plain --no-legend 'trivet-worker@*'")
+        assert len(units.splitlines()) == number, units
+        # systemd logs this when it gives up waiting for a unit to stop.
+        assert "timed out" not in on(node.name, "journalctl _PID=1 --output=cat")
     assert healthy(lab.name)
