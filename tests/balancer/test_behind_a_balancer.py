@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes behind a load balancer that checks as slowly as a cloud's, under load: `bin/test balancer`.
-
-The lab is the one that TRIVET_BALANCER_LAB names, by default ``balanced``. It is created if missing.
-"""
+"""Three nodes behind a load balancer that checks as slowly as a cloud's, under load: `bin/test balancer`."""
 
 from __future__ import annotations
 
 import json
-import os
 import socket
 import time
 from collections.abc import Callable
@@ -16,6 +12,7 @@ from dataclasses import replace
 import pytest
 
 from tests.failures.commands import Run, healthy, incus, on, trivet
+from tests.labs import converged
 from trivet.api import converge, measured
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
@@ -58,10 +55,7 @@ def under_load(lab: Environment, work: Callable[[], object]) -> ProbeReport:
 
 @pytest.fixture(scope="module")
 def made() -> str:
-    name = os.environ.get("TRIVET_BALANCER_LAB", "balanced")
-    trivet("lab", "up", name, "--like", "production", "--balancer", timeout=1800)
-    trivet("converge", name, timeout=1800)
-    return name
+    return converged("balanced", "--balancer").name
 
 
 @pytest.fixture

@@ -11,6 +11,7 @@ import pytest
 
 from tests.failures.commands import Run, healthy, incus, measure, on, record
 from tests.failures.projects import change_page, change_schema, leaves_nothing, serving
+from tests.labs import wait_until_healthy
 from trivet.api import Environment
 from trivet.api.deploy import PATIENCE_SECONDS
 from trivet.machines.lab import LabState
@@ -81,10 +82,7 @@ def test_a_cron_runs_every_minute_though_its_node_dies(environment: Environment,
     missed = sorted(set(range(began, began + CRON_MINUTES)) - set(runs))
     assert len(missed) <= MISSED_AT_MOST, missed
     assert len({node for _minute, node in rows}) == 2
-    deadline = time.monotonic() + 300
-    while not healthy(lab.name):
-        assert time.monotonic() < deadline
-        time.sleep(3)
+    wait_until_healthy(lab.name)
 
 
 def _sleep_until(minute: int) -> None:

@@ -16,6 +16,7 @@ import yaml
 
 from tests.failures.commands import Run, healthy, incus, on, trivet
 from tests.failures.messages import Load, Login, die_with, fetch, send
+from tests.labs import wait_until_healthy
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import secrets_file
 from trivet.machines.ansible.settings import ansible_environment
@@ -25,7 +26,6 @@ from trivet.model.environment import Node
 
 PORT = 5672
 RATE = 50.0
-HEALTHY_SECONDS = 600
 OPEN_SECONDS = 60
 MESSAGES = [f"message {number}".encode() for number in range(200)]
 
@@ -92,15 +92,6 @@ def ways(lab: LabState) -> Iterator[Ways]:
     finally:
         to_proxies.close()
         to_brokers.close()
-
-
-def wait_until_healthy(env: str) -> float:
-    """Wait for it, and say how many seconds it took."""
-    began = time.monotonic()
-    while not healthy(env):
-        assert time.monotonic() - began < HEALTHY_SECONDS, f"{env} is not healthy: trivet status {env}"
-        time.sleep(2)
-    return time.monotonic() - began
 
 
 def wait_open(port: int) -> None:

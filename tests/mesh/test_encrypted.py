@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes begin to encrypt what goes between them while customers go on: `bin/test mesh`.
-
-The lab is the one that TRIVET_MESH_LAB names, by default ``mesh``. It is created if missing.
-"""
+"""Three nodes begin to encrypt what goes between them while customers go on: `bin/test mesh`."""
 
 from __future__ import annotations
 
 import json
-import os
 import subprocess
 import time
 from collections.abc import Callable
@@ -16,7 +12,9 @@ from pathlib import Path
 import pytest
 
 from tests.failures.commands import Run, healthy, incus, on, record, trivet
+from tests.labs import SHARED, converged
 from trivet.api import Environment, measured
+from trivet.containers.machine import install_packages
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import read_vault, secrets_file, write_vault
 from trivet.machines.lab import LabState
@@ -41,12 +39,9 @@ CLEAR = {
 @pytest.fixture(scope="module")
 def lab() -> LabState:
     """The lab without encryption."""
-    name = os.environ.get("TRIVET_MESH_LAB", "mesh")
-    trivet("lab", "up", name, "--like", "production", timeout=1800)
-    setting(name).unlink(missing_ok=True)
-    trivet("converge", name, timeout=1800)
-    subprocess.run(["apt-get", "install", "--yes", "--quiet=2", "tcpdump"], check=True, capture_output=True)
-    return LabState.load(name)
+    install_packages(print, ("tcpdump",))
+    setting(SHARED).unlink(missing_ok=True)
+    return converged()
 
 
 def setting(name: str) -> Path:

@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Metrics, alerts and autoscaling on three nodes: `bin/test metrics`. The tests follow one another.
-
-The lab is the one that TRIVET_METRICS_LAB names, by default ``measured``. It is created if missing.
-"""
+"""Metrics, alerts and autoscaling on three nodes: `bin/test metrics`. The tests follow one another."""
 
 from __future__ import annotations
 
 import json
-import os
 import shutil
 import signal
 import statistics
@@ -29,6 +25,7 @@ from tests.console_lab.test_controller import Console
 from tests.deploying import edit
 from tests.failures.commands import Run, healthy, incus, on, trivet
 from tests.failures.store import backed_up_here
+from tests.labs import converged
 from tests.templates.edge import until
 from trivet.api import converge, load_environment, measured
 from trivet.api.metrics import errors, metrics, query, trace
@@ -36,7 +33,7 @@ from trivet.machines.lab import LabState
 from trivet.model import Environment
 from trivet.node.services.metrics.alert_rules import ALERT_RULES
 
-LAB = os.environ.get("TRIVET_METRICS_LAB", "measured")
+LAB = "measured"
 ALERTS = "/var/lib/trivet/alerts.jsonl"
 SLOW_STORE_KIB = 200
 SETTINGS = f"""\
@@ -126,10 +123,7 @@ def told(lab: Environment) -> list[tuple[str, str]]:
 
 @pytest.fixture(scope="module")
 def lab() -> Environment:
-    trivet("lab", "up", LAB, "--like", "production", timeout=1800)
-    (load_environment(LAB).inventory / "group_vars" / "all" / "metrics.yml").write_text(SETTINGS)
-    trivet("converge", LAB, timeout=1800)
-    eventually(lambda: healthy(LAB), 300)
+    converged(LAB, settings={"metrics.yml": SETTINGS})
     made = load_environment(LAB)
     for node in made.nodes:
         on(node.name, f"rm -f {ALERTS}")

@@ -1,31 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lab like production with a grid machine, and clones of the demo shop that are pushed to it: `pytest tests/push`.
-
-The lab is the one that TRIVET_PUSH_LAB names, by default ``push``; it is created if missing.
-"""
+"""A lab like production with a grid machine, and clones of the demo shop that are pushed to it: `bin/test push`."""
 
 from __future__ import annotations
 
-import os
 import shutil
 from pathlib import Path
 
 import pytest
 
-from tests.failures.commands import trivet
+from tests.labs import converged
 from tests.push.clones import Clone
 from trivet.machines.lab import LabState
-from trivet.paths import collection_root, labs_directory
+from trivet.paths import collection_root
 
 
 @pytest.fixture(scope="session")
 def lab() -> LabState:
     """The lab, converged."""
-    name = os.environ.get("TRIVET_PUSH_LAB", "push")
-    if not (labs_directory() / name).is_dir():
-        trivet("lab", "up", name, "--like", "production", "--grid", timeout=1800)
-    trivet("converge", name, timeout=1800)
-    return LabState.load(name)
+    return converged("push", "--grid")
 
 
 def cloned(lab: LabState, folder: Path) -> Clone:

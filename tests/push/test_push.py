@@ -75,7 +75,7 @@ def test_the_controller_redeploys_what_a_push_built(
     changed(clone, text := f"pushed {time.time()}")
     assert clone.push()[0] == 0
     monkeypatch.setenv("TRIVET_RELEASES", str(tmp_path / "releases"))
-    assert "Fetching store-" in trivet("redeploy", clone.lab.name, "--yes").stdout
+    assert "Fetching store-" in trivet("redeploy", clone.lab.name, "--yes").stderr
     assert shown(clone) == {text}
 
 

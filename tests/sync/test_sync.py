@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Staging gets the data of production, from one environment to the other: `bin/test sync`.
-
-The labs are those that TRIVET_SYNC_FROM and TRIVET_SYNC_TO name. They are created if missing.
-"""
+"""Staging gets the data of production, from one environment to the other: `bin/test sync`."""
 
 from __future__ import annotations
 
 import gzip
-import os
 import re
 import time
 from pathlib import Path
@@ -16,12 +12,14 @@ import pytest
 import yaml
 
 from tests.failures.commands import healthy, on, record, trivet
+from tests.labs import converged
 from trivet.api import Environment, measured
 from trivet.api.shop import shop_for
 from trivet.machines.lab import LabState
 from trivet.paths import shop_directory
 from trivet.probe.failures import FailureKind
 
+STAGING = "sync-to"
 RATE = 25.0
 LOAD_SECONDS = 20
 ADDRESS = re.compile(r"[\w.+-]+@[\w-]+\.\w+")
@@ -36,13 +34,15 @@ RULE = {"columns": {"email": "email", "note": "text"}}
 @pytest.fixture(scope="module")
 def production() -> LabState:
     """Three nodes."""
-    return served(os.environ.get("TRIVET_SYNC_FROM", "sync-from"), "production")
+    return with_shop(converged().name)
 
 
 @pytest.fixture(scope="module")
 def staging() -> LabState:
     """One node: data go to whatever is not production."""
-    return served(os.environ.get("TRIVET_SYNC_TO", "sync-to"), "integration")
+    trivet("lab", "up", STAGING, "--like", "integration", timeout=1800)
+    trivet("converge", STAGING, timeout=1800)
+    return with_shop(STAGING)
 
 
 @pytest.fixture(scope="module")
@@ -56,10 +56,7 @@ def project(staging: LabState, tmp_path_factory: pytest.TempPathFactory) -> Path
     return folder
 
 
-def served(name: str, like: str) -> LabState:
-    """A lab with the shop."""
-    trivet("lab", "up", name, "--like", like, timeout=1800)
-    trivet("converge", name, timeout=1800)
+def with_shop(name: str) -> LabState:
     trivet("deploy", name, str(shop_directory()), "--yes", timeout=1800)
     return LabState.load(name)
 
