@@ -9,9 +9,11 @@ import tarfile
 from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
+from trivet.node.services.backup import examine
 from trivet.node.services.backup.catalogue import Files
 from trivet.node.services.backup.database import _Copy
 from trivet.node.services.backup.examine import different, files
@@ -63,6 +65,19 @@ def test_rows_that_are_missing_are_named() -> None:
     ]
     many = {f"shop.t{number}": 1 for number in range(30)}
     assert different(many, {})[-1] == "and 20 tables more"
+
+
+@pytest.mark.parametrize(
+    ("rows", "status", "problems"),
+    [(3, "OK", []), (2, "OK", ["shop.a: 2 instead of 3 rows"]), (3, "Corrupt", ["`shop`.`a`: Corrupt"])],
+)
+def test_a_restored_database_must_have_all_rows_and_sound_tables(monkeypatch, rows, status, problems) -> None:
+    server, backup = MagicMock(), MagicMock()
+    backup.database.counts = {"shop.a": 3}
+    server.rows.return_value = {"shop.a": rows}
+    server.ask.side_effect = ["`shop`.`a`\n", f"shop.a\tcheck\tstatus\t{status}\n"]
+    monkeypatch.setattr(examine, "Restored", lambda _folder: server)
+    assert examine.database(backup, io.BytesIO())["problems"] == problems
 
 
 def test_names_of_tables_may_have_a_tab() -> None:
