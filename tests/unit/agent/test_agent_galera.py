@@ -13,6 +13,7 @@ import pytest
 
 from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
+from trivet.node.health.external import NoAnswer
 from trivet.node.services.database import collect as database
 from trivet.node.services.database import command as galera
 from trivet.node.services.database.election import MemberReport
@@ -98,6 +99,21 @@ def test_a_clean_stop_tells_its_position(world: World) -> None:
     assert said.databases == ("store",)
     assert galera.settle(CONFIG) == said
     assert world.commands == []
+
+
+def test_report_retries_while_systemd_is_busy(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    timeouts = [NoAnswer("systemctl did not end in 3.0 s")] * (2 * galera.REPORT_ATTEMPTS - 1)
+
+    def collect(*_unused: object) -> DatabaseFacts:
+        if timeouts:
+            raise timeouts.pop()
+        return world.collect()
+
+    monkeypatch.setattr(database, "collect", collect)
+    monkeypatch.setattr(NodeConfig, "from_mapping", lambda _config: CONFIG)
+    with pytest.raises(AgentError, match="cannot read the state of MariaDB: systemctl did not end"):
+        galera.run_report(argparse.Namespace(), {})
+    assert galera.run_report(argparse.Namespace(), {})["unit"] == "inactive"
 
 
 def test_after_a_crash_innodb_is_asked_once(world: World) -> None:

@@ -32,6 +32,8 @@ from trivet.node.services.database.election import MemberReport, elect, formatio
 from trivet.node.services.database.facts import DatabaseFacts
 
 SECONDS = 5.0
+REPORT_ATTEMPTS = 5
+"""On a busy node systemd may not respond in time, for example while it reloads its units."""
 STOP_SECONDS = 900.0
 """As long as the unit itself may take."""
 WAITING_SECONDS = 10.0
@@ -116,8 +118,18 @@ def run_close(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
 
 
 def run_report(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """This member's report."""
-    return report(NodeConfig.from_mapping(config)).to_dict()
+    """This member's report.
+
+    Raises:
+        AgentError: systemd did not respond to any attempt.
+    """
+    node = NodeConfig.from_mapping(config)
+    for _ in range(REPORT_ATTEMPTS):
+        try:
+            return report(node).to_dict()
+        except NoAnswer as problem:
+            reason = str(problem)
+    raise AgentError(f"cannot read the state of MariaDB: {reason}")
 
 
 def run_settle(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
