@@ -4,6 +4,8 @@
 
     tools/surface/compare.py OLD.jsonl NEW.jsonl
 
+It also compares two recordings by tests/unit/surface/record.py, such as those in `recorded/`.
+
 What was added, hidden or never documented is left out. Exit code 0: nothing is lost. 1: something is, one line each.
 2: a file cannot be read. A line that begins with "default" is another result for who leaves a value out: with
 --no-defaults these are neither printed nor counted.
@@ -67,6 +69,7 @@ def losses(old: Surface, new: Surface) -> Iterator[str]:
         for what in CHECKS.get(kind, lambda before, after: ())(_with_names(before, renamed), after):
             word, _, rest = what.partition(": ")
             yield f"{word:<8} {kind} {name}: {rest}"
+    yield from _moved_arguments(old, new)
     yield from _new_demands(old, new)
 
 
@@ -120,6 +123,16 @@ def _told_before(kind: str, name: str, lost: set[tuple[str, str]], old: Surface)
         owners = {address for (what, address), item in old.items() if what == "class" and item["type"] == found[0]}
         return any(("class", address) in lost for address in owners)
     return False
+
+
+def _moved_arguments(old: Surface, new: Surface) -> Iterator[str]:
+    """Arguments that have another position. A new name in the same position is no loss."""
+    positions = {
+        (name.rpartition(" ")[0], item["called"]): name for (kind, name), item in new.items() if kind == "argument"
+    }
+    for (kind, name), before in sorted(old.items()):
+        if kind == "argument" and (now := positions.get((name.rpartition(" ")[0], before["called"]), name)) != name:
+            yield f"changed  argument {name}: {before['called']} is now number {now.rpartition(' ')[2]}"
 
 
 def _new_demands(old: Surface, new: Surface) -> Iterator[str]:
@@ -224,6 +237,22 @@ def _keys(before: Item, after: Item) -> Iterator[str]:
         yield f"gone: key {key}"
 
 
+def _recording(before: Item, after: Item) -> Iterator[str]:
+    """The exit code or HTTP status, the required inputs, and the fields of a recorded output."""
+    yield from _exit_code(before, after)
+    for name in sorted(set(after.get("needs", ())) - set(before.get("needs", ()))):
+        yield f"demanded: {name}"
+    gone: tuple[str, ...] = ()
+    for path, types in sorted(before["fields"].items()):
+        if path.startswith(gone):
+            continue
+        if path not in after["fields"]:
+            gone += (f"{path}.", f"{path}[")
+            yield f"gone: field {path}"
+        elif lost := sorted(set(types) - set(after["fields"][path])):
+            yield f"type: field {path}: no longer {', '.join(lost)}"
+
+
 def _role(before: Item, after: Item) -> Iterator[str]:
     for entry in sorted(set(before["entries"]) - set(after["entries"])):
         yield f"gone: entry point {entry}"
@@ -269,6 +298,9 @@ CHECKS: dict[str, Callable[[Item, Item], Iterator[str]]] = {
     "plugin": _plugin,
     "exit code": _exit_code,
     "key": _key,
+    **dict.fromkeys(
+        ("output", "rest", "rest route", "webhook", "metric", "hook variables", "provider command"), _recording
+    ),
 }
 
 if __name__ == "__main__":

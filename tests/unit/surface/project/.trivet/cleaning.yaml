@@ -1,0 +1,5 @@
+tables:
+  store_order:
+    columns: {email: hash}
+target:
+  after: ["true"]
