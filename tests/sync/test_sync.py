@@ -68,6 +68,8 @@ def database(lab: LabState, statement: str) -> str:
 def test_staging_has_the_orders_of_production_and_no_address(
     production: LabState, staging: LabState, project: Path, tmp_path: Path
 ) -> None:
+    # Staging continues with these numbers after the sync. They must be above those that it has given out.
+    database(production, "ALTER TABLE store_order AUTO_INCREMENT = 1000000")
     bought, _ = measured(Environment.load(production.name).description, RATE, lambda _heard: time.sleep(LOAD_SECONDS))
     assert bought.orders is not None and bought.orders.acknowledged > 0
     database(production, PERSONS)
