@@ -18,6 +18,7 @@ from trivet.node.agent import lease as lease_module
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG
+from trivet.node.health.external import NoAnswer
 from trivet.node.services.gateway import command as gateway
 from trivet.node.services.proxy import flags as proxy_flags
 from trivet.node.services.proxy.hold import AsyncRuntime
@@ -233,6 +234,14 @@ def test_a_flag_that_cannot_be_read_is_listed_and_cleared(world: World) -> None:
     assert listed() == {("drain", "web", "unknown")}
     run("flags", "clear", "--owner", "unknown")
     assert listed() == set()
+
+
+def test_holds_are_unknown_while_systemd_does_not_respond(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    def unit_state(_unit: str, _deadline: object) -> str:
+        raise NoAnswer("systemctl did not end")
+
+    monkeypatch.setattr(proxy_flags, "unit_state", unit_state)
+    assert run("flags", "list")["unknown"] == {"hold": "systemctl did not end"}
 
 
 def test_a_stopped_proxy_holds_nothing(world: World, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -16,6 +16,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.common.listed_flags import Config, FlagKind, Listed, look_files
 from trivet.node.health.config import ANNOUNCED_DIRECTORY, DISABLED_UNITS_DIRECTORY, DRAIN_DIRECTORY, PAUSE_DIRECTORY
+from trivet.node.health.external import NoAnswer
 from trivet.node.services.parts import parts
 
 
@@ -49,7 +50,7 @@ def look(config: Config) -> tuple[list[Listed], dict[str, str]]:
     for name, kind in KINDS.items():
         try:
             flags += kind.look(config)
-        except (RuntimeError, OSError, ValueError) as problem:
+        except (NoAnswer, RuntimeError, OSError, ValueError) as problem:
             unknown[name] = str(problem)
     return flags, unknown
 
@@ -82,7 +83,7 @@ def undo(flags: list[Listed], config: Config) -> tuple[list[dict[str, str]], lis
     for flag in flags:
         try:
             did = KINDS[flag.kind].undo(flag.subject, config)
-        except (RuntimeError, OSError, ValueError) as problem:
+        except (NoAnswer, RuntimeError, OSError, ValueError) as problem:
             failed.append(f"{flag.kind} {flag.subject}: {problem}")
         else:
             cleared.append({"kind": flag.kind, "subject": flag.subject, "owner": flag.owner, "did": did})
