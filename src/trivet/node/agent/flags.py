@@ -16,7 +16,6 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.common.listed_flags import Config, FlagKind, Listed, look_files
 from trivet.node.health.config import ANNOUNCED_DIRECTORY, DISABLED_UNITS_DIRECTORY, DRAIN_DIRECTORY, PAUSE_DIRECTORY
-from trivet.node.health.external import NoAnswer
 from trivet.node.services.parts import parts
 
 
@@ -50,7 +49,7 @@ def look(config: Config) -> tuple[list[Listed], dict[str, str]]:
     for name, kind in KINDS.items():
         try:
             flags += kind.look(config)
-        except (NoAnswer, RuntimeError, OSError, ValueError) as problem:
+        except (RuntimeError, OSError, ValueError) as problem:
             unknown[name] = str(problem)
     return flags, unknown
 
@@ -83,7 +82,7 @@ def undo(flags: list[Listed], config: Config) -> tuple[list[dict[str, str]], lis
     for flag in flags:
         try:
             did = KINDS[flag.kind].undo(flag.subject, config)
-        except (NoAnswer, RuntimeError, OSError, ValueError) as problem:
+        except (RuntimeError, OSError, ValueError) as problem:
             failed.append(f"{flag.kind} {flag.subject}: {problem}")
         else:
             cleared.append({"kind": flag.kind, "subject": flag.subject, "owner": flag.owner, "did": did})

@@ -21,7 +21,7 @@ CALL_SECONDS = 3.0
 _LARGEST_ANSWER = 4 * 1024 * 1024
 
 
-class NoAnswer(Exception):
+class NoAnswer(RuntimeError):
     """The question could not be put or was not answered in time: nothing is known."""
 
 
