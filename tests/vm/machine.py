@@ -23,9 +23,12 @@ NAME, LOGIN, TAP = "vm-1", "admin", "vm-test"
 HOST, ADDRESS, GATEWAY = "10.85.0.1", "10.85.0.11", "10.85.0.21"
 VOLUME = "/srv/glusterfs"
 TIMEOUT_SECONDS = 1800
-# systemd's default timeouts are too short for emulation on a busy host.
 KERNEL_OPTIONS = (
-    "root=/dev/vda console=ttyS0 systemd.default_timeout_start_sec=900 systemd.default_device_timeout_sec=900"
+    "root=/dev/vda console=ttyS0"
+    # Page table isolation makes every emulated system call flush the TLB.
+    " mitigations=off"
+    # systemd's default timeouts are too short for emulation on a busy host.
+    " systemd.default_timeout_start_sec=900 systemd.default_device_timeout_sec=900"
 )
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x0002, 0x1000
 
