@@ -22,6 +22,9 @@ def start_command(found: Instance, cron: Cron, unit: str) -> list[str]:
     settings = [
         "ExitType=cgroup",  # Magento's cron leaves children behind, which are part of the run.
         "OOMPolicy=continue",  # They are independent jobs: the kill of one must not stop the others.
+        # Magento's cron starts a dozen processes at once, every minute. Requests must get the CPU before them.
+        "Nice=15",
+        "CPUWeight=20",
         f"TimeoutStopSec={cron.shutdown_seconds}",
         "StandardOutput=journal",
         "SyslogIdentifier=trivet-cron",
