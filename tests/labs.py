@@ -2,7 +2,7 @@
 """Converged labs for tests whose subject is not the first converge.
 
 The first test that needs a lab converges it and takes a snapshot. Later pieces start from that snapshot, so none sees
-what another has changed. Only the latest snapshot is kept. It is valid for one day, while the product is unchanged.
+what another has changed. A snapshot is valid for one day, while the product is unchanged.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import json
 import shutil
 import subprocess
 import time
-from collections.abc import Mapping
+from collections.abc import Callable
 
 from tests.failures.commands import healthy, incus, trivet
 from trivet.containers import instances, machine
@@ -23,8 +23,8 @@ from trivet.paths import collection_root, labs_directory
 
 SHARED = "shared"
 """Three nodes like production. Parts that need no other lab share its snapshot."""
-PRODUCT = ("demo", "inventories", "meta", "playbooks", "plugins", "roles", "src")
-SNAPSHOT = machine.CACHE_DIRECTORY / "test-snapshot"
+PRODUCT = ("demo", "inventories", "meta", "playbooks", "plugins", "roles", "src", "tests/features/lab.py")
+SNAPSHOTS = machine.CACHE_DIRECTORY / "test-snapshots"
 PREFIX = "test-snapshot-"
 VALID_SECONDS = 24 * 3600
 HEALTHY_SECONDS = 600
@@ -39,32 +39,37 @@ def wait_until_healthy(name: str) -> float:
     return time.monotonic() - began
 
 
-def converged(name: str = SHARED, *options: str, settings: Mapping[str, str] = {}) -> LabState:
+def converged(
+    name: str = SHARED,
+    *options: str,
+    configure: Callable[[LabState], object] = lambda lab: None,
+    fill: Callable[[LabState], object] = lambda lab: None,
+) -> LabState:
     """A healthy lab like production. One that TRIVET_KEEP_LABS has kept is converged again.
 
     Args:
         options: For ``trivet lab up``.
-        settings: The text of files in ``group_vars/all``, by name.
+        configure: Runs when the machines are up, and before any converge. It writes settings and starts servers.
+        fill: Runs after the first converge. The snapshot includes what it does.
     """
     is_kept = (labs_directory() / name).is_dir()
     # The machines know their addresses, so the lab must get the same subnet again.
-    key = snapshot_key(name, options, settings, free_index(set(taken_indices().values())))
+    key = [product_digest(), *options, str(free_index(set(taken_indices().values())))]
     is_restored = not is_kept and restore(name, key)
     trivet("lab", "up", name, "--like", "production", *options, timeout=1800)
-    lab = LabState.load(name)
+    configure(lab := LabState.load(name))
     if not is_restored:
-        for file, text in settings.items():
-            (lab.inventory / "group_vars/all" / file).write_text(text)
         trivet("converge", name, timeout=1800)
     wait_until_healthy(name)
     if not is_kept and not is_restored:
+        fill(lab)
         save(lab, key)
     return lab
 
 
-def snapshot_key(*arguments: object) -> str:
-    """A digest of the arguments and of the product's files, committed or not."""
-    root, digest = collection_root(), hashlib.sha256(json.dumps(arguments).encode())
+def product_digest() -> str:
+    """A digest of the product's files, committed or not."""
+    root, digest = collection_root(), hashlib.sha256()
     command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", *PRODUCT]
     for name in sorted(subprocess.check_output(command, cwd=root, text=True).split("\0")):
         if (file := root / name).is_file():
@@ -72,31 +77,43 @@ def snapshot_key(*arguments: object) -> str:
     return digest.hexdigest()
 
 
-def save(lab: LabState, key: str) -> None:
-    """Replace the snapshot by the disks and the folder of a running lab."""
-    with locked(SNAPSHOT.with_suffix(".lock")):
-        shutil.rmtree(SNAPSHOT, ignore_errors=True)
-        for name in incus("list", f"^{PREFIX}", "--format=csv", "--columns=n").split():
-            instances.delete(name)
+def key_of(name: str) -> list[str]:
+    """The key of a lab's snapshot; empty if there is none, or it has expired."""
+    file = SNAPSHOTS / name / "key"
+    return json.loads(file.read_text()) if file.exists() and time.time() - file.stat().st_mtime < VALID_SECONDS else []
+
+
+def copies_of(name: str) -> list[str]:
+    return incus("list", f"^{PREFIX}{name}-", "--format=csv", "--columns=n").split()
+
+
+def save(lab: LabState, key: list[str]) -> None:
+    """Take a snapshot of the disks and the folder of a running lab. Remove the snapshots that are no longer valid."""
+    with locked(SNAPSHOTS.with_suffix(".lock")):
+        for folder in SNAPSHOTS.glob("*"):
+            if folder.name == lab.name or key_of(folder.name)[:1] != key[:1]:
+                (folder / "key").unlink(missing_ok=True)
+                for copy in copies_of(folder.name):
+                    instances.delete(copy)
+                shutil.rmtree(folder)
+        (folder := SNAPSHOTS / lab.name).mkdir(parents=True)
         for name, instance in instances.listed().items():
             if instance.grid == lab.name:
                 incus("copy", name, PREFIX + name, "--stateless")
                 # `lab down` would delete the copy, and could not delete a network that it uses.
                 incus("config", "unset", PREFIX + name, instances.GRID_KEY)
                 incus("config", "device", "remove", PREFIX + name, "eth0")
-        shutil.copytree(lab.directory, SNAPSHOT / "lab")
-        (SNAPSHOT / key).touch()
+        shutil.copytree(lab.directory, folder / "lab")
+        (folder / "key").write_text(json.dumps(key))
 
 
-def restore(name: str, key: str) -> bool:
-    """Recreate a lab from the snapshot, with its machines stopped. Return False if there is no valid snapshot."""
+def restore(name: str, key: list[str]) -> bool:
+    """Recreate a lab from its snapshot, with its machines stopped. Return False if there is no valid snapshot."""
     machine.prepare(print, ())
-    with locked(SNAPSHOT.with_suffix(".lock")):
-        copies = incus("list", f"^{PREFIX}{name}-", "--format=csv", "--columns=n").split()
-        mark = SNAPSHOT / key
-        if not copies or not mark.exists() or time.time() - mark.stat().st_mtime > VALID_SECONDS:
+    with locked(SNAPSHOTS.with_suffix(".lock")):
+        if key_of(name) != key or not (copies := copies_of(name)):
             return False
-        shutil.copytree(SNAPSHOT / "lab", labs_directory() / name)
+        shutil.copytree(SNAPSHOTS / name / "lab", labs_directory() / name)
         lab = LabState.load(name)
         grid_of(lab).ensure_network()
         for copy in copies:

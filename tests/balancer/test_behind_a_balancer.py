@@ -130,7 +130,7 @@ def test_a_node_is_replaced_while_customers_go_on(lab: Environment) -> None:
     assert report.total.failures == 0, report.failures
 
 
-@pytest.mark.piece(number=4)
+@pytest.mark.piece(number=3)
 def test_a_web_node_comes_and_goes_and_finds_the_shop_by_the_balancer(lab: Environment) -> None:
     def work() -> None:
         trivet("scale-out", lab.label, "--web", "1", "--yes", timeout=1800)

@@ -2,7 +2,7 @@
 """The console of a lab with a grid machine: `bin/test console-lab`.
 
 TRIVET_CONSOLE_LAB names a lab that is converged already, and stays as it is but for what a test does. Without it, the
-lab of ``tests/push`` is made.
+lab with every feature is used.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import os
 
 import pytest
 
-from tests.push.conftest import lab, live  # noqa: F401
+from tests.push.conftest import lab  # noqa: F401
 from trivet.machines.lab import LabState
 
 pytest.register_assert_rewrite("tests.console.browsing")
@@ -20,4 +20,4 @@ pytest.register_assert_rewrite("tests.console.browsing")
 @pytest.fixture(scope="session")
 def standing(request: pytest.FixtureRequest) -> LabState:
     name = os.environ.get("TRIVET_CONSOLE_LAB")
-    return LabState.load(name) if name else request.getfixturevalue("live")
+    return LabState.load(name) if name else request.getfixturevalue("lab")

@@ -14,25 +14,20 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 from playwright.sync_api import Browser, expect
 
 from tests.console.browsing import Visitor, chromium, forged, visiting
 from tests.failures.commands import on
-from tests.push.clones import PUSH_SECONDS
-from tests.push.conftest import cloned
-from tests.push.test_push import shown
-from tests.push.test_workflow import FORGET, PROJECTS, Desk, changed
+from tests.push.clones import PUSH_SECONDS, cloned, shown
+from tests.push.developer import FORGET, VIEWER, Desk, changed, set_up_branches
 from trivet.branches.names import environment_id
 from trivet.errors import PlaybookError
-from trivet.machines.ansible import load_environment, run_playbook
 from trivet.machines.lab import LabState
 from trivet.paths import collection_root
 from trivet.push.settings import DOMAIN
 
 HOST = f"console.{DOMAIN}"
 API = f"https://{HOST}/api/v1"
-VIEWER = "viewer_ed25519"
 
 
 class Grid(Desk):
@@ -40,17 +35,7 @@ class Grid(Desk):
 
     def converge(self, check: bool = False, **variables: Any) -> Any:
         """That machine alone; the inventory stays as it is."""
-        lab = self.clone.lab
-        if not (viewer := lab.ssh_key.with_name(VIEWER)).exists():
-            subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(viewer)], check=True)
-        own, other = (viewer.with_name(f"{name}.pub").read_text().strip() for name in ("push_ed25519", VIEWER))
-        projects = yaml.safe_load(PROJECTS.format(lab=lab.name, lab_key=own, viewer_key=other))
-        return run_playbook(
-            load_environment(lab.name),
-            "grid/configure.yml",
-            variables={**projects, "grid_console": True, **variables},
-            check=check,
-        ).changed
+        return set_up_branches(self.clone.lab, check, **{"grid_console": True, **variables})
 
     def root(self, script: str) -> str:
         return on(f"{self.clone.lab.name}-grid", script)
@@ -164,7 +149,6 @@ def test_a_merge_goes_to_production_and_is_rolled_back(grid: Grid, browser: Brow
         assert shown(grid.clone) == before
 
 
-@pytest.mark.piece(number=3)
 def test_the_script_of_the_manual_branches_waits_and_deletes(grid: Grid, browser: Browser) -> None:
     script = re.search(r"```sh\n(.*?)```", Path(collection_root(), "docs/how-to/rest.md").read_text(), re.S)[1]
     assert len(script.splitlines()) == 3
@@ -177,7 +161,6 @@ def test_the_script_of_the_manual_branches_waits_and_deletes(grid: Grid, browser
     ]
 
 
-@pytest.mark.piece(number=3)
 def test_the_other_verbs_of_a_branch_by_rest(grid: Grid, browser: Browser) -> None:
     with visiting(browser, grid.link()) as admin:
         token = token_of(admin, "admin")
@@ -197,7 +180,6 @@ def test_the_other_verbs_of_a_branch_by_rest(grid: Grid, browser: Browser) -> No
     assert grid.asks("ssh", "main", "printenv GREETING")[0] == 1
 
 
-@pytest.mark.piece(number=3)
 def test_a_viewer_and_a_neighbour_change_nothing(grid: Grid, browser: Browser) -> None:
     path, neighbour = "/environments/main/sleep", f"https://{environment_id('shop', 'main')}.{DOMAIN}/assets/push.txt"
     with visiting(browser, grid.link(VIEWER)) as vera, visiting(browser, grid.link()) as admin:
@@ -213,7 +195,6 @@ def test_a_viewer_and_a_neighbour_change_nothing(grid: Grid, browser: Browser) -
     assert "Uid:\t0" not in process and "NoNewPrivs:\t1" in process
 
 
-@pytest.mark.piece(number=3)
 def test_the_first_page_is_quick_and_ten_browsers_cost_the_nodes_little(grid: Grid, browser: Browser) -> None:
     with visiting(browser, grid.link(VIEWER)) as vera:
         token, loads, refreshes = token_of(vera, "viewer"), [], []
@@ -233,7 +214,6 @@ def test_the_first_page_is_quick_and_ten_browsers_cost_the_nodes_little(grid: Gr
     assert refreshes.count(200) > 60 and 0 < looks <= 30 and statistics.median(loads) <= 300
 
 
-@pytest.mark.piece(number=3)
 def test_the_settings_of_the_role(grid: Grid) -> None:
     assert not grid.converge() and grid.status(f"http://{HOST}/") == 308
     openid = {"grid_openid_issuer": "https://localhost", "grid_openid_client": "a", "grid_openid_secret": "hush"}

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 import time
 from collections.abc import Iterator
@@ -15,14 +16,26 @@ from trivet.machines.lab import LabState
 
 PORT = 8103
 FIRST_BACKUP_SECONDS = 300
+LOGS_SECONDS = 180
+"""The manual's limit on what is lost while nodes are away."""
 
 
 @contextmanager
-def backed_up_here(lab: LabState, folder: Path, *options: str) -> Iterator[None]:
-    """Have the lab send its backups to rclone, which gets the options."""
+def serving_store(address: str, folder: Path, *options: str) -> Iterator[None]:
+    """Serve a folder by restic's protocol. The options are for rclone."""
     install_packages(print, ("rclone",))
-    address, setting = f"{lab.host_address}:{PORT}", lab.inventory / "group_vars/all/backup.yml"
     with subprocess.Popen(["rclone", "serve", "restic", "--addr", address, *options, folder]) as store:
+        try:
+            yield
+        finally:
+            store.terminate()
+
+
+@contextmanager
+def backed_up_here(lab: LabState, folder: Path) -> Iterator[None]:
+    """Turn the lab's backups on, with a store in this folder."""
+    address, setting = f"{lab.host_address}:{PORT}", lab.inventory / "group_vars/all/backup.yml"
+    with serving_store(address, folder):
         try:
             # A path of its own: a node may still be sending to the store of an earlier run.
             setting.write_text(f"backup_enabled: true\nbackup_repository: rest:http://{address}/{time.time_ns()}/\n")
@@ -32,7 +45,6 @@ def backed_up_here(lab: LabState, folder: Path, *options: str) -> Iterator[None]
             yield
         finally:
             setting.unlink()
-            store.terminate()
 
 
 def back_up(lab: LabState) -> None:
@@ -42,3 +54,8 @@ def back_up(lab: LabState) -> None:
     while (done := subprocess.run(words, capture_output=True, text=True, timeout=900)).returncode:
         assert "makes a backup just now" in " ".join(done.stderr.split()) and time.monotonic() < end, done.stderr
         time.sleep(5)
+
+
+def shipped(node: str) -> dict:
+    """The record of the last binary log that reached the store."""
+    return json.loads(on(node, "cat /srv/shared/.trivet/backup/shipped.json 2>/dev/null || echo {}"))

@@ -23,8 +23,8 @@ HELD_IN = ("hold", *GONE_ON_WITH_IN)
 @pytest.mark.parametrize(
     "held",
     [
-        pytest.param(False, id="nobody-waits", marks=pytest.mark.piece(number=8)),
-        pytest.param(True, id="requests-wait", marks=pytest.mark.piece(number=9)),
+        pytest.param(False, id="nobody-waits", marks=pytest.mark.piece(number=7)),
+        pytest.param(True, id="requests-wait", marks=pytest.mark.piece(number=8)),
     ],
 )
 def test_a_killed_runner_of_a_deploy_is_gone_on_with(

@@ -55,7 +55,7 @@ def wait_until_two_serve(env: str) -> None:
         time.sleep(2)
 
 
-@pytest.mark.piece(number=5)
+@pytest.mark.piece(number=4)
 def test_a_machine_a_provider_and_a_service_that_fail(
     environment: Environment, lab: LabState, size: str, tmp_path: Path
 ) -> None:
@@ -108,7 +108,7 @@ def failing_provider(folder: Path) -> str:
     return f"{folder}:{os.environ['PATH']}"
 
 
-@pytest.mark.piece(number=6)
+@pytest.mark.piece(number=5)
 def test_a_state_transfer_a_full_disk_and_a_lost_network(environment: Environment, lab: LabState, size: str) -> None:
     """Three more in one rotation: the first needs nobody, the two others are resumed."""
     transfers: list[str] = []
@@ -163,7 +163,7 @@ def with_network_lost(lab: LabState, seconds: float) -> None:
         subprocess.run(["nft", "delete table inet trivet_failures"], check=True, timeout=10)
 
 
-@pytest.mark.piece(number=7)
+@pytest.mark.piece(number=6)
 def test_another_node_dies_during_the_rotation(environment: Environment, lab: LabState, size: str) -> None:
     """The rotation halts, naming the dead node; when that is back, all is rolled back.
 
@@ -191,7 +191,7 @@ def test_another_node_dies_during_the_rotation(environment: Environment, lab: La
     check_end(report, lab, before)
 
 
-@pytest.mark.piece(number=4)
+@pytest.mark.piece(number=3)
 def test_a_search_engine_that_does_not_start_keeps_the_next_node_in(environment: Environment, lab: LabState) -> None:
     """Its node serves without it. No other node is stopped until it is mended, and the change resumed."""
     first, second = (node.name for node in lab.nodes[:2])
@@ -204,6 +204,7 @@ def test_a_search_engine_that_does_not_start_keeps_the_next_node_in(environment:
         halted(run, f"{node}: soak", "search", "the node is in use again")
         assert [event["node"] for event in run.events if event.get("step") == "stop"] == [node, node]
         assert on(node, "ls /var/lib/trivet/drain").split() == ["search"]
+        assert not any("hold locks in the database" in event.get("text", "") for event in run.events)
         on(node, f"rm {options}")
         run = Run("rotation", "resume", lab.name)
         assert run.ended() == 0, run.error

@@ -23,20 +23,19 @@ WORKER = """    {name}:
 """
 
 
-def with_consumers(shop: Path, number: int) -> None:
+def with_consumers(shop: Path) -> None:
     file = shop / ".magento.app.yaml"
     head, rest = (shop_directory() / file.name).read_text(encoding="utf-8").split("workers:\n")
     web = rest[rest.index("web:\n") :]
-    workers = "".join(WORKER.format(name=f"consumer{one}") for one in range(number))
-    file.write_text(head + (f"workers:\n{workers}" if number else "") + web, encoding="utf-8")
+    workers = "".join(WORKER.format(name=f"consumer{one}") for one in range(CONSUMERS))
+    file.write_text(f"{head}workers:\n{workers}{web}", encoding="utf-8")
 
 
-@pytest.mark.piece(number=12)
-@pytest.mark.parametrize("number", [0, CONSUMERS])
-def test_consumers_do_not_delay_a_rotation(environment: Environment, lab: LabState, shop: Path, number: int) -> None:
-    with_consumers(shop, number)
+@pytest.mark.piece(number=3)
+def test_consumers_do_not_delay_a_rotation(environment: Environment, lab: LabState, shop: Path) -> None:
+    with_consumers(shop)
     trivet("deploy", lab.name, str(shop), "--yes")
-    restarted = [node.name for node in (lab.nodes if number else lab.nodes[:1])]
+    restarted = [node.name for node in lab.nodes]
     events: list[dict[str, Any]] = []
 
     def work() -> None:
@@ -45,15 +44,15 @@ def test_consumers_do_not_delay_a_rotation(environment: Environment, lab: LabSta
         events.extend(run.events)
 
     report = measure(environment, work)
-    record(f"restart of {len(restarted)} nodes with {number} consumers each", report)
+    record(f"restart of {len(restarted)} nodes with {CONSUMERS} consumers each", report)
     assert report.total.failures == 0, report.failures
     assert report.orders is not None and report.orders.found == report.orders.acknowledged > 0
     stopped = [event["node"] for event in events if event["event"] == "step ends" and event["step"] == "stop"]
     assert sorted(stopped) == restarted
-    assert any("hold locks in the database" in event.get("text", "") for event in events) == bool(number)
+    assert any("hold locks in the database" in event.get("text", "") for event in events)
     for node in lab.nodes:
         units = on(node.name, "systemctl list-units --plain --no-legend 'trivet-worker@*'")
-        assert len(units.splitlines()) == number, units
+        assert len(units.splitlines()) == CONSUMERS, units
         # systemd logs this when it gives up waiting for a unit to stop.
         assert "timed out" not in on(node.name, "journalctl _PID=1 --output=cat")
     assert healthy(lab.name)

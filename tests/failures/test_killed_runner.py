@@ -15,11 +15,11 @@ from trivet.changes.run.lease import LEASE_SECONDS, RENEW_SECONDS
 from trivet.machines.lab import LabState
 
 KILLED_IN = (
-    pytest.param({"drain": 0.3, "stop": 3.0, "start": 0.0}, marks=pytest.mark.piece(number=2)),
-    pytest.param({"hand over": 0.1, "resize": 3.0, "undrain": 2.0}, marks=pytest.mark.piece(number=3)),
-    pytest.param({"gateway": 1.0, "gate": 2.0, "soak": 3.0}, marks=pytest.mark.piece(number=4)),
+    {"drain": 0.3, "stop": 3.0, "start": 0.0}
+    | {"hand over": 0.1, "resize": 3.0, "undrain": 2.0}
+    | {"gateway": 1.0, "gate": 2.0, "soak": 3.0}
 )
-"""Three steps of a resize in their order; the longest time after the step began, in seconds."""
+"""Three steps for each node, in their order; the longest time after the step began, in seconds."""
 SECOND_RUNNER_IN = "start"
 """The longest step: a second runner takes some ten seconds to be refused."""
 
@@ -30,16 +30,14 @@ def take_over_is_not_early(killed_at: float, run: Run) -> None:
     assert taken["at"] - killed_at > LEASE_SECONDS - 2 * RENEW_SECONDS, run.events
 
 
-@pytest.mark.parametrize("steps", KILLED_IN, ids=", ".join)
-def test_a_killed_runner_loses_nothing(
-    environment: Environment, lab: LabState, size: str, steps: dict[str, float]
-) -> None:
+@pytest.mark.piece(number=2)
+def test_a_killed_runner_loses_nothing(environment: Environment, lab: LabState, size: str) -> None:
     moments = random.Random(20261124)
 
     def work() -> None:
         run = Run("upscale", lab.name, "--size", size, "--yes")
         killed_at: float | None = None
-        for step, seconds in steps.items():
+        for step, seconds in KILLED_IN.items():
             run.until("step begins", step=step)
             if killed_at is not None:
                 take_over_is_not_early(killed_at, run)
@@ -63,7 +61,7 @@ def test_a_killed_runner_loses_nothing(
         take_over_is_not_early(killed_at, run)
 
     report = measure(environment, work)
-    record(f"runner killed in {', '.join(steps)}", report)
+    record(f"runner killed in {', '.join(KILLED_IN)}", report)
     assert report.total.failures == 0, report.failures
     assert report.orders.verified and report.orders.found == report.orders.acknowledged
     assert healthy(lab.name)

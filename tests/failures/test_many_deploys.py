@@ -26,7 +26,7 @@ KILLED_AFTER_MINUTES, BACK_AFTER_MINUTES = 2, 7
 MISSED_AT_MOST = 2
 
 
-@pytest.mark.piece(number=10)
+@pytest.mark.piece(number=9)
 @pytest.mark.parametrize("schema", [False, True], ids=["without-a-schema-change", "with-a-schema-change"])
 def test_ten_deploys_in_a_row_fail_nobody(environment: Environment, lab: LabState, shop: Path, schema: bool) -> None:
     change_page(shop, f"first {time.time()}")
@@ -58,7 +58,7 @@ def test_ten_deploys_in_a_row_fail_nobody(environment: Environment, lab: LabStat
     assert healthy(lab.name)
 
 
-@pytest.mark.piece(number=11)
+@pytest.mark.piece(number=10)
 def test_a_cron_runs_every_minute_though_its_node_dies(environment: Environment, lab: LabState, shop: Path) -> None:
     first = Run("deploy", lab.name, str(shop), "--yes")
     assert first.ended() == 0, first.error

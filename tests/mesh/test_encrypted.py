@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.failures.commands import Run, healthy, incus, on, record, trivet
+from tests.failures.commands import healthy, incus, on, record, trivet
 from tests.labs import SHARED, converged
 from trivet.api import Environment, measured
 from trivet.containers.machine import install_packages
@@ -22,7 +22,6 @@ from trivet.paths import labs_directory
 from trivet.results import ResultKind, leave
 
 RATE = 25.0
-SIZE = "12"
 COST_SECONDS = 60
 LEAST_BYTES = 1_000_000
 """Of a capture: one that has nothing would have no clear text either."""
@@ -134,15 +133,6 @@ def test_new_keys_take_the_place_of_the_old_ones(lab: LabState) -> None:
     under_load("new keys of the mesh", lab, lambda: trivet("converge", lab.name, timeout=1800))
     new = set(on(lab.nodes[0].name, keys).split())
     assert len(new) == len(lab.nodes) and not new & old
-    assert healthy(lab.name)
-
-
-def test_the_nodes_are_made_larger_in_it(lab: LabState) -> None:
-    def work() -> None:
-        run = Run("upscale", lab.name, "--size", SIZE, "--yes")
-        assert run.ended(1800) == 0, run.error
-
-    under_load("an upscale in the mesh", lab, work)
     assert healthy(lab.name)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Metrics, alerts and autoscaling on three nodes: `bin/test metrics`. The tests follow one another."""
+"""The cost of metrics, alert rules and autoscaling: `bin/test metrics`. The tests follow one another."""
 
 from __future__ import annotations
 
@@ -8,54 +8,23 @@ import shutil
 import signal
 import statistics
 import subprocess
-import threading
 import time
-from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
-from http.client import HTTPConnection, HTTPException
-from itertools import count
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import expect
 
-from tests.console.browsing import chromium, visiting
-from tests.console_lab.test_controller import Console
-from tests.deploying import edit
 from tests.failures.commands import Run, healthy, incus, on, trivet
-from tests.failures.store import backed_up_here
 from tests.labs import converged
+from tests.metrics.traffic import WITH_ALERTS, alerts, clear_alerts, customers, eventually, get, with_slow_pages
 from tests.templates.edge import until
-from trivet.api import converge, load_environment, measured
-from trivet.api.metrics import errors, metrics, query, trace
-from trivet.machines.lab import LabState
+from trivet.api import load_environment, measured
+from trivet.api.metrics import query
 from trivet.model import Environment
-from trivet.node.services.metrics.alert_rules import ALERT_RULES
 
 LAB = "measured"
-ALERTS = "/var/lib/trivet/alerts.jsonl"
-SLOW_STORE_KIB = 200
-SETTINGS = f"""\
-metrics_enabled: true
-php_fpm_max_children: 16
+SETTINGS = f"""{WITH_ALERTS}php_fpm_max_children: 16
 trivet_autoscale: {{max: 1, calm_seconds: 60}}
-agent_heal_look_seconds: 20
-agent_alert_receivers: [{{kind: command, command: [sh, -c, "(cat; echo) >>{ALERTS}"]}}]
 """
-PAGES = """
-function findOrders(): void
-{
-    $root = dirname(__DIR__);
-    (new Store\\Services($root, Store\\Config::load($root)))->database()->rows('SELECT SLEEP(1.1), ? AS a', ['secret']);
-}
-match (strtok($_SERVER['REQUEST_URI'], '?')) {
-    '/report' => exit((string) findOrders()),
-    '/nap' => exit((string) usleep(1000 * (int) $_GET['ms'])),
-    '/broken' => throw new DomainException('broken'),
-    default => null,
-};
-Store\\Application::run"""
 SIDE_BY_SIDE = """import http.client, statistics, sys, time, uuid
 times = ([], [])
 for number in range(3000):
@@ -77,56 +46,10 @@ print(sum(map(ticks, pathlib.Path("/proc").glob("[0-9]*"))), sum(map(ticks, own)
 """Ticks of all processes and of the two units, each with its children; the resident MiB of those two."""
 
 
-def get(lab: Environment, target: str, number: int = 0) -> tuple[int, float, str]:
-    """Status, seconds and id of a customer's request."""
-    began = time.monotonic()
-    try:
-        with closing(HTTPConnection(lab.gateways[number % 3], timeout=60)) as connection:
-            connection.request("GET", target, headers={"Host": lab.domain})
-            answer = connection.getresponse()
-            answer.read()
-    except (OSError, HTTPException):
-        return 0, time.monotonic() - began, ""
-    return answer.status, time.monotonic() - began, answer.headers["X-Request-Id"]
-
-
-@contextmanager
-def customers(lab: Environment, target: str, rate: float, at_once: int = 400) -> Iterator[list[tuple[int, float, str]]]:
-    """They come at a rate, whether or not earlier ones were answered; for half an hour at most."""
-    answers, over, began = [], threading.Event(), time.monotonic()
-
-    def come() -> None:
-        with ThreadPoolExecutor(at_once) as pool:
-            for number in count():
-                if number > rate * 1800 or over.wait(began + number / rate - time.monotonic()):
-                    break
-                pool.submit(lambda number=number: answers.append(get(lab, target, number)))
-            pool.shutdown(cancel_futures=True)
-
-    (thread := threading.Thread(target=come)).start()
-    try:
-        yield answers
-    finally:
-        over.set()
-        thread.join()
-
-
-def eventually(condition, seconds: float) -> None:
-    """For questions that cost the nodes something."""
-    until(lambda: condition() or time.sleep(8), seconds)
-
-
-def told(lab: Environment) -> list[tuple[str, str]]:
-    lines = "".join(on(node.name, f"cat {ALERTS} 2>/dev/null || true") for node in lab.nodes).splitlines()
-    return sorted((alert["problem"], alert["state"]) for alert in map(json.loads, lines))
-
-
 @pytest.fixture(scope="module")
 def lab() -> Environment:
-    converged(LAB, settings={"metrics.yml": SETTINGS})
-    made = load_environment(LAB)
-    for node in made.nodes:
-        on(node.name, f"rm -f {ALERTS}")
+    converged(LAB, configure=lambda lab: (lab.inventory / "group_vars/all/metrics.yml").write_text(SETTINGS))
+    clear_alerts(made := load_environment(LAB))
     return made
 
 
@@ -134,79 +57,7 @@ def lab() -> Environment:
 def deployed(lab: Environment, tmp_path_factory: pytest.TempPathFactory) -> None:
     """The shop has pages that are slow or broken."""
     shop = shutil.copytree(Path(__file__).parents[2] / "demo" / "store", tmp_path_factory.mktemp("project") / "store")
-    edit(shop / "pub" / "index.php", "\nStore\\Application::run", PAGES)
-    trivet("deploy", LAB, str(shop), "--yes", "--probe", "10")
-
-
-def test_every_node_reaches_the_receiver(lab: Environment) -> None:
-    trivet("alert", "test", LAB)
-    assert told(lab).count(("test", "noticed")) >= 3
-    for node in lab.nodes:
-        on(node.name, f"rm {ALERTS}")
-    assert converge(lab).changed == 0
-
-
-def test_a_deploy_and_a_rotation_alert_nobody_and_leave_no_gap(lab: Environment, deployed: None) -> None:
-    trivet("restart", LAB, "--node", lab.nodes[0].name, "--yes", "--probe", "10")
-    time.sleep(30)
-    assert told(lab) == []
-    assert {"deploy", "restart"} <= {mark["kind"] for mark in metrics(lab)["marks"]}
-    # Of the store that was away.
-    (rounds,) = query(lab, f'count_over_time(trivet_cpus{{instance="{lab.nodes[1].name}"}}[3m] offset 20s)')
-    assert rounds["value"] == 12
-
-
-@pytest.mark.piece(number=2)
-def test_a_backup_that_outlasts_every_rule_alerts_nobody(lab: Environment, tmp_path: Path) -> None:
-    """The store takes a table that cannot be compressed so slowly."""
-    longest, node = max(rule.seconds for rule in ALERT_RULES), lab.nodes[0].name
-    rows = f"SELECT seq, RANDOM_BYTES(1024) AS noise FROM seq_1_to_{(longest + 60) * SLOW_STORE_KIB}"
-
-    def backups() -> list[dict[str, float]]:
-        return json.loads(trivet("backup", "list", LAB, "--json").stdout)["backups"]
-
-    on(node, f"mariadb -e 'CREATE DATABASE slow; USE slow; CREATE TABLE slow (PRIMARY KEY (seq)) {rows}'")
-    try:
-        with backed_up_here(LabState.load(LAB), tmp_path, "--bwlimit", f"{SLOW_STORE_KIB}K"):
-            with customers(lab, "/", 10) as answers:
-                # A new store gets its first backup by itself.
-                eventually(lambda: backups() or time.sleep(20), 1200)
-            (made,) = backups()
-    finally:
-        on(node, "mariadb -e 'DROP DATABASE slow'")
-    print(f"{made['ended'] - made['began']:.0f} s, {len(answers)} requests")
-    assert made["ended"] - made["began"] > longest and {status for status, _, _ in answers} == {200}
-    assert told(lab) == []
-    trivet("converge", LAB, timeout=1800)
-
-
-def test_a_slow_page_and_a_new_error_are_found(lab: Environment, deployed: None) -> None:
-    ids = [get(lab, "/report", number)[2] for number in range(8)]
-    assert get(lab, "/broken")[0] == 500
-    eventually(lambda: [row["requests"] for row in metrics(lab, 900, "/report")["routes"]] == [8], 90)
-    assert max(metrics(lab, 900)["routes"], key=lambda row: row["p95_seconds"])["route"] == "/report"
-    found = metrics(lab, 900, "/report")
-    assert "findOrders" in max(found["profile"]["stacks"], key=found["profile"]["stacks"].get)
-    assert found["statements"][0]["text"] == "SELECT SLEEP(?), ? AS a"
-    error = errors(lab)["errors"][0]
-    began = next(mark["began"] for mark in found["marks"] if mark["kind"] == "deploy")
-    # A lab that stands has seen it in an earlier run.
-    assert (error["kind"], error["new"]) == ("DomainException", error["first"] > began)
-    followed = trace(lab, ids[-1])
-    assert [line["log"] for line in followed["lines"]] == ["haproxy", "nginx"] and followed["statements"]
-    assert "findOrders" in json.dumps(json.loads(trivet("profile", LAB, "/report", "--json").stdout)["profile"])
-
-
-def test_one_click_from_the_first_page_names_its_function_and_statement(lab: Environment) -> None:
-    console = Console(LAB)
-    link = console.start()
-    try:
-        with chromium() as browser, visiting(browser, link) as visitor:
-            visitor.page.locator(".amounts a", has_text="/report").click()
-            expect(visitor.page.locator("main")).to_contain_text("findOrders", timeout=60_000)
-            assert "SELECT SLEEP(?), ? AS a" in visitor.page.inner_text("main")
-    finally:
-        console.end(signal.SIGINT)
+    trivet("deploy", LAB, str(with_slow_pages(shop)), "--yes")
 
 
 def test_what_it_costs(lab: Environment) -> None:
@@ -225,7 +76,7 @@ def test_what_it_costs(lab: Environment) -> None:
     assert own < 0.1 * whole and memory <= 80 and recorded - plain < 0.001
 
 
-@pytest.mark.piece(number=3)
+@pytest.mark.piece(number=2)
 def test_a_web_node_comes_with_the_load_and_goes(lab: Environment, deployed: None) -> None:
     """48 workers take 240 such requests a second; at 150 they are 62 % full."""
     page, seen = "/nap?ms=200", []
@@ -253,7 +104,7 @@ def test_a_web_node_comes_with_the_load_and_goes(lab: Environment, deployed: Non
     assert {status for part in seen for status, _, _ in part} == {200} and max(p95) < 2 * p95[0]
 
 
-@pytest.mark.piece(number=3)
+@pytest.mark.piece(number=2)
 def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab: Environment) -> None:
     settings, name = lab.inventory / "group_vars" / "all" / "metrics.yml", f"{LAB}-web-1"
     settings.write_text(SETTINGS.replace("{max", "{min: 1, max"))
@@ -271,10 +122,9 @@ def test_a_machine_that_does_not_boot_is_removed_and_not_made_again_at_once(lab:
         settings.write_text(SETTINGS)
 
 
-@pytest.mark.piece(number=4)
 def test_each_rule_fires_once_and_is_over_again(lab: Environment, deployed: None) -> None:
     """Yesterday's quick answers and a disk that fills are given to the stores; the rest happens."""
-    assert told(lab) == [], "neither the load nor the web nodes have set one off"
+    assert alerts(lab) == [], "neither the load nor the web nodes have set one off"
     now = int(time.time())
     disk = '{instance="staged",path="/var"}'
     lines = [f"trivet_disk_free_ratio{disk} 0.3 {at}000" for at in range(now - 60, now + 480, 15)]
@@ -292,10 +142,10 @@ def test_each_rule_fires_once_and_is_over_again(lab: Environment, deployed: None
         subprocess.run(["incus", "exec", node.name, "--", *give.split()], input="\n".join(lines), text=True, check=True)
     rules = ("disk", "errors", "slow", "workers")
     with customers(lab, "/broken", 1), customers(lab, "/nap?ms=2000", 30, at_once=56):
-        eventually(lambda: told(lab) == [(rule, "noticed") for rule in rules], 720)
+        eventually(lambda: alerts(lab) == [(rule, "noticed") for rule in rules], 720)
     assert "of the requests fail" in trivet("status", LAB).stdout
     with customers(lab, "/nap?ms=1", 20):
-        eventually(lambda: told(lab) == [(rule, state) for rule in rules for state in ("noticed", "resolved")], 720)
+        eventually(lambda: alerts(lab) == [(rule, state) for rule in rules for state in ("noticed", "resolved")], 720)
 
 
 def test_turning_it_off_fails_no_request_and_leaves_nothing_running(lab: Environment) -> None:

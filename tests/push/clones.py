@@ -3,13 +3,17 @@
 
 from __future__ import annotations
 
+import http.client
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
 from trivet.machines.lab import LabState
+from trivet.paths import collection_root
 
 PUSH_SECONDS = 900
+MARK = "pub/assets/push.txt"
 
 
 class Clone:
@@ -76,3 +80,24 @@ class Clone:
     @property
     def _environment(self) -> dict[str, str]:
         return {**os.environ, "GIT_SSH_COMMAND": " ".join(self.ssh)}
+
+
+def cloned(lab: LabState, folder: Path) -> Clone:
+    """The demo shop in a work tree of its own."""
+    made = Clone(lab, folder)
+    shutil.copytree(collection_root() / "demo" / "store", folder)
+    made.git("init", "--quiet", "-b", "production")
+    made.commit()
+    return made
+
+
+def shown(clone: Clone) -> set[str]:
+    """What the gateways answer for the file that the tests change; every proxy may ask any node."""
+    found = set()
+    for address in clone.lab.gateways * 5:
+        connection = http.client.HTTPConnection(address, timeout=10)
+        connection.request("GET", "/assets/push.txt", headers={"Host": "shop.example"})
+        answer = connection.getresponse()
+        found.add(answer.read().decode() if answer.status == 200 else str(answer.status))
+        connection.close()
+    return found

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import http.client
 import json
 import os
 import shutil
@@ -15,21 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.failures.commands import incus, trivet
-from tests.push.clones import Clone
-
-MARK = "pub/assets/push.txt"
-
-
-def shown(clone: Clone) -> set[str]:
-    """What the gateways answer for the file that the tests change; every proxy may ask any node."""
-    found = set()
-    for address in clone.lab.gateways * 5:
-        connection = http.client.HTTPConnection(address, timeout=10)
-        connection.request("GET", "/assets/push.txt", headers={"Host": "shop.example"})
-        answer = connection.getresponse()
-        found.add(answer.read().decode() if answer.status == 200 else str(answer.status))
-        connection.close()
-    return found
+from tests.push.clones import MARK, Clone, shown
 
 
 def changed(clone: Clone, text: str) -> str:

@@ -3,79 +3,18 @@
 
 from __future__ import annotations
 
-import http.client
 import subprocess
 from collections.abc import Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
 from tests.failures.commands import incus, trivet
-from tests.push.clones import PUSH_SECONDS, Clone
-from tests.push.conftest import cloned
-from tests.push.test_push import MARK, shown
+from tests.push.clones import cloned, shown
+from tests.push.developer import FORGET, Desk, changed
 from trivet.machines.lab import LabState
 
-PROJECTS = """\
----
-trivet_projects:
-  shop:
-    branches: {{production: {lab}}}
-    integration: true
-    roles: {{lab: admin, vera: viewer}}
-    keys:
-      - {{name: lab, key: {lab_key}}}
-      - {{name: vera, key: {viewer_key}}}
-"""
-
-
-@dataclass
-class Desk:
-    """What a developer has: a clone, a key, and no right on the grid machine."""
-
-    clone: Clone
-
-    def asks(self, *words: str, key: str = "push_ed25519", stdin: str = "") -> tuple[int, str]:
-        """Exit code and answer of the grid machine to words by SSH."""
-        ssh = [word.replace("push_ed25519", key) for word in self.clone.ssh]
-        done = subprocess.run(
-            [*ssh, f"git@{self.clone.address}", *words],
-            input=stdin,
-            capture_output=True,
-            text=True,
-            timeout=PUSH_SECONDS,
-            check=False,
-        )
-        return done.returncode, done.stdout if done.returncode == 0 else done.stdout + done.stderr
-
-    def page(self, branch: str, path: str = "/assets/push.txt") -> tuple[int, str]:
-        """What the router answers for the environment of a branch."""
-        code, told = self.asks("environment", "info", branch, "--json")
-        assert code == 0, told
-        host = told.partition('"host": "')[2].partition('"')[0]
-        connection = http.client.HTTPConnection(self.clone.address, timeout=60)
-        connection.request("GET", path, headers={"Host": host})
-        answer = connection.getresponse()
-        return answer.status, answer.read().decode()
-
-
-@pytest.fixture(scope="session")
-def integrated(live: LabState) -> Iterator[LabState]:
-    """The lab, whose project has environments for its branches and a viewer."""
-    folder = live.ssh_key.parent
-    viewer = folder / "viewer_ed25519"
-    if not viewer.exists():
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(viewer)], check=True)
-    keys = [" ".join((folder / f"{name}.pub").read_text().split()[:2]) for name in ("push_ed25519", "viewer_ed25519")]
-    file = live.inventory / "group_vars" / "all" / "projects.yml"
-    before = file.read_text(encoding="utf-8")
-    wanted = PROJECTS.format(lab=live.name, lab_key=keys[0], viewer_key=keys[1])
-    if wanted != before:
-        file.write_text(wanted, encoding="utf-8")
-        trivet("converge", live.name, timeout=1800)
-    yield live
-    file.write_text(before, encoding="utf-8")
+pytestmark = pytest.mark.piece(number=2)
 
 
 @pytest.fixture
@@ -85,14 +24,6 @@ def desk(integrated: LabState, tmp_path: Path) -> Iterator[Desk]:
     for branch in ("feature/x", "main"):
         made.asks("environment", "delete", branch)
     incus("exec", f"{integrated.name}-grid", "--", "su", "-s", "/bin/sh", "git", "-c", FORGET)
-
-
-FORGET = "cd /srv/trivet/git/shop.git && for name in main feature/x; do git update-ref -d refs/heads/$name; done"
-
-
-def changed(desk: Desk, text: str) -> str:
-    (desk.clone.folder / MARK).write_text(text, encoding="utf-8")
-    return desk.clone.commit()
 
 
 def test_a_change_goes_from_a_branch_to_production(desk: Desk) -> None:

@@ -1,40 +1,28 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real Solr: the archive that TRIVET_SOLR_ARCHIVE names, else conda-forge's build."""
+"""A real Solr on this machine: `bin/test solr`."""
 
 from __future__ import annotations
 
-import hashlib
 import os
 import socket
 import subprocess
 import time
-import urllib.request
-import zipfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
+from tests.solr.archive import archive
 from trivet.node.contracts import solr
 from trivet.node.services.solr import cores
-
-PACKAGE = "https://conda.anaconda.org/conda-forge/noarch/apache-solr-9.10.1-hd8ed1ab_0.conda"
-SHA256 = "fcf4ba0f47e6280fb4e3df6047e718cb3fd4f04ecc6bf5be920d0df272e3cccc"
 
 
 @pytest.fixture(scope="session")
 def program(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("solr")
-    if archive := os.environ.get("TRIVET_SOLR_ARCHIVE"):
-        subprocess.run(["tar", "-xf", archive, "-C", folder, "--strip-components=1"], check=True)
-        return folder
-    package = Path(urllib.request.urlretrieve(PACKAGE, folder / "package.conda")[0])
-    assert hashlib.sha256(package.read_bytes()).hexdigest() == SHA256
-    with zipfile.ZipFile(package) as opened:
-        inner = opened.extract(next(name for name in opened.namelist() if name.startswith("pkg-")), folder)
-    subprocess.run(["tar", "-xf", inner, "-C", folder], check=True)
-    return folder / "libexec/apache-solr"
+    subprocess.run(["tar", "-xf", archive(), "-C", folder, "--strip-components=1"], check=True)
+    return folder
 
 
 @contextmanager

@@ -9,9 +9,12 @@ import time
 import urllib.request
 import uuid
 
+import pytest
 from testinfra.host import Host
 
 from trivet.machines.lab import LabState
+
+pytestmark = pytest.mark.core
 
 
 def sql(node: Host, statement: str, port: int | None = None) -> list[str]:

@@ -16,6 +16,8 @@ from trivet.machines.lab import Lab, LabState
 from trivet.node.contracts.gateway import CERTIFICATE_FILE
 from trivet.paths import state_directory
 
+pytestmark = pytest.mark.core
+
 LEAST_REQUESTS = 140 * RATE
 
 
@@ -35,7 +37,6 @@ def ending(lab: LabState, nodes: list[Host]) -> str:
     return served(nodes[0], lab.nodes[0].address)
 
 
-@pytest.mark.piece(number=2)
 def test_upscale_under_load(lab: LabState, nodes: list[Host], ending: str, tmp_path: Path) -> None:
     environment = Environment.load(lab.name)
     report, rotation = measured(

@@ -31,6 +31,7 @@ def environment(lab: LabState) -> Environment:
     return load_environment(lab.name)
 
 
+@pytest.mark.core
 @pytest.mark.every_piece
 def test_the_first_release_takes_over_under_load(
     environment: Environment, shop: Path, nodes: list[Host], release: Release
@@ -44,7 +45,7 @@ def test_the_first_release_takes_over_under_load(
     leaves_nothing(nodes)
 
 
-@pytest.mark.piece(number=3)
+@pytest.mark.piece(number=1)
 def test_a_release_without_a_schema_change_holds_nobody(
     environment: Environment, shop: Path, nodes: list[Host]
 ) -> None:
@@ -59,7 +60,7 @@ def test_a_release_without_a_schema_change_holds_nobody(
     leaves_nothing(nodes)
 
 
-@pytest.mark.piece(number=3)
+@pytest.mark.piece(number=1)
 def test_one_with_a_schema_change_holds_and_loses_nobody(
     environment: Environment, shop: Path, nodes: list[Host]
 ) -> None:
@@ -97,7 +98,6 @@ def test_a_broken_release_leaves_the_shop_as_it_was(
     leaves_nothing(nodes)
 
 
-@pytest.mark.piece(number=3)
 @pytest.mark.long
 def test_the_way_back_under_load(environment: Environment, nodes: list[Host]) -> None:
     was = serving(nodes)
@@ -113,7 +113,6 @@ def test_the_way_back_under_load(environment: Environment, nodes: list[Host]) ->
     leaves_nothing(nodes)
 
 
-@pytest.mark.piece(number=3)
 @pytest.mark.long
 def test_a_failed_post_deploy_hook_is_told_and_the_release_is_live(
     environment: Environment, shop: Path, nodes: list[Host], tmp_path: Path
@@ -146,7 +145,6 @@ echo 'prices of release ONE; the shop is ', $health === false ? 'away' : 'there'
 """
 
 
-@pytest.mark.piece(number=3)
 @pytest.mark.long
 def test_a_project_of_two_applications_goes_live_as_one(
     environment: Environment, shop: Path, nodes: list[Host], tmp_path: Path, release: Release

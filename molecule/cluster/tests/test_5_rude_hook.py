@@ -76,7 +76,7 @@ def static(nodes: list[Host]) -> set[str]:
     }
 
 
-@pytest.mark.piece(number=4)
+@pytest.mark.piece(number=2)
 def test_it_goes_live_and_no_request_fails(environment: Environment, rude: Path, nodes: list[Host]) -> None:
     _, done = under_load(environment, rude, "rude")
     assert serving(nodes) == {done.plan.instance}
@@ -90,7 +90,7 @@ def orders_have_note(node: Host) -> bool:
     return node.check_output("mariadb -Ne %s", f"SELECT 1 FROM information_schema.COLUMNS WHERE {where}") == "1"
 
 
-@pytest.mark.piece(number=4)
+@pytest.mark.piece(number=2)
 def test_a_new_column_needs_neither_upgrade_nor_static_content(
     environment: Environment, rude: Path, nodes: list[Host]
 ) -> None:
@@ -104,7 +104,7 @@ def test_a_new_column_needs_neither_upgrade_nor_static_content(
     leaves_nothing(nodes)
 
 
-@pytest.mark.piece(number=4)
+@pytest.mark.piece(number=2)
 @LONG
 def test_a_column_goes_while_requests_wait(environment: Environment, rude: Path, nodes: list[Host]) -> None:
     """That is told before. The hook also makes a store, for which the static content is made anew."""
@@ -119,7 +119,7 @@ def test_a_column_goes_while_requests_wait(environment: Environment, rude: Path,
     is_open(nodes)
 
 
-@pytest.mark.piece(number=4)
+@pytest.mark.piece(number=2)
 @pytest.mark.parametrize(
     "step",
     ["static", "cleaned", *(pytest.param(step, marks=LONG) for step in ("closed", "crons", "settings", "schema"))],

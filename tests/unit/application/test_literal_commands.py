@@ -74,6 +74,7 @@ def test_every_way_to_run_a_command_leaves_it_as_it_is(monkeypatch: pytest.Monke
         inside = words[words.index("--") + 1 :]
         assert [expanded(word, VARIABLES) for word in inside] == [["/bin/bash"], ["-c"], [SCRIPT]]
     assert not {"--wait", "--pipe", "--collect"} & set(ran[1])
+    assert {"--property=Nice=15", "--property=CPUWeight=20"} <= set(ran[1])
 
 
 def test_a_command_that_the_kernel_does_not_take_is_refused_by_name() -> None:

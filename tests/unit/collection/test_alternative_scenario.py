@@ -11,7 +11,7 @@ from trivet.paths import collection_root
 
 OF_A_SECOND_MACHINE = {"backup_enabled"}
 OF_AN_ARCHIVE = {"solr_enabled", "solr_version"}
-"""Tried by tests/solr."""
+"""Tried by tests/features."""
 OF_THE_EDGE = {"acme_enabled", "cache_enabled", "dns_enabled", "dns_publisher", "edge_enabled", "trivet_gateway_mode"}
 """Tried by tests/templates, tests/edge and tests/balancer."""
 

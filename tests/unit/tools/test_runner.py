@@ -156,7 +156,7 @@ def test_an_interrupted_piece_removes_its_lab_and_has_no_result(repository, numb
         ("tests/push/test_push.py", True),
         ("tests/failures/commands.py", True),
         ("docs/examples/aws-policy.json", True),
-        ("tests/failures/test_total_loss.py", False),
+        ("tests/failures/test_consumers.py", False),
         ("docs/how-to/push.md", False),
         ("tests/results.tsv", False),
     ],

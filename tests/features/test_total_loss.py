@@ -3,18 +3,15 @@
 
 from __future__ import annotations
 
-import json
 import subprocess
 import time
 
 import pytest
 
 from tests.databases import ugly
-from tests.failures.commands import Run, healthy, incus, on, trivet
-from tests.failures.store import back_up, backed_up_here
+from tests.failures.commands import healthy, incus, on, trivet
+from tests.failures.store import LOGS_SECONDS, back_up, shipped
 
-LOGS_SECONDS = 180
-"""The manual's limit on what is lost while nodes are away."""
 TREE = "/srv/shared/pub/media/ugly"
 FILES = rf"""
 import os
@@ -42,19 +39,8 @@ DUMP = (
 LARGE = "SELECT SHA2(content, 256) FROM shop.large"
 
 
-@pytest.fixture(scope="module")
-def backed_up(lab, tmp_path_factory):
-    """The lab, with a store on this machine."""
-    with backed_up_here(lab, tmp_path_factory.mktemp("store")):
-        yield lab
-
-
 def sql(node, statements):
     return incus("exec", node, "--", "mariadb", "--default-character-set=utf8mb4", "-Ne", statements).strip()
-
-
-def shipped(node):
-    return json.loads(on(node, "cat /srv/shared/.trivet/backup/shipped.json 2>/dev/null || echo {}"))
 
 
 def wait_for_logs(node):
@@ -72,29 +58,9 @@ def contents(node):
     return [*dump.splitlines(), sql(node, LARGE), *on(node, FILE_SUMS).splitlines()]
 
 
-@pytest.mark.piece(number=15)
-def test_binary_logs_reach_the_store_while_their_sender_restarts(backed_up):
-    lab = backed_up
-    sql(lab.nodes[0].name, "CREATE OR REPLACE TABLE store.ticks (id SERIAL PRIMARY KEY)")
-    back_up(lab)
-    wait_for_logs(lab.nodes[0].name)
-    sender = shipped(lab.nodes[0].name)["node"]
-    other = next(node.name for node in lab.nodes if node.name != sender)
-    run, ages = Run("restart", lab.name, "--node", sender, "--yes"), []
-    while run.process.poll() is None and len(ages) < 200:
-        sql(other, "INSERT INTO store.ticks VALUES ()")
-        if at := shipped(other).get("at"):
-            ages.append(time.time() - at)
-        time.sleep(3)
-    assert run.ended(60) == 0, run.error
-    print(f"the store was at most {max(ages):.0f} s behind")
-    assert ages != sorted(ages), "none was sent meanwhile"
-    assert max(ages) < LOGS_SECONDS
-
-
-@pytest.mark.piece(number=16)
-def test_ugly_data_come_back_on_new_machines(backed_up):
-    lab, first = backed_up, backed_up.nodes[0].name
+@pytest.mark.piece(number=5)
+def test_ugly_data_come_back_on_new_machines(lab):
+    first = lab.nodes[0].name
     sql(first, f"DROP DATABASE IF EXISTS shop; {ugly.SHOP}{ugly.VALUES}{ugly.LARGE_ROW}")
     # Galera does not replicate the rows of these, and `status` says so.
     sql(first, "TRUNCATE shop.counted; TRUNCATE shop.log; TRUNCATE shop.search")

@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The lab with every feature: three nodes, a grid machine and an edge, with the demo shop pushed to it.
+
+Its backup store, its certificate authority and the download of Solr run on this machine.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from tests.failures.store import serving_store
+from tests.labs import converged
+from tests.metrics.traffic import WITH_ALERTS
+from tests.push.clones import cloned
+from tests.solr.archive import archive
+from tests.templates.edge import until
+from trivet.containers.machine import install_packages
+from trivet.machines.lab import LabState
+
+NAME = "features"
+ZONE = "shop.example"
+STORE_PORT, DOWNLOAD_PORT, AUTHORITY_PORT = 8104, 8105, 8106
+ENABLED = ("acme", "backup", "cache", "dns", "edge", "mesh", "metrics", "rabbitmq", "solr")
+
+
+@contextmanager
+def running() -> Iterator[LabState]:
+    """The lab, healthy, and the servers that it uses."""
+    install_packages(print, ("openssl", "pebble", "rclone", "zstd"))
+    with ExitStack() as servers:
+
+        def configure(lab: LabState) -> None:
+            servers.enter_context(serving_store(f"{lab.host_address}:{STORE_PORT}", lab.directory / "store"))
+            settings = {
+                **{f"{feature}_enabled": True for feature in ENABLED if feature != "metrics"},
+                **servers.enter_context(serving_solr(lab)),
+                **servers.enter_context(serving_certificates(lab)),
+                "backup_repository": f"rest:http://{lab.host_address}:{STORE_PORT}/",
+                "dns_zone": ZONE,
+            }
+            (lab.inventory / "group_vars/all/features.yml").write_text(json.dumps(settings))
+            (lab.inventory / "group_vars/all/metrics.yml").write_text(WITH_ALERTS)
+
+        yield converged(NAME, "--grid", "--edges", "1", configure=configure, fill=push_the_shop)
+
+
+def push_the_shop(lab: LabState) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        code, output = cloned(lab, Path(folder, "shop")).push()
+    assert code == 0, output
+
+
+@contextmanager
+def serving(command: list[str], address: str, port: int, folder: Path) -> Iterator[None]:
+    """Run a server, and wait until it listens."""
+
+    def listens() -> bool:
+        with socket.socket() as client:
+            return client.connect_ex((address, port)) == 0
+
+    with subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL) as server:
+        try:
+            until(listens)
+            yield
+        finally:
+            server.terminate()
+
+
+@contextmanager
+def serving_solr(lab: LabState) -> Iterator[dict[str, object]]:
+    """Serve the archive of Solr. Yield the lab's settings for it."""
+    file, address = archive(), lab.host_address
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "solr.tgz").symlink_to(file.resolve())
+        command = [sys.executable, "-m", "http.server", "--bind", address, str(DOWNLOAD_PORT)]
+        with serving(command, address, DOWNLOAD_PORT, Path(folder)):
+            yield {
+                "solr_archive": f"http://{address}:{DOWNLOAD_PORT}/solr.tgz",
+                "solr_archive_sha512": hashlib.sha512(file.read_bytes()).hexdigest(),
+                "solr_heap_mib": 256,
+            }
+
+
+@contextmanager
+def serving_certificates(lab: LabState) -> Iterator[dict[str, object]]:
+    """Run Pebble, which finds the shop by the nodes' own DNS. Yield the lab's settings for it."""
+    folder, address = lab.directory / "pebble", lab.host_address
+    if not (folder / "pebble.json").exists():
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.mkdir()
+        create = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ca.key -out ca.pem"
+        names = ["-subj", "/CN=pebble", "-addext", f"subjectAltName=IP:{address}"]
+        subprocess.run([*create.split(), *names], cwd=folder, check=True, capture_output=True)
+        files = {"certificate": "ca.pem", "privateKey": "ca.key"}
+        own = {"listenAddress": f"{address}:{AUTHORITY_PORT}", "httpPort": 80, "tlsPort": 443, **files}
+        (folder / "pebble.json").write_text(json.dumps({"pebble": own}))
+    variables = ["PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0"]
+    command = [
+        "env",
+        "-i",
+        *variables,
+        "/usr/bin/pebble",
+        "-config",
+        "pebble.json",
+        "-dnsserver",
+        f"{lab.gateways[0]}:53",
+    ]
+    with serving(command, address, AUTHORITY_PORT, folder):
+        yield {
+            "acme_email": f"you@{ZONE}",
+            "acme_directory": f"https://{address}:{AUTHORITY_PORT}/dir",
+            "acme_ca_certificate": (folder / "ca.pem").read_text(),
+        }

@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each feature does its job beside all others. The tests follow one another."""
+
+from __future__ import annotations
+
+import json
+import ssl
+import time
+
+from cryptography import x509
+from playwright.sync_api import expect
+
+from tests.console_lab.controller import Console
+from tests.failures.commands import on, trivet
+from tests.features.lab import ENABLED, ZONE
+from tests.features.solr import CORE, active_and_other
+from tests.metrics.traffic import alerts, clear_alerts, eventually, get
+from trivet.api import converge, load_environment
+from trivet.api.metrics import errors, metrics, trace
+from trivet.machines.lab import LabState
+from trivet.model import Environment
+from trivet.node.contracts.contract import Terms
+from trivet.node.contracts.registry import settings_of
+from trivet.node.contracts.solr import UNIT
+
+
+def test_every_feature_is_on(lab: LabState) -> None:
+    switches = {name for name in settings_of(Terms()) if name.endswith("_enabled")}
+    assert switches == {f"{feature}_enabled" for feature in ENABLED}
+    settings = settings_of(load_environment(lab.name).terms)
+    assert [name for name in switches if not settings[name]] == []
+
+
+def test_a_second_converge_changes_nothing(environment: Environment) -> None:
+    assert converge(environment).changed == 0
+
+
+def test_nodes_and_edge_have_a_certificate_that_was_validated_by_the_nodes_dns(environment: Environment) -> None:
+    addresses = [*environment.gateways, *(edge.address for edge in environment.edges)]
+    (text,) = {ssl.get_server_certificate((address, 443), timeout=30) for address in addresses}
+    certificate = x509.load_pem_x509_certificate(text.encode())
+    names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    assert "Pebble" in certificate.issuer.rfc4514_string() and [name.value for name in names] == [ZONE]
+
+
+def test_nothing_goes_between_the_nodes_unencrypted(environment: Environment) -> None:
+    """The firewall would drop it."""
+    for node in environment.nodes:
+        assert "packets 0 " in on(node.name, "nft list table inet trivet_mesh | grep 'not encrypted'")
+
+
+def test_the_application_gets_its_solr_core(environment: Environment) -> None:
+    output = trivet("ssh", environment.label, "--", "sh", "-c", "echo $MAGENTO_CLOUD_RELATIONSHIPS | base64 -d").stdout
+    (solr,) = json.loads(output)["solr"]
+    assert f"http://{solr['host']}:{solr['port']}/{solr['path']}" == CORE
+
+
+def test_an_idle_solr_logs_nothing(lab: LabState) -> None:
+    active, _other = active_and_other(lab)
+    time.sleep(10)
+    assert on(active, f"journalctl --quiet --unit {UNIT} --since -9s") == ""
+
+
+def test_every_node_reaches_the_alert_receiver(environment: Environment) -> None:
+    trivet("alert", "test", environment.label)
+    assert alerts(environment).count(("test", "noticed")) >= 3
+    clear_alerts(environment)
+
+
+def test_a_slow_page_and_a_new_error_are_found(environment: Environment) -> None:
+    ids = [get(environment, "/report", number)[2] for number in range(8)]
+    assert get(environment, "/broken")[0] == 500
+    eventually(lambda: [row["requests"] for row in metrics(environment, 900, "/report")["routes"]] == [8], 90)
+    assert max(metrics(environment, 900)["routes"], key=lambda row: row["p95_seconds"])["route"] == "/report"
+    found = metrics(environment, 900, "/report")
+    assert "findOrders" in max(found["profile"]["stacks"], key=found["profile"]["stacks"].get)
+    assert found["statements"][0]["text"] == "SELECT SLEEP(?), ? AS a"
+    error = errors(environment)["errors"][0]
+    began = max(mark["began"] for mark in found["marks"] if mark["kind"] == "deploy")
+    # A kept lab has seen it in an earlier run.
+    assert (error["kind"], error["new"]) == ("DomainException", error["first"] > began)
+    followed = trace(environment, ids[-1])
+    assert [line["log"] for line in followed["lines"]] == ["haproxy", "nginx"] and followed["statements"]
+    profile = json.loads(trivet("profile", environment.label, "/report", "--json").stdout)["profile"]
+    assert "findOrders" in json.dumps(profile)
+
+
+def test_one_click_in_the_console_names_its_function_and_statement(environment: Environment) -> None:
+    with Console(environment.label).visited() as visitor:
+        visitor.page.locator(".amounts a", has_text="/report").click()
+        expect(visitor.page.locator("main")).to_contain_text("findOrders", timeout=60_000)
+        assert "SELECT SLEEP(?), ? AS a" in visitor.page.inner_text("main")
