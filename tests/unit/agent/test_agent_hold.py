@@ -58,6 +58,7 @@ class FakeProxy:
         self.entry = ""
         self.orders: list[str] = []
         self.place = ""
+        self.sessions = 0
 
     async def handle(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         command = (await reader.readline()).decode().strip()
@@ -69,7 +70,7 @@ class FakeProxy:
         if command == "show stat handover 4 -1":
             return f"{HEADER}handover,db_writer,0,{self.switch},1,0,1,,127.0.0.1:3305\n"
         if command == "show stat db_writer 4 -1":
-            return f"{HEADER}db_writer,one,0,{self.status},1,0,1,L7OK,{self.place}\n"
+            return f"{HEADER}db_writer,one,{self.sessions},{self.status},1,0,1,L7OK,{self.place}\n"
         if command == "show table db_writer":
             return self.entry
         self.orders.append(command)
@@ -172,17 +173,48 @@ def test_what_is_spliced_to_a_server_that_went_down_is_closed(tmp_path: Path, mo
     on_stage(tmp_path, play)
 
 
+@pytest.fixture
+def one_request_at_a_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(hold.BACKENDS, "db_writer", hold.BACKENDS["web"])
+    monkeypatch.setattr(hold, "REQUESTS_PER_PROCESSOR", 1)
+    monkeypatch.setattr(hold.os, "cpu_count", lambda: 1)
+
+
+async def until(held: HoldPort, waiting: int, spliced: int) -> None:
+    while held.counts != {"waiting": waiting, "spliced": {"one": spliced}}:
+        await asyncio.sleep(0.01)
+
+
+@pytest.mark.usefixtures("one_request_at_a_time")
+def test_held_requests_get_as_many_turns_as_newer_requests_take(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(hold, "TURN_SECONDS", 60.0)
+    monkeypatch.setattr(hold, "WATCH_SECONDS", 0.01)
+
+    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+        # Requests from before the hold do not count.
+        proxy.switch, proxy.sessions = "MAINT", 4
+        visitors = [await asyncio.open_connection("127.0.0.1", held.port) for _ in range(6)]
+        await asyncio.sleep(0.1)
+        proxy.switch, proxy.sessions = "no check", 0
+        await until(held, 5, 1)
+        proxy.sessions = 2
+        await until(held, 3, 3)
+        await asyncio.sleep(0.1)
+        assert held.counts == {"waiting": 3, "spliced": {"one": 3}}
+        for _, writer in visitors:
+            writer.close()
+
+    on_stage(tmp_path, play)
+
+
+@pytest.mark.usefixtures("one_request_at_a_time")
 def test_held_requests_go_on_a_few_at_a_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """One that takes long is no reason for the next one to wait."""
     monkeypatch.setattr(hold, "TURN_SECONDS", 1.0)
 
-    async def until(held: HoldPort, waiting: int, spliced: int) -> None:
-        async with asyncio.timeout(20):
-            while held.counts != {"waiting": waiting, "spliced": {"one": spliced}}:
-                await asyncio.sleep(0.01)
-
     async def play(proxy: FakeProxy, held: HoldPort) -> None:
-        held._turns = asyncio.Semaphore(1)
         proxy.switch = "MAINT"
         visitors = [await asyncio.open_connection("127.0.0.1", held.port) for _ in range(3)]
         proxy.switch = "no check"
@@ -215,13 +247,11 @@ def test_more_than_the_limit_are_refused(tmp_path: Path, monkeypatch: pytest.Mon
     on_stage(tmp_path, play)
 
 
+@pytest.mark.usefixtures("one_request_at_a_time")
 def test_a_request_of_an_overload_may_wait_for_its_turn_for_longer(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setitem(hold.BACKENDS, "db_writer", hold.BACKENDS["web"])
     monkeypatch.setattr(hold, "OVERLOAD_SECONDS", 0.2)
-    monkeypatch.setattr(hold, "REQUESTS_PER_PROCESSOR", 1)
-    monkeypatch.setattr(hold.os, "cpu_count", lambda: 1)
 
     async def play(proxy: FakeProxy, held: HoldPort) -> None:
         reader, first = await asyncio.open_connection("127.0.0.1", held.port)

@@ -48,8 +48,9 @@ HELD_REQUESTS_LIMIT = 3000
 """The same where any server takes them: 10 requests a second on a node for as long as they are held. Each needs two
 files of the agent's (``LimitNOFILE``)."""
 REQUESTS_PER_PROCESSOR = 2
-"""Requests that were held go on so many at a time. All at once they would keep every server so busy, with nothing in
-its caches yet, that it could not answer the health check either."""
+"""Held requests are released this many at a time, plus one for each newer request that a server is processing.
+Releasing all at once would make servers with cold caches fail their health checks. With a fixed number, newer requests
+would take nearly all the capacity."""
 TURN_SECONDS = 5.0
 """A request that takes longer is no reason for the next one to wait on."""
 POLL_SECONDS = 0.05
@@ -128,7 +129,9 @@ class HoldPort:
         self._any_server = BACKENDS[backend].any_server
         self._seconds = REQUEST_SECONDS if self._any_server else max(HOLD_SECONDS, BACKENDS[backend].hold_limit_seconds)
         self._limit = HELD_REQUESTS_LIMIT if self._any_server else HELD_LIMIT
-        self._turns = asyncio.Semaphore(REQUESTS_PER_PROCESSOR * (os.cpu_count() or 1)) if self._any_server else None
+        self._queue = asyncio.Lock()
+        self._turns = 0
+        self._turn_ended = asyncio.Event()
         self._answer: asyncio.Future[tuple[Server, ...]] | None = None
         self._connections: set[asyncio.Task[None]] = set()
         self._spliced: dict[asyncio.Task[None], str] = {}
@@ -174,9 +177,9 @@ class HoldPort:
             with contextlib.ExitStack() as turn:
                 try:
                     async with asyncio.timeout(self._seconds):
-                        if self._turns is not None:
-                            await self._turns.acquire()
-                            turn.callback(self._turns.release)
+                        if self._any_server:
+                            await self._begin_turn()
+                            turn.callback(self._end_turn)
                         # The limit of an overload is for the servers, not for the requests that came earlier.
                         async with asyncio.timeout(None if seconds == self._seconds else await self._patience()):
                             name, server = await self._connect()
@@ -190,6 +193,29 @@ class HoldPort:
                     self._spliced[task] = name
                     self._watch()
                     await splice(client, server)
+
+    async def _begin_turn(self) -> None:
+        """Wait until one more held request may be released, in the order of arrival."""
+        least = REQUESTS_PER_PROCESSOR * (os.cpu_count() or 1)
+        async with self._queue:
+            self._turn_ended.clear()
+            while self._turns >= least and await self._newer_requests() <= self._turns - least:
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(WATCH_SECONDS):
+                        await self._turn_ended.wait()
+                self._turn_ended.clear()
+            self._turns += 1
+
+    def _end_turn(self) -> None:
+        self._turns -= 1
+        self._turn_ended.set()
+
+    async def _newer_requests(self) -> int:
+        """The number of requests that HAProxy has sent directly to usable servers."""
+        try:
+            return sum(server.sessions for server in await self._look(0.0))
+        except AgentError:
+            return 0
 
     async def _patience(self) -> float:
         """How long a connection that comes now may wait. A request is not kept waiting for servers that are dead."""
