@@ -32,7 +32,8 @@ def test_every_feature_is_on(lab: LabState) -> None:
 
 
 def test_a_second_converge_changes_nothing(environment: Environment) -> None:
-    assert converge(environment).changed == 0
+    result = converge(environment)
+    assert result.changed == 0, [(event.node, event.task) for event in result.tasks if event.state == "changed"]
 
 
 def test_nodes_and_edge_have_a_certificate_that_was_validated_by_the_nodes_dns(environment: Environment) -> None:

@@ -15,6 +15,7 @@ from cryptography import x509
 
 from tests.templates.conftest import Environment
 from tests.templates.edge import DOMAIN, Node, Shop, edge, load, until
+from trivet.node.contracts.gateway import CERTIFICATE_FILE
 
 ON = {"acme_enabled": True, "acme_email": "you@shop.example"}
 AUTHORITY, ASKED = "192.0.2.11", "192.0.2.12"
@@ -74,7 +75,10 @@ def renew(*nodes: Node) -> list[bool]:
 
 def test_one_node_orders_for_all_and_renews_under_load_with_a_node_off(nodes: list[Node]) -> None:
     want(nodes, acme_domains=[DOMAIN, "Grün.example"])
+    file = nodes[0].root / CERTIFICATE_FILE.default.relative_to("/")
+    modified = file.stat().st_mtime
     assert renew(*nodes) == [True] * 3
+    assert file.stat().st_mtime == pytest.approx(modified, abs=0.001), "the next converge would reload HAProxy"
     (first,) = {shown(node) for node in nodes}
     assert names(nodes[2]) == {DOMAIN, "xn--grn-ioa.example"} and renew(nodes[0]) == [False]
     nodes[2].kill("haproxy")

@@ -6,6 +6,7 @@ from __future__ import annotations
 import fcntl
 import hashlib
 import json
+import os
 import ssl
 import tempfile
 import time
@@ -85,5 +86,8 @@ def show(pem: str, path: Path = CERTIFICATE_FILE.default) -> bool:
     if TRUSTED_FILE.default.exists():
         replace_file(TRUSTED_FILE.default, ssl.DER_cert_to_PEM_cert(leaf), 0o644)
         run_command(["update-ca-certificates"], 120.0)
+    # A converge reloads HAProxy if the file is newer than the process, which already has this certificate.
+    modified = path.stat().st_mtime if path.exists() else 0.0
     replace_file(path, pem, PRIVATE)
+    os.utime(path, (modified, modified))
     return True
