@@ -859,6 +859,16 @@ def test_one_that_leaves_is_let_in_no_more(scaled_out: Environment) -> None:
     assert accounts == others | set(ADDRESSES.values()) | {"localhost", "127.0.0.1"}
 
 
+def test_glusterd_starts_after_every_mount_that_can_hold_the_brick(production: Environment) -> None:
+    files = production.written("files", files_brick="/mnt/second-disk/brick")
+    unit = files["/etc/systemd/system/glusterd.service.d/trivet.conf"].content
+    assert re.findall(r"^After=(.*)\.mount$", unit, re.MULTILINE) == [
+        "mnt",
+        r"mnt-second\x2ddisk",
+        r"mnt-second\x2ddisk-brick",
+    ]
+
+
 def test_a_web_node_mounts_the_volume_and_has_no_brick(scaled_out: Environment) -> None:
     files = scaled_out.written("files", "production-serving")
     assert set(files) == {
