@@ -121,7 +121,7 @@ def test_haproxy_takes_it_beside_the_page_cache_and_a_cdn_on_one_node(
     written = integration.written("haproxy", cache_enabled=True, **cdn, **SETTINGS)["/etc/haproxy/haproxy.cfg"]
     nodes[0].write("/tmp/one.cfg", written.content)
     checked = nodes[0].run("haproxy", "-c", "-f", "/tmp/one.cfg")
-    assert checked.returncode == 0 and "balancer" not in checked.stderr, checked.stderr
+    assert checked.returncode == 0 and "WARNING" not in checked.stderr, checked.stderr
 
 
 def test_without_web_servers_only_a_node_that_is_cut_off_leaves(nodes: list[Node]) -> None:
