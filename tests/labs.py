@@ -17,7 +17,7 @@ from collections.abc import Callable
 from tests.failures.commands import healthy, incus, trivet
 from trivet.containers import instances, machine
 from trivet.containers.locks import locked
-from trivet.containers.state import free_index, taken_indices
+from trivet.containers.state import FILE, taken_indices
 from trivet.machines.lab import LabState, grid_of
 from trivet.paths import collection_root, labs_directory
 
@@ -53,8 +53,7 @@ def converged(
         fill: Runs after the first converge. The snapshot includes what it does.
     """
     is_kept = (labs_directory() / name).is_dir()
-    # The machines know their addresses, so the lab must get the same subnet again.
-    key = [product_digest(), *options, str(free_index(set(taken_indices().values())))]
+    key = [product_digest(), *options]
     is_restored = not is_kept and restore(name, key)
     trivet("lab", "up", name, "--like", "production", *options, timeout=1800)
     configure(lab := LabState.load(name))
@@ -112,6 +111,9 @@ def restore(name: str, key: list[str]) -> bool:
     machine.prepare(print, ())
     with locked(SNAPSHOTS.with_suffix(".lock")):
         if key_of(name) != key or not (copies := copies_of(name)):
+            return False
+        # The machines know their addresses, so the lab needs the same subnet again.
+        if json.loads((SNAPSHOTS / name / "lab" / FILE).read_text())["index"] in taken_indices().values():
             return False
         shutil.copytree(SNAPSHOTS / name / "lab", labs_directory() / name)
         lab = LabState.load(name)
