@@ -413,6 +413,12 @@ def test_what_waits_for_a_reload_is_told_with_since_when_and_the_command() -> No
     ]
 
 
+def test_one_node_is_advised_to_reboot_because_it_cannot_be_rotated() -> None:
+    pending = (Pending(service="mariadb", kind="restart"),)
+    (note,) = judged(healthy(1), {"node-1.host.pending": pending}, 1).notes
+    assert note.reason == "mariadb waits for a reboot (with downtime)" and note.next_command.endswith(" reboot")
+
+
 def test_a_haproxy_that_is_older_than_its_file_is_told_without_a_mark() -> None:
     verdict = judged(healthy(), {"node-2.proxies.older_seconds": 3723.4})
     assert verdict.state is HEALTHY

@@ -191,7 +191,9 @@ def check_input(cluster: Cluster, change: Change) -> None:
     if len(environment.nodes) < 3:
         raise InputError(
             f"{environment.name} has one node; a rotation needs three, since two must go on serving",
-            "stop the machine, resize it, start it, then `trivet converge`: "
+            f"with downtime: trivet ssh {environment.label} {environment.nodes[0].name} --machine -- reboot"
+            if change.kind is Kind.RESTART
+            else "stop the machine, resize it, start it, then `trivet converge`: "
             "one node cannot be resized without downtime",
         )
     _check_names(environment, change.nodes)

@@ -107,8 +107,11 @@ def _of_pending(cluster: Cluster, node: str, item: Pending) -> Finding:
     """A note, since the service serves: it does so with its old configuration."""
     since = "" if item.since is None else f" since {utc(item.since)}"
     what, verb = ("a restart by the next rotation", "restart") if item.kind == RESTART else ("a reload", "converge")
+    command = f"trivet {verb} {cluster.expectation.argument}"
+    if item.kind == RESTART and len(cluster.expectation.nodes) == 1:
+        what, command = "a reboot (with downtime)", cluster.on(node, "reboot")
     reason = f"{item.service} waits for {what}{since}" + (f": {item.reason}" if item.reason else "")
-    return Finding(SERVICE, node, State.HEALTHY, reason, f"trivet {verb} {cluster.expectation.argument}")
+    return Finding(SERVICE, node, State.HEALTHY, reason, command)
 
 
 def _of_units(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
