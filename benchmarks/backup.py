@@ -21,7 +21,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from trivet.api import measured
-from trivet.api.backups import create
+from trivet.changes.backup.backups import create
 from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node

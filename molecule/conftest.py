@@ -10,9 +10,9 @@ import pytest
 import testinfra
 from testinfra.host import Host
 
-from trivet.api.shop import shop_for
 from trivet.machines.lab import LabState
 from trivet.node.contracts.debian import RELEASES, Release
+from trivet.operations.demo_project import shop_for
 
 
 @pytest.fixture(scope="session")

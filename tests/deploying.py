@@ -12,8 +12,9 @@ from typing import Any
 from testinfra.host import Host
 
 from trivet.api import measured
-from trivet.api.deploy import PATIENCE_SECONDS, DeployReport, Deploys, Source, ready
+from trivet.changes.deploy import DeployReport, Deploys, Source
 from trivet.model import Environment
+from trivet.operations.deploy import PATIENCE_SECONDS, ready
 from trivet.paths import state_directory
 
 RATE = float(os.environ.get("TRIVET_SCENARIO_RATE", "15"))

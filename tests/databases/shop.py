@@ -14,11 +14,11 @@ import pytest
 
 from tests.databases.conftest import Scratch, Server
 from tests.unit.environments import environment
-from trivet.api import load
-from trivet.api.inside import Inside
 from trivet.machines.inside import application
+from trivet.machines.inside.application import Inside
 from trivet.machines.remote import NodeCommand
 from trivet.node.services.application.shell import CLIENTS
+from trivet.operations import load
 
 DATABASES = {"database": "shop", "reports": "reports"}
 

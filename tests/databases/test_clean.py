@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from tests.databases.conftest import Begin, Scratch
-from trivet.api.sync import cleaning_rules
 from trivet.changes.sync.clean import check_addresses, clean, schema_of
 from trivet.changes.sync.exchange import Contents, contents_question, exchange
 from trivet.changes.sync.own import settings
@@ -16,6 +15,7 @@ from trivet.changes.sync.prefix import with_prefixes
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError
+from trivet.release.project.check import cleaning_rules
 from trivet.release.project.cleaning import preset
 
 PEOPLE = """

@@ -15,9 +15,9 @@ from hypothesis import strategies as st
 
 from tests.databases.conftest import Scratch, servers
 from tests.databases.shop import Shop
-from trivet.api.load import PreviousDatabase
 from trivet.changes.load import previous
 from trivet.errors import InputError, RemoteError, TrivetError
+from trivet.operations.load import PreviousDatabase
 
 DUMPS = sorted(Path(__file__).with_name("dumps").glob("*.sql"))
 LIVE = """

@@ -14,12 +14,12 @@ from tests.databases.conftest import Begin
 from tests.databases.shop import Shop
 from tests.unit.environments import environment
 from tests.unit.sync.test_keys import FIRST, SEALED, SECOND
-from trivet.api import magento
-from trivet.api.inside import Inside
-from trivet.api.upload import Uploaded, upload
 from trivet.errors import InputError, RemoteError
 from trivet.machines.inside import application as inside
+from trivet.machines.inside.application import Inside
 from trivet.machines.remote import NodeCommand
+from trivet.operations import magento
+from trivet.operations.upload import Uploaded, upload
 
 
 @pytest.fixture

@@ -11,8 +11,8 @@ import pytest
 from tests.failures.commands import Run, healthy, measure, record
 from tests.failures.projects import change_page, change_schema, leaves_nothing, serving
 from trivet.api import Environment
-from trivet.api.deploy import PATIENCE_SECONDS
 from trivet.machines.lab import LabState
+from trivet.operations.deploy import PATIENCE_SECONDS
 
 TAKEN_BACK_IN = ("ship", "prepare")
 """Nothing can be seen of it there, and what it runs with is known to its runner alone."""

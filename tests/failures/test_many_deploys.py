@@ -13,8 +13,8 @@ from tests.failures.commands import Run, healthy, incus, measure, on, record
 from tests.failures.projects import change_page, change_schema, leaves_nothing, serving
 from tests.labs import wait_until_healthy
 from trivet.api import Environment
-from trivet.api.deploy import PATIENCE_SECONDS
 from trivet.machines.lab import LabState
+from trivet.operations.deploy import PATIENCE_SECONDS
 
 DEPLOYS = 10
 KEPT = 6

@@ -14,9 +14,9 @@ from tests.features.solr import with_solr
 from tests.labs import wait_until_healthy
 from tests.metrics.traffic import clear_alerts, with_slow_pages
 from trivet.api import load_environment
-from trivet.api.shop import shop_for
 from trivet.machines.lab import LabState
 from trivet.model import Environment
+from trivet.operations.demo_project import shop_for
 
 pytest.register_assert_rewrite("tests.console.browsing")
 

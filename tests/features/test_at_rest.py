@@ -16,12 +16,12 @@ from tests.features.lab import ENABLED, ZONE
 from tests.features.solr import CORE, active_and_other
 from tests.metrics.traffic import alerts, clear_alerts, eventually, get
 from trivet.api import converge, load_environment
-from trivet.api.metrics import errors, metrics, trace
 from trivet.machines.lab import LabState
 from trivet.model import Environment
 from trivet.node.contracts.contract import Terms
 from trivet.node.contracts.registry import settings_of
 from trivet.node.contracts.solr import UNIT
+from trivet.operations.metrics import errors, metrics, trace
 
 
 def test_every_feature_is_on(lab: LabState) -> None:

@@ -28,9 +28,9 @@ from tests.features.edges import status
 from tests.features.messages import Figures, Load, die_with, fetch, send
 from tests.metrics.traffic import alerts
 from trivet.api import measured
-from trivet.api.metrics import metrics, query
 from trivet.machines.lab import LabState
 from trivet.model import Environment
+from trivet.operations.metrics import metrics, query
 from trivet.probe import ProbeReport
 
 pytestmark = pytest.mark.piece(number=2)

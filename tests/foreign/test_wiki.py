@@ -18,9 +18,10 @@ import pytest
 from tests.failures.commands import healthy, on
 from tests.foreign.client import Wiki, picture
 from trivet.api import Environment, measured
-from trivet.api.deploy import PATIENCE_SECONDS, DeployReport, Deploys, Source, ready
+from trivet.changes.deploy import DeployReport, Deploys, Source
 from trivet.changes.report.figures import customers
 from trivet.machines.lab import LabState
+from trivet.operations.deploy import PATIENCE_SECONDS, ready
 from trivet.probe import ProbeReport
 from trivet.results import ResultKind, leave
 

@@ -17,9 +17,9 @@ import pytest
 
 from tests.failures.commands import on
 from tests.push.clones import Clone
-from trivet.api.shop import shop_for
 from trivet.machines.ansible.settings import vault_password_file
 from trivet.machines.lab import LabState
+from trivet.operations.demo_project import shop_for
 from trivet.paths import collection_root, labs_directory
 
 NAME = os.environ.get("TRIVET_INSTALLED_LAB", "installed")

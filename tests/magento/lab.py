@@ -23,11 +23,11 @@ from tests import package_repository
 from tests.failures.store import PORT as STORE_PORT
 from tests.templates.edge import UNVERIFIED
 from trivet.api import load_environment
-from trivet.api.new_inventory import Kind
-from trivet.api.project_lab import DOMAIN, build_variables, check_before_lab
 from trivet.containers.machine import install_packages
 from trivet.containers.state import FILE as STATE_FILE
 from trivet.machines.lab import LabState
+from trivet.operations.new_inventory import Kind
+from trivet.operations.project_lab import DOMAIN, build_variables, check_before_lab
 from trivet.paths import labs_directory
 from trivet.release.project import check
 from trivet.release.project.shop.versions import ALLOW_UNLISTED

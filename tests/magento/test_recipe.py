@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 from tests.deploying import edit
 from tests.failures.commands import on
 from tests.magento.lab import ADMINISTRATOR, DOMAIN, Result, ShopLab, shop_lab, trivet, wait_for
-from trivet.api.new_inventory import Kind
+from trivet.operations.new_inventory import Kind
 
 MODULE = "app/code/Acme/Shop"
 INSTALL, UPGRADE, IMPORT, STATIC = "setup:install", "setup:upgrade", "app:config:import", "setup:static-content:deploy"

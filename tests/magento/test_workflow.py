@@ -17,8 +17,8 @@ from tests.failures.commands import incus, on
 from tests.magento.lab import DOMAIN, ShopLab, shop_lab, trivet
 from tests.push.clones import Clone
 from trivet.api import load_environment, measured
-from trivet.api.deploy import PATIENCE_SECONDS
-from trivet.api.new_inventory import Kind
+from trivet.operations.deploy import PATIENCE_SECONDS
+from trivet.operations.new_inventory import Kind
 
 pytestmark = pytest.mark.piece(number=3)
 

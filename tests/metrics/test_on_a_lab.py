@@ -18,8 +18,8 @@ from tests.labs import converged
 from tests.metrics.traffic import WITH_ALERTS, alerts, clear_alerts, customers, eventually, get, with_slow_pages
 from tests.templates.edge import until
 from trivet.api import load_environment, measured
-from trivet.api.metrics import query
 from trivet.model import Environment
+from trivet.operations.metrics import query
 
 LAB = "measured"
 SETTINGS = f"""{WITH_ALERTS}php_fpm_max_children: 16

@@ -16,15 +16,16 @@ from typing import Any
 
 import pytest
 
-from trivet.api.inside import DumpChoice, Inside
-from trivet.api.sync import SyncPlan, cleaning_rules
 from trivet.changes.run.recorded import Recorded
 from trivet.changes.sync import run as sync
+from trivet.changes.sync.plan import SyncPlan
 from trivet.changes.sync.run import _Sync
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, TrivetError
+from trivet.machines.inside.application import DumpChoice, Inside
 from trivet.machines.scratch import ScratchDatabase, scratch_database
 from trivet.node.contracts.registry import terms_of
+from trivet.release.project.check import cleaning_rules
 
 RULES = """
 like: magento

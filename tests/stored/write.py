@@ -86,8 +86,8 @@ def node_config(out: Path) -> Any:
 
 def create_inventory(path: Path, **variables: Any) -> Any:
     """Create the inventory of ``trivet init`` for three nodes, with secrets."""
-    from trivet.api.new_inventory import Answers, Kind, new_inventory
     from trivet.machines.ansible.secrets import ensure_secrets
+    from trivet.operations.new_inventory import Answers, Kind, new_inventory
 
     nodes, gateways = ([f"192.0.2.{first + number}" for number in range(3)] for first in (11, 21))
     environment = new_inventory(
@@ -123,9 +123,9 @@ def render(inventory: Path, out: Path, files: dict[str, tuple[str, str, str]]) -
 
 @writer("260d6c55")
 def inventory_and_settings(out: Path) -> None:
-    from trivet.api.mail import keep_password
     from trivet.changes.scaling.record import Progress, Record, WebHost
     from trivet.machines.ansible.variables import set_variable
+    from trivet.operations.mail import keep_password
 
     features = {f"{name}_enabled": True for name in ("acme", "backup", "cache", "dns", "edge", "metrics")}
     project = {"branches": {"production": "shop"}, "keys": [{"name": "anna", "key": PUBLIC_KEY}], "integration": True}
@@ -181,10 +181,10 @@ def inventory_and_settings(out: Path) -> None:
 def hetzner(out: Path) -> None:
     from ipaddress import IPv4Network
 
-    from trivet.api import renting
-    from trivet.api.new_inventory import Answers, Kind, new_inventory
     from trivet.machines.providers.hetzner.folder import Folder
     from trivet.machines.providers.hetzner.settings import ENDPOINT, Settings
+    from trivet.operations import provisioning as renting
+    from trivet.operations.new_inventory import Answers, Kind, new_inventory
 
     settings = Settings("rented", "t0123", "fsn1", {"6": "ccx13"}, IPv4Network("10.0.0.0/24"), 50, "lb11", ENDPOINT)
     balancer = {"balancers": ["10.0.0.5"], "balancer_networks": ["10.0.0.5/32"]}
@@ -544,7 +544,7 @@ def solr(out: Path) -> None:
 
 @writer("a2ba64ba")
 def inventory_additions(out: Path) -> None:
-    from trivet.api.backup_store import SECRETS_FILE, BackupStore
+    from trivet.operations.backup_store import SECRETS_FILE, BackupStore
 
     environment = create_inventory(Path("shop").absolute(), metrics_enabled=True)
     BackupStore(f"rest:https://anna:{SECRET}@backup.example/", credentials={"KEY": SECRET}).write_secrets(environment)

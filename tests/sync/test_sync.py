@@ -14,8 +14,8 @@ import yaml
 from tests.failures.commands import healthy, on, record, trivet
 from tests.labs import converged
 from trivet.api import Environment, measured
-from trivet.api.shop import shop_for
 from trivet.machines.lab import LabState
+from trivet.operations.demo_project import shop_for
 from trivet.paths import shop_directory
 from trivet.probe.failures import FailureKind
 

@@ -10,9 +10,6 @@ from dataclasses import replace
 import pytest
 
 from tests.unit.environments import environment
-from trivet.api import cache
-from trivet.api.backup_store import BackupStore
-from trivet.api.mail import blocked_port, relay_variables
 from trivet.changes.sync.domains import moves_of
 from trivet.changes.sync.keys import given_keys
 from trivet.errors import InputError
@@ -21,6 +18,10 @@ from trivet.machines.inside.application import _within
 from trivet.machines.providers.hetzner.folder import checked_token
 from trivet.model.verbs import VERBS
 from trivet.node.contracts.registry import terms_of
+from trivet.operations import cache
+from trivet.operations.backup_store import BackupStore
+from trivet.operations.mail import relay_variables
+from trivet.release.runtime.mail import blocked_port
 from trivet.user_input import duration, host_of, is_host, secret_line
 
 SHOP = replace(environment(), domains=("shop.example.com",), terms=terms_of({"cache_enabled": True}))

@@ -16,9 +16,9 @@ import yaml
 from tests import package_repository
 from tests.failures.commands import Run, healthy, on, record, trivet
 from trivet.api import Environment, measured
-from trivet.api.shop import shop_for
 from trivet.machines.lab import LabState
 from trivet.node.contracts.debian import BOOKWORM, TRIXIE
+from trivet.operations.demo_project import shop_for
 
 RATE = 35.0
 NODE_SECONDS = 1800.0

@@ -21,9 +21,9 @@ import yaml
 from tests import package_repository
 from tests.failures.commands import healthy, on, trivet
 from tests.failures.store import back_up, backed_up_here
-from trivet.api.shop import shop_for
 from trivet.machines.lab import LabState
 from trivet.node.contracts.debian import TRIXIE
+from trivet.operations.demo_project import shop_for
 
 SERIES = package_repository.SERIES
 SETTINGS_FILE = "group_vars/all/sources.yml"

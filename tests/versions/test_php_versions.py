@@ -25,17 +25,18 @@ from tests.deploying import deploy, edit
 from tests.failures.commands import on, trivet
 from tests.package_repository import serve
 from trivet.api import Environment, measured
-from trivet.api.build_settings import build_settings
-from trivet.api.deploy import PATIENCE_SECONDS, DeployReport, Deploys, Source
 from trivet.branches.containers import Containers
 from trivet.branches.life import Integration
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
+from trivet.changes.deploy import DeployReport, Deploys, Source
 from trivet.changes.deploy.steps import DeploySteps
 from trivet.errors import ChangeHalted
 from trivet.machines.lab import LabState
 from trivet.machines.remote import Nodes
 from trivet.node.services.application.instance import Instance
+from trivet.operations.build_settings import build_settings
+from trivet.operations.deploy import PATIENCE_SECONDS
 from trivet.paths import collection_root
 
 pytestmark = pytest.mark.piece(number=2)

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from pages import blocks, commands, contracts, figures, former, keys, lists, pictures, roles, versions
+from pages import blocks, commands, contracts, figures, former, keys, lists, pictures, python_api, roles, versions
 from pages.places import ROOT
 
 WHOLE_PAGES: tuple[Callable[[], dict[str, str]], ...] = (
@@ -21,6 +21,9 @@ BLOCKS: dict[str, blocks.Block] = {
     "figure": figures.figure,
     "figures": figures.figures,
     "former-variables": former.variables,
+    "python-example": python_api.example,
+    "python-functions": python_api.functions,
+    "python-members": python_api.members,
     "versions": versions.table,
 }
 """What stands between two marks, by the first word of the mark."""

@@ -13,7 +13,7 @@ from testinfra.host import Host
 
 from tests.deploying import RATE, answered, deploy, edit, leaves_nothing, serving, under_load
 from trivet.api import measured
-from trivet.api.deploy import DeployReport, Deploys
+from trivet.changes.deploy import DeployReport, Deploys
 from trivet.errors import TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState

@@ -11,7 +11,7 @@ import pytest
 from testinfra.host import Host
 
 from tests.deploying import deploy, edit, leaves_nothing, serving, under_load
-from trivet.api.deploy import Deploys
+from trivet.changes.deploy import Deploys
 from trivet.errors import TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState

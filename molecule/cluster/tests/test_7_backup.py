@@ -14,10 +14,13 @@ from testinfra.host import Host
 
 from tests.deploying import RATE
 from trivet.api import measured
-from trivet.api.backups import Aim, Backup, Restore, Wish, create, plan, prove
+from trivet.changes.backup.backups import create
+from trivet.changes.backup.prove import prove
+from trivet.changes.backup.restore import Aim, Restore, Wish, plan
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
 from trivet.model import Environment
+from trivet.node.services.backup.catalogue import Backup
 from trivet.paths import state_directory
 
 LOG_SECONDS = 180.0

@@ -16,10 +16,12 @@ from typing import Any
 import pytest
 from testinfra.host import Host
 
-from trivet.api import backups as api
+from trivet.changes.backup.restore import Aim, Wish, plan
 from trivet.errors import RemoteError
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
+from trivet.node.services.backup.catalogue import LATEST, Backup
+from trivet.operations import backups as api
 
 pytestmark = pytest.mark.long
 
@@ -47,7 +49,7 @@ class Backups:
         self.node = node
         self.repository = json.loads(node.check_output(f"cat {SETTINGS}"))["repository"]
 
-    def create(self) -> api.Backup:
+    def create(self) -> Backup:
         """Make one, once that is over which a new store gets by itself."""
         until = time.monotonic() + SECONDS
         while True:
@@ -166,7 +168,7 @@ def test_a_clock_that_is_set_back_holds_none_up(backups: Backups) -> None:
     # By the clock as it is now, the last one was made in an hour.
     backups.node.check_output("systemctl start trivet-backup")
     (made,) = backups.ids() - before - {ahead}
-    assert api.plan(backups.environment, api.Wish(api.Aim.EVERYTHING, moment=api.LATEST)).backup.id == made
+    assert plan(backups.environment, Wish(Aim.EVERYTHING, moment=LATEST)).backup.id == made
     assert api.forget(backups.environment, [ahead]) == [ahead]
     assert ahead not in backups.ids()
 

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Python API: the verbs of the command line on a loaded environment.
+"""The Python API: everything that the command line can do. See docs/reference/python.md.
 
->>> from trivet.api import Environment
->>> Environment.load("inventories/production").upscale("24")  # doctest: +SKIP
+Expected failures raise :class:`trivet.errors.TrivetError`. Arguments and results are in :mod:`trivet.api.types`.
 """
 
 from __future__ import annotations
@@ -10,58 +9,86 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
-from trivet.api.on_demand import OnDemand
+from trivet.api._deprecated import DeprecatedModules
+from trivet.api._lazy import LazyModule
 
 if TYPE_CHECKING:
-    from trivet.api.agents import pause, resume
-    from trivet.api.builds import build_release, clear_build_cache, prepare_for_builds
-    from trivet.api.clean import clean, left_behind
-    from trivet.api.converge import converge
+    from trivet.api.application import Crons, Magento, Variables
+    from trivet.api.data import Database, Mounts
     from trivet.api.environment import Environment
-    from trivet.api.events import events
-    from trivet.api.exclusive import run_exclusively
-    from trivet.api.measure import measured, reported
-    from trivet.api.projects import check_project, init_project
-    from trivet.api.recover import plan as plan_recovery
-    from trivet.api.recover import recover
-    from trivet.api.runs import run_details, runs
+    from trivet.api.grid import Branch, Grid
+    from trivet.api.lab import Lab
+    from trivet.api.monitoring import Cache, Metrics
+    from trivet.chaos import chosen as chaos_scenarios
     from trivet.chaos import run_chaos
     from trivet.machines.ansible import PlaybookEvent, known_environments, load_environment
+    from trivet.operations.agents import pause, resume
+    from trivet.operations.builds import build_release, clear_build_cache, prepare_for_builds
+    from trivet.operations.clean import clean, left_behind
+    from trivet.operations.converge import converge
+    from trivet.operations.events import events
+    from trivet.operations.exclusive import run_exclusively
+    from trivet.operations.load_test import measured, reported
+    from trivet.operations.new_inventory import create_inventory
+    from trivet.operations.probe import measure_capacity, run_probe
+    from trivet.operations.projects import check_project, init_project, inventory_settings, recipe_files
+    from trivet.operations.provisioning import ProviderCatalog
+    from trivet.operations.recover import plan as plan_recovery
+    from trivet.operations.recover import recover
+    from trivet.operations.runs import run_details, runs
     from trivet.release.build import BuildSettings, Release, Tree, tree_of_directory
     from trivet.release.project import Project, ProjectFinding
     from trivet.version import trivet_version
 
 __all__ = [
+    "Branch",
     "BuildSettings",
+    "Cache",
+    "Crons",
+    "Database",
     "Environment",
+    "Grid",
+    "Lab",
+    "Magento",
+    "Metrics",
+    "Mounts",
     "PlaybookEvent",
     "Project",
     "ProjectFinding",
+    "ProviderCatalog",
     "Release",
     "Tree",
+    "Variables",
     "build_release",
+    "chaos_scenarios",
     "check_project",
     "clean",
     "clear_build_cache",
     "converge",
+    "create_inventory",
     "events",
     "init_project",
+    "inventory_settings",
     "known_environments",
     "left_behind",
     "load_environment",
+    "measure_capacity",
     "measured",
     "pause",
     "plan_recovery",
     "prepare_for_builds",
+    "recipe_files",
     "recover",
     "reported",
     "resume",
     "run_chaos",
     "run_details",
     "run_exclusively",
+    "run_probe",
     "runs",
     "tree_of_directory",
     "trivet_version",
 ]
 
-sys.modules[__name__].__class__ = OnDemand
+sys.modules[__name__].__class__ = LazyModule
+sys.meta_path.append(DeprecatedModules())

@@ -1,125 +1,425 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An environment with its verbs."""
+"""An environment and its operations.
+
+Every command imports this module, so it loads the other packages only when a method needs them.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+import os
+import subprocess
+from collections.abc import Callable, Generator, Mapping, Sequence
+from contextlib import AbstractContextManager, closing
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
 
-from trivet import model
-from trivet.api.agents import AgentsAnswer, pause, resume
-from trivet.api.clean import Cleaned, Leftovers, Selection, clean, left_behind
-from trivet.api.converge import converge
-from trivet.api.events import Timeline, events
-from trivet.api.measure import reported
-from trivet.api.recover import Recovery, RecoveryPlan, Tell, recover
-from trivet.api.recover import plan as plan_recovery
-from trivet.api.runs import SHOWN_RUNS, RunSummary, runs
-from trivet.changes.rotation.change import Change, Kind
-from trivet.changes.rotation.engine import RotationReport
-from trivet.changes.rotation.plan import Plan
-from trivet.changes.rotation.rotations import Rotations
-from trivet.changes.run.events import Listener, unheard
-from trivet.changes.run.stop import StopRequest
-from trivet.changes.scaling import ScaleIn, ScaleOut, ScaleReport
-from trivet.machines.ansible import load_environment
-from trivet.machines.ansible.playbook import Listener as PlaybookListener
-from trivet.machines.ansible.playbook import PlaybookResult
-from trivet.machines.remote import Nodes, observe
-from trivet.node.verdict.assess import Verdict
+from trivet import api, model, operations
+from trivet.api import types
+
+if TYPE_CHECKING:
+    from trivet.api import Cache, Crons, Database, Magento, Metrics, Mounts, Variables
+
+Result = TypeVar("Result")
 
 
-@dataclass(frozen=True, slots=True)
+def _ignore(_event: object) -> None:
+    """The default listener."""
+
+
 class Environment:
-    """A loaded environment. Every verb raises :class:`trivet.errors.TrivetError` when it is refused or fails.
+    """The nodes of one shop.
 
-    Attributes:
-        description: its nodes, gateway addresses and size, as the inventory says.
+    Args:
+        description: A loaded inventory.
     """
 
-    description: model.Environment
+    def __init__(self, description: model.Environment) -> None:
+        self._description, self._is_stale = description, False
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Environment) and self.description == other.description
+
+    __hash__ = None  # type: ignore[assignment]
+
+    def __repr__(self) -> str:
+        return f"Environment({self.label!r})"
 
     @classmethod
     def load(cls, environment: str) -> Environment:
-        """Read and check an inventory: a path, a lab's name, or a folder in inventories/. Nothing is contacted."""
-        return cls(load_environment(environment))
+        """Read and validate an inventory: a path, a lab's name, or a folder in inventories/. Contacts no node."""
+        return cls(api.load_environment(environment))
 
-    def status(self) -> Verdict:
-        """The verdict on every service of every node, now."""
-        with Nodes(self.description) as nodes:
-            return observe(nodes).verdict
+    @classmethod
+    def locate(cls, name: str) -> Environment:
+        """Like ``load``, but also accept PROJECT:BRANCH, whose containers are started."""
+        return cls(operations.application.located(name))
 
-    def converge(self, *, check: bool = False, listener: PlaybookListener = lambda event: None) -> PlaybookResult:
-        """Bring every node to what the inventory says; with ``check`` only tell what would change."""
-        return converge(self.description, check=check, listener=listener)
+    def reload(self) -> None:
+        """Read the inventory again before the next operation. Methods that change it do this themselves."""
+        self._is_stale = not self.is_branch
 
-    def left_behind(self, *, owner: str | None = None, expired: bool = False) -> Leftovers:
-        """What is set on the nodes for a time, of one owner or of all, or only what has expired. Touches nothing."""
-        return left_behind(self.description, Selection(owner, expired))
+    @property
+    def description(self) -> model.Environment:
+        """Its nodes, addresses, size and variables, as the inventory defines them."""
+        if self._is_stale:
+            self._description, self._is_stale = api.load_environment(str(self._description.inventory)), False
+        return self._description
 
-    def clean(self, shown: Leftovers, *, force: bool = False) -> Cleaned:
-        """Remove what :meth:`left_behind` showed, under the lease; ``force`` also if a rotation is interrupted."""
-        return clean(self.description, shown, force=force)
+    @property
+    def name(self) -> str:
+        """The value of ``trivet_environment``."""
+        return self._description.name
 
-    def pause_agents(self, owner: str, seconds: float) -> AgentsAnswer:
-        """Have the agents repair nothing for a time."""
-        return pause(self.description, owner, seconds)
+    @property
+    def label(self) -> str:
+        """The name by which commands refer to it."""
+        return self._description.label
 
-    def resume_agents(self, owner: str) -> AgentsAnswer:
-        """Have the agents repair again."""
-        return resume(self.description, owner)
+    @property
+    def is_branch(self) -> bool:
+        """Whether it is a branch environment, which has no inventory."""
+        return any(node.door for node in self._description.nodes)
 
-    def events(self, since: float) -> Timeline:
-        """Failures, repairs and changes later than a moment (epoch seconds), of all nodes in one timeline."""
-        return events(self.description, since)
+    # Setup
 
-    def runs(self, limit: int = SHOWN_RUNS) -> tuple[RunSummary, ...]:
-        """What was done to it, the newest first: who, what, when, and how it ended."""
-        return runs(self.description, limit)
+    def doctor(self) -> types.Examination:
+        """Check the machines for anything that would make a converge fail."""
+        return operations.doctor.examine(self.description)
 
-    def plan_recovery(self, service: str | None = None) -> RecoveryPlan:
-        """What is wrong that the agents' rules allow to be repaired, and the evidence. Touches nothing."""
-        return plan_recovery(self.description, service)
+    def converge(
+        self,
+        *,
+        check: bool = False,
+        diff: bool = False,
+        verbose: bool = False,
+        limit: Sequence[str] = (),
+        tags: Sequence[str] = (),
+        regenerate_secrets: Sequence[str] = (),
+        on_generated_secrets: Callable[[list[str]], None] = _ignore,
+        listener: types.PlaybookListener = _ignore,
+    ) -> types.PlaybookResult:
+        """Apply the inventory to the nodes. With ``check``, only report what would change."""
+        try:
+            return operations.converge.converge(
+                self.description,
+                check=check,
+                diff=diff,
+                verbose=verbose,
+                limit=limit,
+                tags=tags,
+                regenerate_secrets=regenerate_secrets,
+                on_generated_secrets=on_generated_secrets,
+                listener=listener,
+            )
+        finally:
+            self.reload()
 
-    def recover(self, service: str | None = None, *, tell: Tell = lambda text: None) -> Recovery:
-        """Repair one service now, or everything."""
-        return recover(self.description, service, tell=tell)
+    def provider_price(self, *, listener: types.Listener = _ignore) -> tuple[types.Price, list[str]]:
+        """Return the monthly price of its Hetzner resources, and those that do not exist yet."""
+        rental = operations.provisioning.rental_of(self.description, _lines(listener))
+        return rental.price(), rental.missing()
 
-    def rotations(self, *, listener: Listener = unheard, stop: StopRequest | None = None) -> Rotations:
-        """The rolling changes: plan, apply, resume, abort, rollback, status, history.
+    def create_machines(self, *, listener: types.Listener = _ignore) -> None:
+        """Create the missing Hetzner resources, which are billed from now on. Converge next."""
+        operations.provisioning.rental_of(self.description, _lines(listener)).make()
+        self.reload()
 
-        Their report is left by :func:`trivet.api.reported`, or with a probe's figures by :func:`trivet.api.measured`.
+    def wait_for_balancer(self, *, listener: types.Listener = _ignore) -> None:
+        """Wait until Hetzner's load balancer sends requests to the converged nodes."""
+        operations.provisioning.rental_of(self.description, _lines(listener)).await_customers()
+
+    def prepare_destroy(self, *, listener: types.Listener = _ignore) -> types.PreparedDestroy:
+        """List what ``destroy`` would remove."""
+        return operations.provisioning.PreparedDestroy(self.description, _lines(listener))
+
+    def destroy(self, *, listener: types.Listener = _ignore) -> None:
+        """Remove all its Hetzner resources. The data is lost."""
+        self.prepare_destroy(listener=listener).apply()
+
+    # Deployment
+
+    def deploy(
+        self,
+        source: str | os.PathLike[str] = ".",
+        *,
+        application: str | None = None,
+        release: str = "",
+        full: bool = False,
+        leave_data: bool = False,
+        listener: types.Listener = _ignore,
+    ) -> types.DeployReport:
+        """Build a folder or commit, and activate the release on every node.
 
         Args:
-            listener: takes what a change tells.
-            stop: set its ``by`` from another thread or a signal handler to stop where it is safe.
+            application: Deploy only this one of the project.
+            release: Deploy this existing release, and build nothing.
+            full: Hold requests, and skip no step of the deploy hook.
+            leave_data: Accept that the release no longer uses a database or mount.
         """
-        return Rotations(self.description, listener, stop)
+        with self.prepare_deploy(
+            source, application=application, release=release, full=full, leave_data=leave_data, listener=listener
+        ) as prepared:
+            return prepared.apply(listener=listener)
 
-    def plan(self, size: str) -> Plan:
-        """What an upscale to a size would do. Touches nothing."""
-        return self.rotations().plan(Change.resize(self.description, size))
+    def prepare_deploy(
+        self,
+        source: str | os.PathLike[str] | None = ".",
+        *,
+        application: str | None = None,
+        release: str = "",
+        full: bool = False,
+        leave_data: bool = False,
+        listener: types.Listener = _ignore,
+    ) -> AbstractContextManager[types.PreparedDeploy]:
+        """Build and plan a deploy, to be applied within the context. A source of None is the active release."""
+        return operations.deploy.prepare(
+            self.description,
+            None if source is None else os.fspath(source),
+            listener,
+            application=application or "",
+            release=release,
+            full=full,
+            leave_data=leave_data,
+        )
 
-    def upscale(self, size: str, *, listener: Listener = unheard) -> RotationReport:
-        """Resize the nodes one after the other; a smaller size is taken too."""
-        return self._rolled(Change.resize(self.description, size), listener)
+    def plan_deploy(
+        self, source: str | os.PathLike[str] = ".", *, application: str | None = None, full: bool = False
+    ) -> types.DeployPlan:
+        """Build the release, and return what ``deploy`` would do."""
+        with self.prepare_deploy(source, application=application, full=full) as prepared:
+            return prepared.plan
 
-    def restart(self, nodes: tuple[str, ...], *, reboot: bool = False, listener: Listener = unheard) -> RotationReport:
-        """Restart the services of nodes (with ``reboot`` their machines) one after the other."""
-        return self._rolled(Change(Kind.RESTART, nodes, reboot=reboot), listener)
+    def redeploy(self, *, full: bool = False, listener: types.Listener = _ignore) -> types.DeployReport:
+        """Deploy the active release again, with the current variables."""
+        with self.prepare_deploy(None, full=full, listener=listener) as prepared:
+            return prepared.apply(listener=listener)
 
-    def patch(self, nodes: tuple[str, ...], *, listener: Listener = unheard) -> RotationReport:
-        """Upgrade the packages of nodes one after the other."""
-        return self._rolled(Change(Kind.PATCH, nodes), listener)
+    def rollback(
+        self, instance: str | None = None, *, listener: types.Listener = _ignore, stop: types.StopRequest | None = None
+    ) -> types.DeployReport:
+        """Activate the previous release, or undo an interrupted deploy. The database stays as it is."""
+        return operations.deploy.rollback(self.description, instance or "", listener, stop)
 
-    def upgrade(self, release: str, *, listener: Listener = unheard) -> RotationReport:
-        """Bring every node that does not have it yet to a release of Debian, one after the other."""
-        change = Change(Kind.UPGRADE, self.rotations().behind(release), release=release)
-        return self._rolled(change, listener)
+    def check_interrupted_deploy(self) -> None:
+        """Raise ``InputError`` unless there is a deploy to resume."""
+        operations.deploy.check_resumable(self.description)
 
-    def replace(self, node: str, *, listener: Listener = unheard) -> RotationReport:
-        """Have the provider make a new machine in the place of a node."""
-        return self._rolled(Change(Kind.REPLACE, (node,)), listener)
+    def resume_deploy(
+        self, *, listener: types.Listener = _ignore, stop: types.StopRequest | None = None
+    ) -> types.DeployReport:
+        """Continue an interrupted deploy."""
+        return operations.deploy.resume(self.description, listener, stop)
+
+    def releases(self) -> dict[str, dict[str, Any]]:
+        """List the releases of each node that responds, and the active one."""
+        return operations.deploy.releases(self.description)
+
+    # Application
+
+    @property
+    def db(self) -> Database:
+        """The main database."""
+        return api.Database(self)
+
+    @property
+    def mounts(self) -> Mounts:
+        """The writable folders."""
+        return api.Mounts(self)
+
+    @property
+    def variables(self) -> Variables:
+        """The application's variables."""
+        return api.Variables(self)
+
+    @property
+    def crons(self) -> Crons:
+        """The application's crons."""
+        return api.Crons(self)
+
+    @property
+    def cache(self) -> Cache:
+        """The page cache."""
+        return api.Cache(self)
+
+    @property
+    def metrics(self) -> Metrics:
+        """Response times, errors and profiles."""
+        return api.Metrics(self)
+
+    @property
+    def magento(self) -> Magento:
+        """Magento's encryption keys and base URLs."""
+        return api.Magento(self)
+
+    def run(
+        self, argv: Sequence[str], *, node: str = "", application: str = "", machine: bool = False
+    ) -> subprocess.CompletedProcess[str]:
+        """Run a command in the active release, and capture its output. With ``machine``, run it on the node as root."""
+        command = operations.application.shell(
+            self.description, argv, node, application, machine=machine, terminal=False
+        )
+        return operations.application.run(command)
+
+    def exec(
+        self,
+        argv: Sequence[str] = (),
+        *,
+        node: str = "",
+        application: str = "",
+        machine: bool = False,
+        terminal: bool = False,
+    ) -> None:
+        """Like ``run``, but replace this process. Without ``argv``, start a shell."""
+        operations.application.shell(
+            self.description, argv, node, application, machine=machine, terminal=terminal
+        ).take_over()
+
+    def relationships(self) -> dict[str, dict[str, Any]]:
+        """List the application's services and their addresses, without passwords."""
+        return operations.application.enter(self.description).relationships
+
+    def log_names(self) -> tuple[str, ...]:
+        """List the application's logs."""
+        return operations.application.log_names(self.description)
+
+    def logs(self, name: str, *, node: str = "", lines: int = 100) -> types.Logs:
+        """Return each node's last lines of a log, merged by time."""
+        return operations.application.read_logs(self.description, name, node, lines)
+
+    def follow_logs(
+        self, name: str, on_line: Callable[[types.LogLine], None], *, node: str = "", lines: int = 100
+    ) -> dict[str, str]:
+        """Pass on each new line of a log until Ctrl-C. Return the errors by node."""
+        return operations.application.follow_logs(self.description, name, node, lines, on_line)
+
+    # Backups
+
+    def backup(
+        self, *, keep: str | None = None, anywhere: bool = False, listener: types.Listener = _ignore
+    ) -> types.Backup:
+        """Back up the database and the shared files.
+
+        Args:
+            keep: Retain it under this name, until it is deleted.
+            anywhere: Use the database writer's node if no other is eligible.
+        """
+        return operations.backups.create(
+            self.description, keep or "", anywhere=anywhere, tell=lambda *line: listener(types.Progressed(*line))
+        )
+
+    def backups(self) -> types.BackupListing:
+        """List the backups in the store."""
+        return operations.backups.listed(self.description)
+
+    def verify_backup(
+        self, id: str | None = None, *, listener: types.Listener = _ignore
+    ) -> tuple[types.Backup, types.Verification]:
+        """Restore a backup, by default the newest, into a local container, and check it. Needs root."""
+        return operations.backups.prove(self.description, id or "", _lines(listener))
+
+    def verify_due_backup(
+        self, *, listener: types.Listener = _ignore
+    ) -> tuple[types.Backup, types.Verification] | None:
+        """Verify the newest backup, unless that has been done."""
+        return operations.backups.prove_next(self.description, _lines(listener))
+
+    def stop_backup(self) -> list[str]:
+        """Stop a running backup, and return the nodes that were running one."""
+        return operations.backups.stop(self.description)
+
+    def delete_backups(self, ids: Sequence[str]) -> list[str]:
+        """Delete backups by id or name, and return their ids."""
+        return operations.backups.forget(self.description, ids)
+
+    def plan_restore(self, request: types.RestoreRequest) -> types.RestorePlan:
+        """Return what ``restore`` would do."""
+        return operations.restore.plan(self.description, request)
+
+    def restore(
+        self, request: types.RestoreRequest | types.RestorePlan, *, listener: types.Listener = _ignore
+    ) -> types.RestoreReport:
+        """Restore a database, tables, files or everything. What is replaced is retained."""
+        return operations.restore.apply(self.description, request, listener)
+
+    def plan_sync(
+        self,
+        source: Environment,
+        *,
+        project: str | os.PathLike[str] = ".",
+        database: bool = True,
+        media: bool = False,
+        sanitize: bool = True,
+        relationship: str = "database",
+        backup: str = "",
+    ) -> types.PreparedSync:
+        """Plan to replace this environment's data with that of another one.
+
+        Args:
+            project: The repository with the sanitization rules.
+            backup: Take the database from this backup of the source, or from ``latest``.
+        """
+        options = {"database": database, "media": media, "relationship": relationship, "backup": backup}
+        return operations.sync.prepare(
+            source.description, self.description, Path(project), sanitize=sanitize, **options
+        )
+
+    def sync(
+        self,
+        source: Environment,
+        *,
+        project: str | os.PathLike[str] = ".",
+        database: bool = True,
+        media: bool = False,
+        listener: types.Listener = _ignore,
+    ) -> dict[str, Any]:
+        """Replace this environment's data with a sanitized copy. ``plan_sync`` has more options. Needs root."""
+        return self.plan_sync(source, project=project, database=database, media=media).apply(listener=listener)
+
+    # Nodes
+
+    def rotations(
+        self, *, listener: types.Listener = _ignore, stop: types.StopRequest | None = None
+    ) -> types.Rotations:
+        """Plan, apply, resume, abort or roll back a rolling update. ``reported`` or ``measured`` writes its report."""
+        return operations.rollout.Rotations(self.description, listener, stop)
+
+    def plan(self, size: str) -> types.Plan:
+        """Return what ``upscale`` would do."""
+        return self.rotations().plan(types.Change.resize(self.description, size))
+
+    def upscale(self, size: str, *, listener: types.Listener = _ignore) -> types.RotationReport:
+        """Resize the nodes one at a time, up or down."""
+        return self._roll_out(types.Change.resize(self.description, size), listener)
+
+    def restart(
+        self, nodes: tuple[str, ...], *, reboot: bool = False, listener: types.Listener = _ignore
+    ) -> types.RotationReport:
+        """Restart the services of these nodes, one node at a time."""
+        return self._roll_out(types.Change(types.ChangeKind.RESTART, nodes, reboot=reboot), listener)
+
+    def patch(self, nodes: tuple[str, ...], *, listener: types.Listener = _ignore) -> types.RotationReport:
+        """Upgrade the packages of these nodes, one at a time."""
+        return self._roll_out(types.Change(types.ChangeKind.PATCH, nodes), listener)
+
+    def upgrade(self, release: str, *, listener: types.Listener = _ignore) -> types.RotationReport:
+        """Upgrade the nodes to a Debian release, one at a time."""
+        change = types.Change(types.ChangeKind.UPGRADE, self.rotations().behind(release), release=release)
+        return self._roll_out(change, listener)
+
+    def replace(self, node: str, *, listener: types.Listener = _ignore) -> types.RotationReport:
+        """Replace a node's machine with a new one from the provider."""
+        return self._roll_out(types.Change(types.ChangeKind.REPLACE, (node,)), listener)
+
+    def plan_scale_out(
+        self,
+        web: int,
+        *,
+        size: str | None = None,
+        hosts: Mapping[str, str] | None = None,
+        listener: types.Listener = _ignore,
+    ) -> types.ScalePlan:
+        """Return what ``scale_out`` would do."""
+        return operations.rollout.ScaleOut(self.description, web, size=size, given=hosts, listener=listener).plan()
 
     def scale_out(
         self,
@@ -127,23 +427,134 @@ class Environment:
         *,
         size: str | None = None,
         hosts: Mapping[str, str] | None = None,
-        listener: Listener = unheard,
-    ) -> ScaleReport:
-        """Add web nodes, which the provider makes, or the hosts that are given (addresses by name).
+        listener: types.Listener = _ignore,
+        plan: types.ScalePlan | None = None,
+        stop: types.StopRequest | None = None,
+    ) -> types.ScaleReport:
+        """Add web nodes.
 
-        The environment has to be loaded anew to know them.
+        Args:
+            hosts: The addresses of your own machines, by name. By default the provider creates them.
+            plan: Fail if the nodes would differ from those of this plan.
         """
-        return reported(
-            self.description,
-            lambda heard: ScaleOut(self.description, web, size=size, given=hosts, listener=heard).apply(),
-            listener=listener,
+        return self._report(
+            lambda inner: operations.rollout.ScaleOut(
+                self.description, web, size=size, given=hosts, listener=inner, stop=stop
+            ).apply(plan),
+            listener,
         )
 
-    def scale_in(self, web: int, *, listener: Listener = unheard) -> ScaleReport:
-        """Take web nodes away, the youngest first."""
-        return reported(
-            self.description, lambda heard: ScaleIn(self.description, web, listener=heard).apply(), listener=listener
+    def plan_scale_in(self, web: int, *, listener: types.Listener = _ignore) -> types.ScalePlan:
+        """Return what ``scale_in`` would do."""
+        return operations.rollout.ScaleIn(self.description, web, listener=listener).plan()
+
+    def scale_in(
+        self,
+        web: int,
+        *,
+        listener: types.Listener = _ignore,
+        plan: types.ScalePlan | None = None,
+        stop: types.StopRequest | None = None,
+    ) -> types.ScaleReport:
+        """Remove web nodes, newest first."""
+        return self._report(
+            lambda inner: operations.rollout.ScaleIn(self.description, web, listener=inner, stop=stop).apply(plan),
+            listener,
         )
 
-    def _rolled(self, change: Change, listener: Listener) -> RotationReport:
-        return reported(self.description, lambda heard: self.rotations(listener=heard).apply(change), listener=listener)
+    def check_autoscale(self) -> None:
+        """Raise ``InputError`` unless the inventory allows autoscaling."""
+        operations.autoscale.check_autoscale(self.description)
+
+    def plan_autoscale(self) -> types.AutoscaleDecision:
+        """Return the number of web nodes that the load needs, and why."""
+        return operations.autoscale.plan_autoscale(self.description)
+
+    def autoscale(
+        self,
+        decision: types.AutoscaleDecision | None = None,
+        *,
+        listener: types.Listener = _ignore,
+        stop: types.StopRequest | None = None,
+    ) -> None:
+        """Add or remove web nodes once, as the load needs."""
+        try:
+            operations.autoscale.autoscale(
+                self.description, decision or self.plan_autoscale(), listener=listener, stop=stop
+            )
+        finally:
+            self.reload()
+
+    def _roll_out(self, change: types.Change, listener: types.Listener) -> types.RotationReport:
+        return self._report(lambda inner: self.rotations(listener=inner).apply(change), listener)
+
+    def _report(self, work: Callable[[types.Listener], Result], listener: types.Listener) -> Result:
+        try:
+            return operations.load_test.reported(self.description, work, listener=listener)
+        finally:
+            self.reload()
+
+    # Monitoring
+
+    def status(self) -> types.HealthReport:
+        """Check the health of every service on every node."""
+        with closing(self.watch()) as reports:
+            return next(reports)
+
+    def watch(self, interval_seconds: float = 3.0) -> Generator[types.HealthReport, None, None]:
+        """Yield the status now and after each interval, over the same connections."""
+        return operations.status.watch(self.description, interval_seconds)
+
+    def events(self, since: float) -> types.Timeline:
+        """List the failures, repairs and changes of all nodes since an epoch time."""
+        return operations.events.events(self.description, since)
+
+    def runs(self, limit: int = 20) -> tuple[types.RunSummary, ...]:
+        """List the latest operations, newest first, with their user and result."""
+        return operations.runs.runs(self.description, limit)
+
+    def run_details(self, id: str) -> types.RunDetails:
+        """Return the steps of one run."""
+        return operations.runs.run_details(self.description, id)
+
+    def send_test_mail(self, to: str, *, node: str = "") -> tuple[types.SentMail, ...]:
+        """Send a message from every node, and return the relay's responses."""
+        return operations.mail.send_test(self.description, to, node)
+
+    def send_test_alert(self) -> tuple[types.SentAlert, ...]:
+        """Send an alert from every node to every receiver."""
+        return operations.alerts.send_test_alert(self.description)
+
+    # Maintenance
+
+    def plan_recovery(self, service: str | None = None) -> types.RecoveryPlan:
+        """Return what ``recover`` would do, with the evidence."""
+        return operations.recover.plan(self.description, service)
+
+    def recover(self, service: str | None = None, *, tell: Callable[[str], None] = _ignore) -> types.Recovery:
+        """Repair one service now, or all of them."""
+        return operations.recover.recover(self.description, service, tell=tell)
+
+    def pause_agents(self, owner: str, seconds: float) -> types.AgentsResult:
+        """Suspend automatic repairs for a time."""
+        return operations.agents.pause(self.description, owner, seconds)
+
+    def resume_agents(self, owner: str) -> types.AgentsResult:
+        """Resume automatic repairs."""
+        return operations.agents.resume(self.description, owner)
+
+    def left_behind(self, *, owner: str | None = None, expired: bool = False) -> types.StaleFlags:
+        """List the drains, holds and other flags that are set on the nodes."""
+        return operations.clean.left_behind(self.description, operations.clean.Selection(owner, expired))
+
+    def check_clean(self, shown: types.StaleFlags, *, force: bool = False) -> None:
+        """Raise ``TrivetError`` if a running or interrupted change still needs these flags."""
+        operations.clean.refuse(self.description, shown, force=force)
+
+    def clean(self, shown: types.StaleFlags, *, force: bool = False) -> types.Cleaned:
+        """Remove the flags that ``left_behind`` listed. With ``force``, also those of an interrupted change."""
+        return operations.clean.clean(self.description, shown, force=force)
+
+
+def _lines(listener: types.Listener) -> Callable[[str], None]:
+    return lambda text: listener(types.Logged(text))

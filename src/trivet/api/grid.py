@@ -1,122 +1,166 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The machines of a grid: which there are, and what becomes of the environments on one that goes."""
+"""Branch environments, and the machines that host them."""
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Iterable
-from typing import Any
+from collections.abc import Callable, Sequence
+from dataclasses import asdict, dataclass
+from typing import Any, TypeVar
 
-from trivet.api.alerts import alert_of_grid
-from trivet.api.integration import Say, acting, integration_here
-from trivet.branches.certificate import TOLD, Certificate, look_after
-from trivet.branches.evacuation import Evacuation
-from trivet.branches.state import ACTIVE, BranchEnvironment
-from trivet.errors import ChangeHalted, TrivetError
-from trivet.node.common.symptom import Symptom
+from trivet.changes.run.events import Listener, log_to, unheard
+from trivet.operations import activities, branches, grid
+from trivet.operations.branches import LocalBranch
+from trivet.operations.grid_proxy import on_grid
+from trivet.operations.webhooks import webhook_of
 
-__all__ = ["evacuate", "grid_here", "listed", "loses_data", "renew_certificate", "replicate", "restore"]
+Result = TypeVar("Result")
 
 
-def grid_here() -> Evacuation:
-    """The grid that this machine is the first one of."""
-    return integration_here(Evacuation)
+@dataclass(frozen=True, slots=True)
+class Grid:
+    """The grid machines. Results have the form that the commands print with ``--json``.
 
-
-def listed(grid: Evacuation) -> list[dict[str, Any]]:
-    """Each machine: name, state, memory in MiB and how much of it is free, and how many environments live there."""
-    living = Counter(item.member for item in grid.registry.list() if item.state == ACTIVE)
-    return [
-        {
-            "name": grid.settings.machines.called(seen.member),
-            "state": "lost" if not seen.answers else "evacuated" if seen.evacuated else "up",
-            "memory_mib": seen.memory_mib,
-            "free_mib": seen.free_mib,
-            "environments": living[seen.member],
-        }
-        for seen in grid.members.seen()
-    ]
-
-
-def loses_data(grid: Evacuation, name: str) -> bool:
-    """Whether environments of a machine can go on elsewhere with older data alone: it does not answer."""
-    return bool(grid.on(name)) and not grid.members.answers(name)
-
-
-def evacuate(grid: Evacuation, name: str, say: Say) -> None:
-    """Have all environments of a machine live on others, and have it take no more. Each one is an activity.
-
-    Raises:
-        InputError: there is no such machine, or no other one.
-        ChangeHalted: some stay; the others have gone.
+    Attributes:
+        project: Its name. On a controller, name an environment that it deploys to: calls then run over SSH.
     """
-    _each(grid.evacuate(name), "evacuate", grid.leave, say)
+
+    project: str = ""
+
+    def branch(self, name: str) -> Branch:
+        """A branch of the project. Its environment need not exist yet."""
+        return Branch(name, self.project)
+
+    def environments(self) -> dict[str, Any]:
+        """List the branch environments, and the state files that cannot be read."""
+        argv = ["environment", "list", "--json", "--project", self.project]
+        return self._run(argv, lambda: branches.list_all(self.project))
+
+    def resume_all(self, *, listener: Listener = unheard) -> dict[str, Any]:
+        """Start every branch environment that was not paused on purpose."""
+        argv = ["environment", "wake", "--all", "--json"]
+        return self._run(argv, lambda: branches.resume_all(log_to(listener)), listener)
+
+    def activities(self, environment: str = "", *, limit: int = 20) -> list[dict[str, Any]]:
+        """List the pushes and other actions on ENV or PROJECT:BRANCH, newest first."""
+        return activities.listed(environment or self.project, limit)
+
+    def activity_log(self, environment: str = "", activity: str = "") -> str:
+        """Return the log of an activity; by default, of the newest."""
+        return activities.log(environment or self.project, activity)
+
+    def webhook(self) -> dict[str, Any]:
+        """Return the address, secret and deploy key for GitHub or GitLab."""
+        return self._run(["project", "webhook", "--json", self.project], lambda: webhook_of(self.project).to_dict())
+
+    def machines(self) -> list[dict[str, Any]]:
+        """List each machine's state, memory and number of environments."""
+        return self._run(self._argv("list", "--json"), lambda: {"machines": grid.listed(grid.grid_here())})["machines"]
+
+    def evacuate(self, machine: str, *, accept_data_loss: bool = False, listener: Listener = unheard) -> None:
+        """Move all environments off a machine. If it is lost, they restart from their last replica."""
+        argv = self._argv("evacuate", machine, "--json", *["--yes"] * accept_data_loss)
+        self._run(argv, lambda: grid.evacuate(machine, log_to(listener), accept_data_loss=accept_data_loss), listener)
+
+    def readmit(self, machine: str) -> None:
+        """Let an evacuated machine host environments again."""
+        self._run(self._argv("restore", machine), lambda: grid.grid_here().readmit(machine))
+
+    def replicate(self, *, listener: Listener = unheard) -> None:
+        """Copy the data of each environment to another machine."""
+        self._run(self._argv("replicate", "--json"), lambda: grid.replicate(log_to(listener)), listener)
+
+    def renew_certificate(self, *, retry: bool = False) -> dict[str, Any]:
+        """Order the certificate of branch environments if it is due. The key ``failure`` reports a failed order."""
+        argv = self._argv("certificate", "--json", *["--retry"] * retry)
+        return self._run(argv, lambda: asdict(grid.renew_certificate(retry=retry)))
+
+    def _argv(self, *argv: str) -> list[str]:
+        return ["grid", *argv, "--env", self.project]
+
+    def _run(self, argv: Sequence[str], local: Callable[[], Result], listener: Listener = unheard) -> Result:
+        return on_grid("", self.project, argv, local, log_to(listener))
 
 
-def replicate(grid: Evacuation, say: Say) -> None:
-    """Have another machine keep the data of each environment as they are now.
+@dataclass(frozen=True, slots=True)
+class Branch:
+    """A branch environment. For its database, mounts and logs, use ``Environment.locate("PROJECT:BRANCH")``.
 
-    Raises:
-        ChangeHalted: some have no new copy; the others have.
+    Attributes:
+        name: The branch, or PROJECT:BRANCH.
+        project: As for ``Grid``.
     """
-    _each((item for item in grid.registry.list() if item.state == ACTIVE), "", grid.replicate, say)
 
+    name: str
+    project: str = ""
 
-def restore(grid: Evacuation, name: str) -> None:
-    """Have a machine take environments again.
+    def create(self, parent: str = "main", *, listener: Listener = unheard) -> dict[str, Any]:
+        """Create the environment with a copy of its parent's code and data."""
+        return self._run(["branch", "--json"], [self.name, parent], lambda local: local.create(parent), listener)
 
-    Raises:
-        InputError: there is no such machine.
-        ChangeHalted: it does not answer.
-    """
-    grid.readmit(name)
+    def push(self, source: str, *, application: str = "", listener: Listener = unheard) -> dict[str, Any]:
+        """Build and deploy a folder or commit of the grid machine."""
+        command = ["environment", "push", "--json", "--application", application]
+        return self._run(command, [source, self.name], lambda local: local.push(source, application), listener)
 
+    def info(self) -> dict[str, Any]:
+        """Return its state, release, URL and containers."""
+        return self._action("info --json", LocalBranch.info)
 
-def renew_certificate(*, retry: bool = False) -> Certificate:
-    """Order the router's certificate if it is due. People are told once of a failure, and once of its end.
+    def activate(self, *, listener: Listener = unheard) -> dict[str, Any]:
+        """Recreate an inactive environment with its parent's current data."""
+        return self._action("activate --json", LocalBranch.activate, listener=listener)
 
-    Args:
-        retry: do not wait for the hour after a failure.
+    def redeploy(self, *, listener: Listener = unheard) -> dict[str, Any]:
+        """Deploy its release again, with the current variables."""
+        return self._action("redeploy --json", LocalBranch.redeploy, listener=listener)
 
-    Raises:
-        InputError: this machine orders none.
-    """
-    found = look_after(retry=retry)
-    if bool(found.failure) == TOLD.exists():
-        return found
-    symptom = Symptom(
-        service="acme",
-        subject="certificate",
-        problem="not renewed",
-        reason=f"the certificate of branch environments: {found.failure or 'it is renewed'}",
-        looks=1,
-        next_command="trivet grid certificate --retry",
-    )
-    if alert_of_grid(symptom, resolved=not found.failure):
-        if found.failure:
-            TOLD.touch()
-        else:
-            TOLD.unlink(missing_ok=True)
-    return found
+    def merge(self, target: str = "", *, listener: Listener = unheard) -> dict[str, Any]:
+        """Merge it into a branch, by default its parent, and deploy that branch."""
+        return self._action("merge --json", lambda local: local.merge(target), target, listener=listener)
 
+    def sync(self, *, code: bool = False, data: bool = False, listener: Listener = unheard) -> dict[str, Any]:
+        """Merge the parent's code, replace all data with the parent's, or both."""
+        scope = ["code"] * code + ["data"] * data
+        return self._action(
+            "sync --json --yes", lambda local: local.sync(code=code, data=data), *scope, listener=listener
+        )
 
-def _each(
-    environments: Iterable[BranchEnvironment], kind: str, act: Callable[[BranchEnvironment, Say], None], say: Say
-) -> None:
-    """Do something for each environment, whatever becomes of the others.
+    def create_snapshot(self, name: str) -> dict[str, Any]:
+        """Save all its data under a name."""
+        return self._action("snapshot create --json", lambda local: local.create_snapshot(name), name)
 
-    Args:
-        kind: of the activity that it is; empty for none.
-    """
-    problems = []
-    for item in environments:
-        try:
-            if kind:
-                with acting(kind, item.project, item.branch, say) as line:
-                    act(item, line)
-            else:
-                act(item, say)
-        except TrivetError as error:
-            problems.append(error.message)
-    if problems:
-        raise ChangeHalted("; ".join(problems), "trivet environment list")
+    def snapshots(self) -> dict[str, str]:
+        """Return the creation time of each snapshot, by name."""
+        return dict(self._action("snapshot list --json", LocalBranch.snapshots)["snapshots"])
+
+    def restore_snapshot(self, name: str, *, listener: Listener = unheard) -> dict[str, Any]:
+        """Replace all its data with a snapshot, and redeploy."""
+        command = "snapshot restore --json --yes"
+        return self._action(command, lambda local: local.restore_snapshot(name), name, listener=listener)
+
+    def pause(self) -> None:
+        """Stop its containers until the next request."""
+        self._action("sleep", LocalBranch.pause)
+
+    def resume(self) -> dict[str, Any]:
+        """Start its containers."""
+        return dict(self._action("wake --json", LocalBranch.resume)["environments"][0])
+
+    def deactivate(self) -> None:
+        """Remove its containers and data. ``activate`` or a push recreates them."""
+        self._action("deactivate --yes", LocalBranch.deactivate)
+
+    def delete(self) -> None:
+        """Remove the environment with its data. The branch stays in Git."""
+        self._action("delete --yes", LocalBranch.delete)
+
+    def _action(
+        self, command: str, action: Callable[[LocalBranch], Result], *arguments: str, listener: Listener = unheard
+    ) -> Result:
+        return self._run(["environment", *command.split()], [self.name, *arguments], action, listener)
+
+    def _run(
+        self, command: list[str], arguments: list[str], action: Callable[[LocalBranch], Result], listener: Listener
+    ) -> Result:
+        argv, log = [*command, "--project", self.project, "--", *arguments], log_to(listener)
+        return on_grid(self.name, self.project, argv, lambda: action(LocalBranch(self.name, self.project, log)), log)

@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api import activities
+from trivet.api import Grid
 from trivet.cli.output import output_for
 from trivet.text import visible
 
@@ -32,7 +32,7 @@ def list_activities(
     Example: trivet activity list production
     """
     output = output_for(json)
-    found = activities.listed(environment, limit)
+    found = Grid().activities(environment, limit=limit)
     if json:
         output.data({"activities": found})
         return
@@ -55,7 +55,7 @@ def log(
 
     Example: trivet activity log production
     """
-    text = activities.log(environment, name)
+    text = Grid().activity_log(environment, name)
     if json:
         output_for(json).data({"activity": name, "log": text.removesuffix("\n").split("\n")})
         return

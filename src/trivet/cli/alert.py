@@ -5,8 +5,7 @@ from __future__ import annotations
 
 import typer
 
-from trivet.api import load_environment
-from trivet.api.alerts import send_test_alert
+from trivet.api import Environment
 from trivet.cli.arguments import Json, OnlyEnv
 from trivet.cli.output import output_for
 
@@ -24,7 +23,7 @@ def test(env: OnlyEnv, json: Json = False) -> None:
 
     Example: trivet alert test production
     """
-    found, output = send_test_alert(load_environment(env)), output_for(json)
+    found, output = Environment.load(env).send_test_alert(), output_for(json)
     if json:
         output.data([item.to_dict() for item in found])
     else:

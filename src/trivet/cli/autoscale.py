@@ -8,13 +8,12 @@ from typing import Annotated
 
 import typer
 
-from trivet.api import autoscale as api
-from trivet.api import load_environment
-from trivet.api.changes import StopRequest
+from trivet.api import Environment
+from trivet.api.types import StopRequest
 from trivet.cli.arguments import Json, OnlyEnv
 from trivet.cli.change import stoppable
 from trivet.cli.output import Output, output_for
-from trivet.cli.tell import tell
+from trivet.cli.progress import tell
 from trivet.errors import TrivetError
 
 LOOK_SECONDS = 30
@@ -40,7 +39,7 @@ def autoscale(
         with stoppable(output, after_step=True) as stop:
             _look(env, output, stop, plan=plan)
         return
-    api.check_autoscale(load_environment(env))
+    Environment.load(env).check_autoscale()
     with stoppable(output, after_step=True) as stop:
         while not stop.by:
             try:
@@ -55,8 +54,8 @@ def autoscale(
 
 
 def _look(env: str, output: Output, stop: StopRequest, *, plan: bool) -> None:
-    environment = load_environment(env)
-    decision = api.plan_autoscale(environment)
+    environment = Environment.load(env)
+    decision = environment.plan_autoscale()
     if output.json:
         output.event("decided", **decision.to_dict())
     else:
@@ -65,4 +64,4 @@ def _look(env: str, output: Output, stop: StopRequest, *, plan: bool) -> None:
             f"{environment.label}: {decision.web_nodes} web nodes {'would ' * plan}{change}: {decision.reason}"
         )
     if not plan:
-        api.autoscale(environment, decision, listener=lambda event: tell(output, event), stop=stop)
+        environment.autoscale(decision, listener=lambda event: tell(output, event), stop=stop)

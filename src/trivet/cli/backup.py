@@ -9,10 +9,11 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.backups import Backup, Proof, create, forget, listed, prove, prove_next, stop
+from trivet.api import Environment
+from trivet.api.types import Backup, Event, Verification
 from trivet.cli.arguments import Env, Json, OnlyEnv, Yes
 from trivet.cli.output import Output, output_for
+from trivet.cli.progress import lines
 from trivet.errors import InputError
 
 DAMAGED = 1
@@ -43,9 +44,9 @@ def create_backup(
 
     Example: trivet backup create production --keep before-the-sale
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    made = create(environment, keep, anywhere=anywhere, tell=lambda node, text: _say(output, node, text))
+    made = environment.backup(keep=keep, anywhere=anywhere, listener=lambda event: _say(output, event))
     if json:
         output.data(made.to_dict())
         return
@@ -59,9 +60,9 @@ def list_backups(env: OnlyEnv, json: Json = False) -> None:
 
     Example: trivet backup list production
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    found = listed(environment)
+    found = environment.backups()
     if json:
         backups = [item.to_dict() for item in found.backups]
         output.data({"backups": backups, "damaged": found.damaged, "told": found.told})
@@ -82,9 +83,9 @@ def stop_backup(env: Env, json: Json = False) -> None:
 
     Example: trivet backup stop production
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    stopped = stop(environment)
+    stopped = environment.stop_backup()
     if json:
         output.data({"stopped": stopped})
     else:
@@ -109,15 +110,14 @@ def verify(
 
     Example: trivet backup verify production
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
     if due and id:
         raise InputError("--due chooses the backup itself: leave the id out")
-
-    def say(text: str) -> None:
-        output.event("progress", text=text)
-
-    tried = prove_next(environment, say) if due else prove(environment, id, say)
+    listener = lines(output, "progress")
+    tried = (
+        environment.verify_due_backup(listener=listener) if due else environment.verify_backup(id, listener=listener)
+    )
     if tried is None:
         if not json:
             output.print("the newest backup was tried already")
@@ -146,13 +146,13 @@ def forget_backups(
 
     Example: trivet backup forget production 20261130-020000
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
     if json and not yes:
         raise InputError("with --json nobody can be asked: add --yes")
     if not yes:
         typer.confirm(f"Forget {', '.join(id)} of {environment.name} for good?", abort=True)
-    gone = forget(environment, id)
+    gone = environment.delete_backups(id)
     if json:
         output.data({"forgotten": gone})
     else:
@@ -180,11 +180,11 @@ def moment(seconds: float) -> str:
     return time.strftime("%Y-%m-%d %H:%M", time.gmtime(seconds))
 
 
-def _verdict(proof: Proof) -> str:
+def _verdict(proof: Verification) -> str:
     return "good" if proof.good else "damaged"
 
 
-def _proof(proof: Proof) -> dict[str, object]:
+def _proof(proof: Verification) -> dict[str, object]:
     return {
         "good": proof.good,
         "seconds": proof.seconds,
@@ -194,5 +194,5 @@ def _proof(proof: Proof) -> dict[str, object]:
     }
 
 
-def _say(output: Output, node: str, text: str) -> None:
-    output.event("progress", node=node, text=f"{node}: {text}")
+def _say(output: Output, event: Event) -> None:
+    output.event("progress", node=event["node"], text=f"{event['node']}: {event['text']}")

@@ -9,8 +9,8 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.cache import NodeCache, cache_status, explain_page, purge_cache
+from trivet.api import Environment
+from trivet.api.types import NodeCache
 from trivet.cli.arguments import Env, Json, OnlyEnv
 from trivet.cli.output import output_for
 
@@ -29,8 +29,8 @@ def status(env: OnlyEnv, json: Json = False) -> None:
 
     Example: trivet cache status production
     """
-    environment, output = load_environment(env), output_for(json)
-    found = cache_status(environment)
+    environment, output = Environment.load(env), output_for(json)
+    found = environment.cache.status()
     idle = [item for item in found if not item.keeps]
     if json:
         output.data([item.to_dict() for item in found])
@@ -71,7 +71,7 @@ def purge(
 
     Example: trivet cache purge production /sale.html --tag cat_p_42
     """
-    done = purge_cache(load_environment(env), tags=tag or (), urls=urls or (), everything=everything, force=force)
+    done = Environment.load(env).cache.purge(tags=tag or (), urls=urls or (), everything=everything, force=force)
     output = output_for(json)
     if json:
         output.data({"purged": done})
@@ -92,7 +92,7 @@ def why(
 
     Example: trivet cache why production /sale.html
     """
-    page, output = explain_page(load_environment(env), url), output_for(json)
+    page, output = Environment.load(env).cache.explain(url), output_for(json)
     if json:
         output.data(page.to_dict())
         return

@@ -12,23 +12,14 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.changes import (
-    Change,
-    Kind,
-    Plan,
-    Refusal,
-    RotationReport,
-    Rotations,
-    StopRequest,
-    refuse,
-)
+from trivet.api import Environment
+from trivet.api._cli import refuse
+from trivet.api.types import Change, ChangeKind, Plan, Refusal, RotationReport, Rotations, StopRequest
 from trivet.cli.arguments import Json, OnlyEnv, Yes
 from trivet.cli.output import Output, output_for
 from trivet.cli.probe import NO_PROBE, Beside, ProbeContract, ProbeRate, beside_probe
-from trivet.cli.tell import tell
+from trivet.cli.progress import tell
 from trivet.errors import InputError
-from trivet.model import Environment
 from trivet.signals import end_signals
 
 PlanOnly = Annotated[bool, typer.Option("--plan", help="Only show what would be done, and what refuses it.")]
@@ -54,10 +45,10 @@ def upscale(
 
     Example: trivet upscale production --size 12 --plan
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     beside = Beside(probe, contract)
-    with Rotations(environment) as rotations:
-        change = Change.resize(environment, size)
+    with environment.rotations() as rotations:
+        change = Change.resize(environment.description, size)
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
 
 
@@ -78,14 +69,14 @@ def restart(
 
     Example: trivet restart production --node production-2 --reboot
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     beside = Beside(probe, contract)
-    with Rotations(environment) as rotations:
-        names = tuple(node or ()) or (tuple(item.name for item in environment.nodes) if every else ())
+    with environment.rotations() as rotations:
+        names = tuple(node or ()) or (tuple(item.name for item in environment.description.nodes) if every else ())
         names = names or rotations.pending_restart()
         if not names:
             raise InputError(f"no node of {environment.name} waits for a restart", f"trivet restart {env} --all")
-        change = Change(Kind.RESTART, names, reboot=reboot)
+        change = Change(ChangeKind.RESTART, names, reboot=reboot)
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
 
 
@@ -105,11 +96,11 @@ def patch(
 
     Example: trivet patch production --plan
     """
-    environment = load_environment(env)
-    names = tuple(node or ()) or tuple(item.name for item in environment.nodes)
+    environment = Environment.load(env)
+    names = tuple(node or ()) or tuple(item.name for item in environment.description.nodes)
     beside = Beside(probe, contract)
-    with Rotations(environment) as rotations:
-        change = Change(Kind.PATCH, names)
+    with environment.rotations() as rotations:
+        change = Change(ChangeKind.PATCH, names)
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
 
 
@@ -130,13 +121,13 @@ def upgrade(
 
     Example: trivet upgrade production --release trixie --plan
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     beside = Beside(probe, contract)
-    with Rotations(environment) as rotations:
+    with environment.rotations() as rotations:
         names = rotations.behind(release)
         if not names:
             raise InputError(f"every node of {environment.name} runs Debian {release}", f"trivet status {env}")
-        change = Change(Kind.UPGRADE, names, release=release)
+        change = Change(ChangeKind.UPGRADE, names, release=release)
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
 
 
@@ -156,10 +147,10 @@ def replace(
 
     Example: trivet replace production --node production-2
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     beside = Beside(probe, contract)
-    with Rotations(environment) as rotations:
-        change = Change(Kind.REPLACE, (node,))
+    with environment.rotations() as rotations:
+        change = Change(ChangeKind.REPLACE, (node,))
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
 
 

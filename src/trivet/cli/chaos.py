@@ -14,11 +14,9 @@ import typer
 from rich.table import Table
 from rich.text import Text
 
-from trivet import api
-from trivet.api import load_environment
-from trivet.api.chaos import (
+from trivet.api import Environment, chaos_scenarios, run_chaos
+from trivet.api._cli import (
     COLUMNS,
-    Event,
     Injecting,
     Mending,
     Row,
@@ -28,9 +26,9 @@ from trivet.api.chaos import (
     SuiteNoted,
     Undone,
     cells,
-    chosen,
     lab_of,
 )
+from trivet.api.types import Event
 from trivet.cli.arguments import Yes
 from trivet.cli.output import Output, output_for
 from trivet.cli.probe import ProbeContract
@@ -67,8 +65,8 @@ def chaos(
     Example: trivet chaos lab kill-nginx --yes
     """
     output = output_for(json)
-    wanted = chosen(scenarios or ())
-    environment = load_environment(lab)
+    wanted = chaos_scenarios(scenarios or ())
+    environment = Environment.load(lab).description
     lab_of(environment)
     if show:
         show_scenarios(output, wanted)
@@ -79,7 +77,7 @@ def chaos(
         show_scenarios(output, wanted)
         typer.confirm(f"Break lab {lab} in these ways?", abort=True)
     with stoppable(lab):
-        report = api.run_chaos(
+        report = run_chaos(
             environment,
             wanted,
             rate=rate,

@@ -11,9 +11,8 @@ import typer
 from rich.table import Table
 from rich.text import Text
 
-from trivet import api
-from trivet.api import load_environment
-from trivet.api.clean import Cleaned, LeftFlag, Leftovers, Selection, refuse
+from trivet.api import Environment
+from trivet.api.types import Cleaned, StaleFlag, StaleFlags
 from trivet.cli.arguments import OnlyEnv, Yes
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError, TrivetError
@@ -38,19 +37,19 @@ def clean(
     Example: trivet clean production --plan
     """
     output = output_for(json)
-    environment = load_environment(env)
+    environment = Environment.load(env)
     if json and not (yes or plan):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
-    left = api.left_behind(environment, Selection(owner, expired))
+    left = environment.left_behind(owner=owner, expired=expired)
     show(output, left)
     if plan:
         _end(left.silent, LEFT_EXIT_CODE if left.flags else 0)
-    refuse(environment, left, force=force)
+    environment.check_clean(left, force=force)
     if not left.flags:
         _end(left.silent, 0)
     if not yes:
         typer.confirm("Remove them?", abort=True)
-    cleaned = api.clean(environment, left, force=force)
+    cleaned = environment.clean(left, force=force)
     show_cleaned(output, cleaned)
     if cleaned.problems or cleaned.left:
         raise TrivetError("; ".join(cleaned.problems) or "not everything was removed", f"trivet clean {env} --plan")
@@ -67,7 +66,7 @@ def _end(silent: dict[str, str], code: int) -> None:
     raise typer.Exit(code)
 
 
-def show(output: Output, left: Leftovers) -> None:
+def show(output: Output, left: StaleFlags) -> None:
     """What is set, as a table or JSON."""
     if output.json:
         output.event("left behind", **left.to_dict())
@@ -100,7 +99,7 @@ def show_cleaned(output: Output, cleaned: Cleaned) -> None:
             output.print(Text(f"{word}{until}: {flag.node or 'cluster'}: {flag.kind} {flag.subject} of {flag.owner}"))
 
 
-def _table(title: str, flags: Iterable[LeftFlag]) -> Table:
+def _table(title: str, flags: Iterable[StaleFlag]) -> Table:
     table = Table("node", title=f"{title} (times in UTC)")
     for column in ("what", "owner"):
         # An owner is what the next command is given: never cut off.

@@ -12,8 +12,8 @@ from typing import Annotated
 
 import typer
 
-from trivet.api import load_environment
-from trivet.api.integration import acting_person
+from trivet.api import Environment
+from trivet.api._cli import acting_person
 from trivet.cli.arguments import OnlyEnv
 from trivet.desk.credentials import LINK_SECONDS
 from trivet.desk.door import Door
@@ -37,7 +37,7 @@ def console(
     from trivet.console.server import listening, serve
     from trivet.desk.server import serving
 
-    site = of_controller(load_environment(env), port)
+    site = of_controller(Environment.load(env).description, port)
     _end_cleanly()
     # Short on purpose: the path of a socket has at most about 100 characters.
     with listening(port) as listener, tempfile.TemporaryDirectory(prefix="trivet-desk-", dir="/tmp") as folder:

@@ -11,12 +11,10 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
-from trivet import api
-from trivet.api import PlaybookEvent, load_environment
+from trivet.api import Environment, PlaybookEvent
 from trivet.cli.arguments import Json, OnlyEnv
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
-from trivet.model import Environment
 
 
 def converge(
@@ -48,7 +46,7 @@ def converge(
     output = output_for(json)
     if verbose and json:
         raise InputError("--json prints JSON alone: leave --verbose out")
-    environment = load_environment(env)
+    environment = Environment.load(env)
     roles = [tag.strip() for given in tags or () for tag in given.split(",")]
     converge_environment(
         environment,
@@ -76,8 +74,7 @@ def converge_environment(
     """Converge an environment and tell its progress."""
     started = time.monotonic()
     progress = RoleProgress(output, check=check, diff=diff, tasks=not verbose)
-    result = api.converge(
-        environment,
+    result = environment.converge(
         check=check,
         diff=diff,
         verbose=verbose,

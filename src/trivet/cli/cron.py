@@ -9,9 +9,7 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api.changes import run_owner
-from trivet.api.inside import crons, pause_crons, resume_crons, run_cron
-from trivet.api.integration import located
+from trivet.api import Environment
 from trivet.cli.arguments import Inner, Json, OnlyInner
 from trivet.cli.output import output_for
 from trivet.user_input import duration
@@ -27,9 +25,9 @@ def list_crons(env: OnlyInner, json: Json = False) -> None:
 
     Example: trivet cron list production
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
-    found = crons(environment)
+    found = environment.crons.list()
     if json:
         output.data(found)
         return
@@ -58,9 +56,11 @@ def run(
 
     Example: trivet cron run production NAME
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
-    code = run_cron(environment, name, lambda node, line: output.event("line", text=f"{node}: {line}"))
+    code = environment.crons.run(
+        name, listener=lambda line: output.event("line", text=f"{line['node']}: {line['text']}")
+    )
     if json:
         output.data({"event": "done", "cron": name, "code": code})
     if code != 0:
@@ -83,7 +83,7 @@ def pause(
     Example: trivet cron pause production --for 2h
     """
     output, seconds = output_for(json), duration(length)
-    result = pause_crons(located(env), run_owner(), seconds, stop=stop)
+    result = Environment.locate(env).crons.pause(seconds, stop=stop)
     if json:
         output.data(result)
         return
@@ -98,7 +98,7 @@ def resume(env: OnlyInner, json: Json = False) -> None:
     Example: trivet cron resume production
     """
     output = output_for(json)
-    was_paused = resume_crons(located(env))
+    was_paused = Environment.locate(env).crons.resume()
     if json:
         output.data({"resumed": was_paused})
     else:

@@ -3,33 +3,25 @@
 
 from __future__ import annotations
 
-import contextlib
-import gzip
-import os
 import sys
 import time
-from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from pathlib import Path
-from typing import IO, Annotated
+from typing import Annotated
 
 import typer
 
-from trivet.api.dumps import is_production
-from trivet.api.inside import DumpChoice, enter
-from trivet.api.integration import located
-from trivet.api.load import Load, Plan, PreviousDatabase, seekable
+from trivet.api import Database, Environment
+from trivet.api._cli import describe_removed, is_production
+from trivet.api.types import Event, Transferred
 from trivet.cli.arguments import Inner, Json, Yes
 from trivet.cli.inside import ApplicationName, NodeName
 from trivet.cli.output import Output, output_for
+from trivet.cli.progress import event_line
 from trivet.errors import InputError
-from trivet.model import Environment
 
 MIB = 1024 * 1024
 TOLD_EVERY_SECONDS = 5.0
-SHOWN_TABLES = 20
-OURS = 0o600
-"""A dump has customers in it."""
 
 app = typer.Typer(no_args_is_help=True, help="The application's database: SQL, dumps and loads.")
 
@@ -50,9 +42,8 @@ def sql(
 
     Example: trivet db sql production "SELECT COUNT(*) FROM sales_order"
     """
-    inside = enter(located(env), node, application=application)
-    words = ["--execute", query] if query else []
-    inside.client(relationship, words, terminal=sys.stdin.isatty() and not query).take_over()
+    database = Database(Environment.locate(env), relationship, node=node, application=application)
+    database.exec_client(query, terminal=sys.stdin.isatty() and not query)
 
 
 @app.command("dump")
@@ -79,22 +70,21 @@ def dump(
 
     Example: trivet db dump production --exclude-table 'report_*' --file shop.sql.gz
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
     label = environment.label.replace(":", "-")
     target = file or Path(f"{label}-{relationship}-{time.strftime('%Y%m%d-%H%M%S')}.sql.gz")
     to_file = str(target) != "-"
-    if to_file and target.exists():
-        raise InputError(f"{target} is there already", "name another file by --file")
-    choice = DumpChoice(tuple(table or ()), tuple(exclude_table or ()), schema_only)
-    inside = enter(environment, node, application=application)
+    Database(environment, relationship, node=node, application=application).dump(
+        target if to_file else sys.stdout.buffer,
+        tables=table or (),
+        exclude_tables=exclude_table or (),
+        schema_only=schema_only,
+        compress=packed,
+        listener=_Progress(output, {"dump": "MiB of SQL"} if to_file else {}),
+    )
     if not to_file:
-        with _compressed(sys.stdout.buffer, wanted=packed) as stream:
-            inside.dump(relationship, stream, lambda _count: None, choice)
         return
-    tell = _Progress(output, "MiB of SQL")
-    with _written(target, compressed=packed or target.suffix == ".gz") as stream:
-        inside.dump(relationship, stream, tell, choice)
     size = target.stat().st_size
     if json:
         output.data({"file": str(target), "bytes": size})
@@ -128,31 +118,29 @@ def load(
 
     Example: trivet db load staging shop.sql.gz --replace
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
     from_file = str(file) != "-"
     if from_file and not file.is_file():
         raise InputError(f"{file} is not a file")
-    inside = enter(environment, node, application=application)
-    source = str(file) if from_file else "standard input"
-    loading = Load(inside, relationship, source, replace, partial, lambda line: output.event("progress", text=line))
-    name = f"the database {loading.database} of {environment.name}"
+    database = Database(environment, relationship, node=node, application=application)
+    name = f"the database {database.name} of {environment.name}"
     what = f"{'all ' if replace else ''}tables in {name}"
     if not yes:
         _require_prompt(environment, f"replace {what}", can_ask=from_file and not json)
     unit = f"of {file.stat().st_size / MIB:.0f} MiB" if from_file else "MiB"
-    with contextlib.ExitStack() as stack:
-        given = stack.enter_context(file.open("rb")) if from_file else sys.stdin.buffer
-        plans = None
-        if from_file or not replace:
-            given = given if from_file else stack.enter_context(seekable(given))
-            plans = loading.examine(given, _Progress(output, f"{unit} checked"))
+    started, progress = time.monotonic(), _Progress(output, {"check": f"{unit} checked", "load": unit})
+
+    def approve(warnings: list[str]) -> None:
+        nonlocal started
         if not yes:
-            for line in (line for plan in plans or () for line in _consequences(plan)):
+            for line in warnings:
                 output.print(line)
             typer.confirm(f"Replace {what} by those of {file}?", abort=True)
-        started, progress = time.monotonic(), _Progress(output, unit)
-        loaded = loading.run(given, progress, plans)
+        started = time.monotonic()
+
+    source = file if from_file else sys.stdin.buffer
+    loaded = database.load(source, replace=replace, partial=partial, approve=approve, listener=progress)
     seconds = time.monotonic() - started
     if json:
         output.data({"database": name, "bytes": progress.count, "seconds": round(seconds, 1), **vars(loaded)})
@@ -160,29 +148,14 @@ def load(
     for change, number in loaded.changes.items():
         output.print(f"{change}: {number}")
     if loaded.removed_tables:
-        output.print(f"removed {_listed(loaded.removed_tables)}")
+        output.print(f"removed {describe_removed(loaded.removed_tables)}")
     output.print(f"{name}: loaded {progress.count / MIB:.1f} MiB in {seconds:.0f} s, {loaded.tables} tables")
     if loaded.previous:
         output.print(f"the replaced tables are kept; to restore or remove them: trivet db previous {env}")
 
 
-def _consequences(plan: Plan) -> Iterator[str]:
-    database = plan.target.name
-    if plan.is_script:
-        yield f"{plan.name} creates no table, so it runs directly in {database}, and no previous version is kept"
-    elif plan.removed_tables:
-        yield f"{database} loses {_listed(plan.removed_tables)}"
-        if not plan.summary.is_verifiable:
-            yield f"{plan.name} has no last line that shows whether it is complete"
-
-
-def _listed(tables: Sequence[str]) -> str:
-    more = f" and {len(tables) - SHOWN_TABLES} more" if len(tables) > SHOWN_TABLES else ""
-    return f"{len(tables)} tables that the dump does not have: {', '.join(tables[:SHOWN_TABLES])}{more}"
-
-
 def _require_prompt(environment: Environment, action: str, *, can_ask: bool) -> None:
-    if is_production(environment):
+    if is_production(environment.description):
         raise InputError(f"this would {action}, which is production", "add --yes if you mean it")
     if not can_ask or not sys.stdin.isatty():
         raise InputError(f"there is no terminal to confirm that this should {action}", "add --yes")
@@ -206,15 +179,15 @@ def previous(
     """
     if restore and remove:
         raise InputError("--restore and --remove exclude each other")
-    environment, output = located(env), output_for(json)
-    database = PreviousDatabase(enter(environment, application=application), relationship)
+    environment, output = Environment.locate(env), output_for(json)
+    database = Database(environment, relationship, application=application)
     if restore or remove:
         action = f"{'restore' if restore else 'remove'} the previous database of {environment.name}"
         if not yes:
             _require_prompt(environment, action, can_ask=not json)
             typer.confirm(f"{action[0].upper()}{action[1:]}?", abort=True)
-        (database.restore if restore else database.remove)()
-    found = database.find()
+        (database.restore_previous if restore else database.remove_previous)()
+    found = database.previous()
     if json:
         output.data({"previous": found and asdict(found)})
     elif found is None:
@@ -228,42 +201,23 @@ def previous(
 
 
 class _Progress:
-    """Tells now and then how many bytes there were.
+    """Prints log lines, and every few seconds the size that a step has processed.
 
     Args:
-        unit: what follows their number.
+        units: What follows that size, by step. Other steps are not printed.
     """
 
-    def __init__(self, output: Output, unit: str) -> None:
+    def __init__(self, output: Output, units: dict[str, str]) -> None:
         self.count = 0
         self._output = output
-        self._unit = unit
-        self._told = time.monotonic()
+        self._units = units
+        self._printed_at = time.monotonic()
 
-    def __call__(self, count: int) -> None:
-        self.count = count
-        if time.monotonic() - self._told > TOLD_EVERY_SECONDS:
-            self._told = time.monotonic()
-            self._output.event("progress", text=f"{count // MIB} {self._unit}")
-
-
-@contextlib.contextmanager
-def _written(target: Path, *, compressed: bool) -> Iterator[IO[bytes]]:
-    """A file that is there when it is whole, or not at all."""
-    staged = target.with_name(f".{target.name}.part")
-    try:
-        handle = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, OURS)
-        with os.fdopen(handle, "wb") as plain_file, _compressed(plain_file, wanted=compressed) as stream:
-            yield stream
-        staged.rename(target)
-    finally:
-        staged.unlink(missing_ok=True)
-
-
-@contextlib.contextmanager
-def _compressed(stream: IO[bytes], *, wanted: bool) -> Iterator[IO[bytes]]:
-    if not wanted:
-        yield stream
-        return
-    with gzip.GzipFile(fileobj=stream, mode="wb", filename="", compresslevel=6) as packed:
-        yield packed  # type: ignore[misc]
+    def __call__(self, event: Event) -> None:
+        if not isinstance(event, Transferred):
+            self._output.event("progress", text=event_line(event))
+            return
+        self.count = event.count
+        if event.step in self._units and time.monotonic() - self._printed_at > TOLD_EVERY_SECONDS:
+            self._printed_at = time.monotonic()
+            self._output.event("progress", text=f"{event.count // MIB} {self._units[event.step]}")

@@ -11,17 +11,20 @@ from typing import Annotated
 
 import typer
 
-from trivet.api import load_environment
-from trivet.api.labs import CACHE_DIRECTORY, Lab
-from trivet.api.probes import ResultKind, customers, leave_result
-from trivet.api.shop import shop_for
+from trivet.api import Environment, load_environment
+from trivet.changes.report.figures import customers
 from trivet.cli import demo_integration, demo_project
 from trivet.cli.converge import converge_environment
 from trivet.cli.demo_steps import bearable_rate, deploy_shop, resize, wait_healthy
 from trivet.cli.main import report_errors
 from trivet.cli.output import output_for
+from trivet.containers.machine import CACHE_DIRECTORY
 from trivet.errors import InputError
+from trivet.machines.lab import Lab
+from trivet.operations.demo_project import shop_for
 from trivet.paths import inventories_directory
+from trivet.results import ResultKind
+from trivet.results import leave as leave_result
 
 RATE = 35.0
 FAILED = 1
@@ -81,7 +84,7 @@ def demo(
         release = Lab(name).up(like, release=release, progress=progress).release
     lab_made = time.time()
     environment = load_environment(name)
-    converge_environment(environment, output)
+    converge_environment(Environment(environment), output)
     # With the secrets that the first converge has generated.
     environment = load_environment(name)
     wait_healthy(environment, output)

@@ -12,17 +12,18 @@ import tempfile
 import time
 from pathlib import Path
 
+from trivet import api
 from trivet.api import load_environment
-from trivet.api.changes import measured
-from trivet.api.deploy import PATIENCE_SECONDS
-from trivet.api.labs import Lab
-from trivet.api.probes import ProbeReport
 from trivet.cli.converge import converge_environment
 from trivet.cli.output import Output
 from trivet.cli.probe import show_figures
 from trivet.errors import ChangeHalted
+from trivet.machines.lab import Lab
 from trivet.model import Environment
+from trivet.operations.deploy import PATIENCE_SECONDS
+from trivet.operations.load_test import measured
 from trivet.paths import shop_directory
+from trivet.probe import ProbeReport
 
 PROJECT = "shop"
 PAGE, FILE = "/assets/story.txt", "pub/assets/story.txt"
@@ -43,7 +44,7 @@ def tell(name: str, rate: float, output: Output) -> ProbeReport:
     """
     with output.task("lab") as progress:
         Lab(name).up(load_environment("integration"), grid=1, integration=True, progress=progress)
-    converge_environment(load_environment(name), output)
+    converge_environment(api.Environment.load(name), output)
     environment = load_environment(name)
     with tempfile.TemporaryDirectory(prefix="trivet-demo-") as folder:
         desk = _Desk(environment, Path(folder) / PROJECT, output)

@@ -11,18 +11,19 @@ from pathlib import Path
 
 from rich.text import Text
 
+from trivet import api
 from trivet.api import load_environment
-from trivet.api.labs import Lab
-from trivet.api.project_lab import build_variables, check_before_lab, lab_inventory, require_deployable
-from trivet.api.projects import inventory_settings
-from trivet.api.sample_products import add_sample_products
-from trivet.api.variables import variables_for
 from trivet.cli.converge import converge_environment
 from trivet.cli.demo_steps import bearable_rate, deploy_shop, resize, wait_healthy
 from trivet.cli.deploy import deploy
 from trivet.cli.output import Output
+from trivet.machines.lab import Lab
 from trivet.model import Environment
 from trivet.model.size import size_named
+from trivet.operations.project_lab import build_variables, check_before_lab, lab_inventory, require_deployable
+from trivet.operations.projects import inventory_settings
+from trivet.operations.sample_products import add_sample_products
+from trivet.operations.variables import variables_for
 
 RATE = 3.0
 """Requests per second. An uncached request costs a Magento several hundred milliseconds of CPU."""
@@ -47,7 +48,7 @@ def run(name: str, project: Path, output: Output, *, release: str | None, size: 
         with output.task("lab") as progress:
             lab.down(progress)
             lab.up(like, progress=progress)
-    converge_environment(load_environment(name), output)
+    converge_environment(api.Environment.load(name), output)
     # Magento requires a letter and a digit.
     password = f"a1{secrets.token_hex(8)}"
     _set_variables(name, {**credentials, "ADMIN_PASSWORD": password})

@@ -5,20 +5,26 @@ from __future__ import annotations
 
 import os
 import time
+from contextlib import closing
 from pathlib import Path
 
-from trivet.api.changes import Change, Rotations, measured
-from trivet.api.deploy import PATIENCE_SECONDS, Deploys, Source, ready
-from trivet.api.probes import ProbeReport, at_entrances
-from trivet.api.verdict import State, looking
+from trivet.changes.deploy import Deploys, Source
+from trivet.changes.rotation.change import Change
+from trivet.changes.rotation.rotations import Rotations
 from trivet.cli.change import show_times, stoppable
 from trivet.cli.deploy import show_times as show_deploy_times
 from trivet.cli.output import Output
-from trivet.cli.probe import run_probe, show_figures
+from trivet.cli.probe import live_progress, show_figures
+from trivet.cli.progress import tell
 from trivet.cli.status import shown
-from trivet.cli.tell import tell
 from trivet.errors import ChangeHalted
 from trivet.model import Environment
+from trivet.node.health.findings import State
+from trivet.operations import probe
+from trivet.operations.deploy import PATIENCE_SECONDS, ready
+from trivet.operations.load_test import at_entrances, measured
+from trivet.operations.status import watch
+from trivet.probe import ProbeReport
 
 HEALTHY_SECONDS = 300
 TRIALS = (1.0, 1.0, 0.5, 0.25, 0.125)
@@ -72,7 +78,7 @@ def bearable_rate(environment: Environment, rate: float, output: Output, p95_ms:
         if share < 1:
             busy = f"this machine is busy (load {os.getloadavg()[0]:.0f} on {os.cpu_count()} cores)"
             output.event("waiting", text=f"{busy}: trying {rate * share:.1f} requests/s")
-        report, is_whole = run_probe(at_entrances(environment, rate * share, TRIAL_SECONDS), output)
+        report, is_whole = probe.run(at_entrances(environment, rate * share, TRIAL_SECONDS), live_progress(output))
         if not is_whole:
             raise KeyboardInterrupt
         if report.ok and report.total.latency_ms.p95 <= p95_ms:
@@ -92,14 +98,12 @@ def wait_healthy(environment: Environment, output: Output, *, show: bool = True)
         ChangeHalted: when it is not in time.
     """
     deadline = time.monotonic() + HEALTHY_SECONDS
-    with looking(environment) as look:
-        while True:
-            verdict = look()
+    with closing(watch(environment, 3)) as reports:
+        for verdict in reports:
             if verdict.state == State.HEALTHY or time.monotonic() > deadline:
                 break
             finding = next(f for f in verdict.findings if f.state != State.HEALTHY)
             output.event("waiting", text=f"waiting: {finding.node or 'cluster'}: {finding.service}: {finding.reason}")
-            time.sleep(3)
     if not output.json and (show or verdict.state != State.HEALTHY):
         output.print(shown(environment, verdict))
     if verdict.state != State.HEALTHY:

@@ -4,33 +4,22 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Annotated
 
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.changes import StopRequest, refuse
-from trivet.api.deploy import (
-    PATIENCE_SECONDS,
-    WHAT_HAPPENS,
-    DeployPlan,
-    DeployReport,
-    Deploys,
-    Source,
-    built_source,
-    ready,
-    releases,
-)
+from trivet.api import Environment
+from trivet.api._cli import DEPLOY_STEPS, DEPLOY_TIMEOUT_SECONDS, refuse
+from trivet.api.types import DeployPlan, DeployReport, PreparedDeploy
 from trivet.cli.arguments import Env, Json, OnlyEnv, Yes
 from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stoppable
 from trivet.cli.output import Output, output_for
 from trivet.cli.probe import Beside, ProbeContract, ProbeRate, beside_probe
-from trivet.cli.tell import tell
+from trivet.cli.progress import lines, tell
 from trivet.errors import InputError
-from trivet.model import Environment
 
-Work = Callable[[Deploys], DeployReport]
 Full = Annotated[
     bool,
     typer.Option(
@@ -72,18 +61,19 @@ def deploy(
 
     Example: trivet deploy production ~/shop --probe 20 --contract pages
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    beside = Beside(probe, contract, PATIENCE_SECONDS)
+    beside = Beside(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not (plan or yes or resume):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
-    with Deploys(environment) as deploys:
-        if resume:
-            deploys.check_open()
-            _run(environment, output, deploys, lambda bound: bound.resume(), beside)
-            return
-        source = _built(environment, output, release) if release else Source.named(what, application)
-        _deploy(environment, output, deploys, source, beside, plan=plan, yes=yes, leave_data=leave_data, full=full)
+    if resume:
+        environment.check_interrupted_deploy()
+        _run(environment, output, environment.resume_deploy, beside)
+        return
+    with environment.prepare_deploy(
+        what, application=application, release=release, full=full, leave_data=leave_data, listener=lines(output, "log")
+    ) as prepared:
+        _confirm_and_apply(environment, output, prepared, beside, plan=plan, yes=yes)
 
 
 def redeploy(
@@ -101,48 +91,27 @@ def redeploy(
 
     Example: trivet variable set production env:LOG_LEVEL debug; trivet redeploy production
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    beside = Beside(probe, contract, PATIENCE_SECONDS)
+    beside = Beside(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not (plan or yes):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
-    with Deploys(environment) as deploys:
-        source = _built(environment, output, deploys.serving())
-        _deploy(environment, output, deploys, source, beside, plan=plan, yes=yes, full=full)
+    with environment.prepare_deploy(None, full=full, listener=lines(output, "log")) as prepared:
+        _confirm_and_apply(environment, output, prepared, beside, plan=plan, yes=yes)
 
 
-def _built(environment: Environment, output: Output, release: str) -> Source:
-    return built_source(environment, release, lambda line: output.event("log", text=line))
-
-
-def _deploy(
-    environment: Environment,
-    output: Output,
-    deploys: Deploys,
-    source: Source,
-    beside: Beside,
-    *,
-    plan: bool,
-    yes: bool,
-    full: bool,
-    leave_data: bool = False,
+def _confirm_and_apply(
+    environment: Environment, output: Output, prepared: PreparedDeploy, beside: Beside, *, plan: bool, yes: bool
 ) -> None:
-    """Show the plan, ask, and do it."""
-    with ready(environment, deploys, source, lambda line: _say(output, line), leave_data=leave_data, full=full) as made:
-        if plan or not yes:
-            show_plan(output, made.plan)
-        if plan:
-            raise typer.Exit(REFUSED if made.plan.refusals else 0)
-        refuse(made.plan)
-        if not yes:
-            typer.confirm(beside.question(environment, "Do this?"), abort=True)
-        _run(
-            environment,
-            output,
-            deploys,
-            lambda bound: bound.apply(made.plan, made.composed, made.release),
-            beside,
-        )
+    if plan or not yes:
+        show_plan(output, prepared.plan)
+    if plan:
+        raise typer.Exit(REFUSED if prepared.plan.refusals else 0)
+    # Before a probe places orders.
+    refuse(prepared.plan)
+    if not yes:
+        typer.confirm(beside.question(environment, "Do this?"), abort=True)
+    _run(environment, output, prepared.apply, beside)
 
 
 def rollback(
@@ -159,16 +128,15 @@ def rollback(
 
     Example: trivet rollback production --probe 20 --contract pages
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    beside = Beside(probe, contract, PATIENCE_SECONDS)
+    beside = Beside(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not yes:
         raise InputError("with --json nobody can be asked: add --yes")
     if not yes:
         question = f"Have {environment.name} serve {instance or 'the release before'}?"
         typer.confirm(beside.question(environment, question), abort=True)
-    with Deploys(environment) as deploys:
-        _run(environment, output, deploys, lambda bound: bound.rollback(instance), beside)
+    _run(environment, output, partial(environment.rollback, instance), beside)
 
 
 def list_releases(env: OnlyEnv, json: Json = False) -> None:
@@ -176,9 +144,9 @@ def list_releases(env: OnlyEnv, json: Json = False) -> None:
 
     Example: trivet releases production
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    found = releases(environment)
+    found = environment.releases()
     if json:
         output.data({"nodes": found})
         return
@@ -192,24 +160,16 @@ def list_releases(env: OnlyEnv, json: Json = False) -> None:
     output.print(table)
 
 
-def _say(output: Output, line: str) -> None:
-    output.event("log", text=line)
-
-
-def _run(environment: Environment, output: Output, deploys: Deploys, work: Work, beside: Beside) -> None:
+def _run(environment: Environment, output: Output, work: Callable[..., DeployReport], beside: Beside) -> None:
     with stoppable(output, after_step=True) as stop:
         beside_probe(
             environment,
             output,
             beside,
-            lambda listener: work(_bound(deploys, listener, stop)),
+            lambda listener: work(listener=listener, stop=stop),
             listener=lambda event: tell(output, event),
             show=show_times,
         )
-
-
-def _bound(deploys: Deploys, listener: Callable[..., None], stop: StopRequest) -> Deploys:
-    return deploys.bound(listener, stop)
 
 
 def show_plan(output: Output, plan: DeployPlan) -> None:
@@ -219,7 +179,7 @@ def show_plan(output: Output, plan: DeployPlan) -> None:
         return
     output.print(f"{plan.environment}: {plan.purpose} on {', '.join(plan.nodes)}, hooks on {plan.hook_node}:")
     for step in plan.steps:
-        output.print(f"  {step.value:<12} {WHAT_HAPPENS[step]}")
+        output.print(f"  {step.value:<12} {DEPLOY_STEPS[step]}")
     for warning in plan.warnings:
         output.print(f"note: {warning}")
     show_refusals(output, plan.refusals)

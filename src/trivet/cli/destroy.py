@@ -4,15 +4,16 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import asdict
 from typing import Annotated
 
 import typer
 
-from trivet.api import load_environment
-from trivet.api.renting import rental_of
+from trivet.api import Environment
 from trivet.cli.arguments import Env, Json
 from trivet.cli.change import REFUSED, PlanOnly
 from trivet.cli.output import output_for
+from trivet.cli.progress import task
 from trivet.errors import InputError
 
 
@@ -34,27 +35,25 @@ def destroy(
     output = output_for(json)
     if confirm is None and not plan and (json or not sys.stdin.isatty()):
         raise InputError("nobody can be asked for the name here: add --confirm NAME, or --plan to look only")
-    environment = load_environment(env)
+    environment = Environment.load(env)
     if confirm is not None:
         _check_name(confirm, environment.name)
-    with output.task("hetzner") as progress:
-        rental = rental_of(environment, progress)
-        things, refusals = rental.survey()
-        listed = [{"kind": thing.kind.word, "name": thing.name, "id": thing.id} for thing in things]
-        if json:
-            reasons = [{"reason": reason, "next_command": None} for reason in refusals]
-            output.event("plan", environment=environment.name, things=listed, refusals=reasons)
-        else:
-            output.print(f"{environment.name}: {'removed for good are' if things else 'nothing of it is at Hetzner'}")
-            for line in (*(f"  {thing}" for thing in things), *(f"refused: {reason}" for reason in refusals)):
-                output.print(line)
-        if plan:
-            raise typer.Exit(REFUSED if refusals else 0)
-        if refusals:
-            raise InputError(f"{refusals[0]}; nothing was touched", "change that in Hetzner's console, if you mean it")
-        if confirm is None:
-            _check_name(typer.prompt("The shop and its data go. Type the name of the environment"), environment.name)
-        rental.destroy(things)
+    prepared = environment.prepare_destroy(listener=task(output, "hetzner"))
+    things, refusals = prepared.resources, prepared.refusals
+    listed = [asdict(thing) for thing in things]
+    if json:
+        reasons = [{"reason": reason, "next_command": None} for reason in refusals]
+        output.event("plan", environment=environment.name, things=listed, refusals=reasons)
+    else:
+        output.print(f"{environment.name}: {'removed for good are' if things else 'nothing of it is at Hetzner'}")
+        for line in (*(f"  {item.kind} {item.name}" for item in things), *(f"refused: {why}" for why in refusals)):
+            output.print(line)
+    if plan:
+        raise typer.Exit(REFUSED if refusals else 0)
+    prepared.check()
+    if confirm is None:
+        _check_name(typer.prompt("The shop and its data go. Type the name of the environment"), environment.name)
+    prepared.apply()
     output.event("destroyed", environment=environment.name, things=listed, text=f"removed: {len(things)}; left: 0")
 
 

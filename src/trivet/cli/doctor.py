@@ -6,8 +6,8 @@ from __future__ import annotations
 import typer
 from rich.text import Text
 
-from trivet.api import load_environment
-from trivet.api.doctor import Problem, examine
+from trivet.api import Environment
+from trivet.api.types import Problem
 from trivet.cli.arguments import Json, OnlyEnv
 from trivet.cli.output import output_for
 
@@ -23,8 +23,8 @@ def doctor(env: OnlyEnv, json: Json = False) -> None:
     Example: trivet doctor production
     """
     output = output_for(json)
-    environment = load_environment(env)
-    found = examine(environment)
+    environment = Environment.load(env)
+    found = environment.doctor()
     if json:
         output.data(found.to_dict())
     else:

@@ -5,33 +5,18 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable
 from enum import StrEnum
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
 from rich.table import Table
 
-from trivet.api.deploy import Source
-from trivet.api.inside import enter
-from trivet.api.integration import (
-    BranchEnvironment,
-    Integration,
-    acting,
-    begin_branch,
-    described,
-    here,
-    located,
-    merged,
-    named,
-    parent_of,
-    project_of,
-    refuse_branch,
-    serve_waker,
-)
+from trivet.api import Branch, Environment, Grid
+from trivet.api._cli import qualified_branch, serve_waker
 from trivet.cli.arguments import Yes
+from trivet.cli.grid_proxy import done_there
 from trivet.cli.output import Output, output_for
-from trivet.cli.there import done_there
+from trivet.cli.progress import lines
 from trivet.errors import InputError
 
 app = typer.Typer(
@@ -54,7 +39,9 @@ snapshots = typer.Typer(no_args_is_help=True, help="All data of a branch, kept u
 app.add_typer(snapshots, name="snapshot")
 
 SnapshotName = Annotated[str, typer.Argument(metavar="SNAPSHOT", help="Its name: lower-case letters, digits, dashes.")]
-Branch = Annotated[str, typer.Argument(metavar="BRANCH", help="Name of the branch, as Git has it; or PROJECT:BRANCH.")]
+BranchName = Annotated[
+    str, typer.Argument(metavar="BRANCH", help="Name of the branch, as Git has it; or PROJECT:BRANCH.")
+]
 ProjectName = Annotated[
     str,
     typer.Option(
@@ -68,7 +55,7 @@ Json = Annotated[bool, typer.Option("--json", help="JSON lines instead of text."
 
 
 def branch(
-    name: Branch,
+    name: BranchName,
     parent: Annotated[
         str, typer.Argument(metavar="[PARENT]", help="The branch whose code and data it begins with.")
     ] = "main",
@@ -84,18 +71,13 @@ def branch(
     Example: trivet branch feature/checkout main
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    with acting("branch", chosen, name, _progress(output)) as say:
-        refuse_branch(chosen, name)
-        made = integration.branch(chosen, name, parent, say)
-        begin_branch(chosen, name, parent, say)
-    _show(output, made)
+    _show(output, _branch(name, project).create(parent, listener=lines(output, "line")))
 
 
 @app.command("push")
 def push(
     what: Annotated[str, typer.Argument(metavar="DIR|REF", help="Folder of the project, or a commit of it.")],
-    name: Branch,
+    name: BranchName,
     project: ProjectName = "",
     application: Annotated[
         str, typer.Option(help="Which application of the project; needed when it has several.")
@@ -109,11 +91,7 @@ def push(
     Example: trivet environment push ~/shop main --project shop
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    source = Source.named(what, application)
-    with acting("push", chosen, name, _progress(output)) as say:
-        made = integration.push(chosen, name, source, say)
-    _show(output, made)
+    _show(output, _branch(name, project).push(what, application=application, listener=lines(output, "line")))
 
 
 @app.command("list")
@@ -124,39 +102,36 @@ def list_environments(project: ProjectName = "", json: Json = False) -> None:
     """
     done_there("", project)
     output = output_for(json)
-    integration = here()
-    found = integration.registry.list(project_of(integration, project) if project else "")
+    found = Grid(project).environments()
     if json:
-        damaged = [str(path) for path in integration.registry.damaged()]
-        output.data({"environments": [item.to_dict() for item in found], "damaged": damaged})
+        output.data(found)
         return
-    machines, lost = integration.settings.machines, integration.members.lost(found)
-    table = Table("project", "branch", "state", "parent", "release", "since", "host")
-    if machines.others:
-        table.add_column("machine")
-    for item in found:
-        state = "lost" if item.member in lost else "asleep" if item.asleep else item.state
-        words = (item.project, item.branch, state, item.parent or "", item.release, _moment(item.created), item.host)
-        table.add_row(*words, *([machines.called(item.member)] if machines.others else []))
+    environments = found["environments"]
+    has_machines = any(item["machine"] for item in environments)
+    table = Table("project", "branch", "state", "parent", "release", "since", "host", *["machine"] * has_machines)
+    for item in environments:
+        state = "lost" if item["lost"] else "asleep" if item["asleep"] else item["state"]
+        cells = (item["project"], item["branch"], state, item["parent"] or "", item["release"])
+        table.add_row(*cells, _moment(item["created"]), item["host"], *[item["machine"]] * has_machines)
     output.print(table)
-    for why in integration.registry.damaged().values():
+    for why in found["warnings"]:
         output.print(f"W: {why}")
-    for name in sorted(lost):
+    for name in sorted({item["member"] for item in environments if item["lost"]}):
         output.print(f"{name} does not answer. To have its environments elsewhere: trivet grid evacuate {name}")
 
 
 @app.command("info")
-def info(name: Branch, project: ProjectName = "", json: Json = False) -> None:
+def info(name: BranchName, project: ProjectName = "", json: Json = False) -> None:
     """Show an environment: what it serves, where it answers, and the state of each container.
 
     Example: trivet environment info feature/checkout
     """
     output = output_for(json)
-    found = described(*_place(name, project))
+    found = _branch(name, project).info()
     if json:
         output.data(found)
         return
-    output.print(f"{name} of {found['project']}: {found['state']}, serves {found['release'] or 'nothing'}")
+    output.print(f"{found['branch']} of {found['project']}: {found['state']}, serves {found['release'] or 'nothing'}")
     output.print(f"{found['url']} (Host: {found['host']})")
     if found["login"]:
         output.print(f"  log in as {found['login']}")
@@ -168,17 +143,17 @@ def info(name: Branch, project: ProjectName = "", json: Json = False) -> None:
 
 
 @app.command("url")
-def url(name: Branch, project: ProjectName = "") -> None:
+def url(name: BranchName, project: ProjectName = "") -> None:
     """Show the address at which an environment answers on this machine.
 
     Example: trivet environment url feature/checkout
     """
-    typer.echo(described(*_place(name, project))["url"])
+    typer.echo(_branch(name, project).info()["url"])
 
 
 @app.command("ssh")
 def ssh(
-    name: Branch,
+    name: BranchName,
     words: Annotated[list[str] | None, typer.Argument(metavar="[-- COMMAND...]", help="A command to run.")] = None,
     project: ProjectName = "",
 ) -> None:
@@ -188,41 +163,36 @@ def ssh(
 
     Example: trivet environment ssh main -- php bin/magento cache:status
     """
-    _integration, chosen, name = _place(name, project)
+    done_there(name, project)
+    chosen = qualified_branch(name, project)
     given = list(words or [])
     terminal = sys.stdin.isatty() and (not given or sys.stdout.isatty())
-    enter(located(f"{chosen}:{name}")).shell(given, terminal=terminal).take_over()
+    Environment.locate(chosen).exec(given, terminal=terminal)
 
 
 @app.command("activate")
-def activate(name: Branch, project: ProjectName = "", json: Json = False) -> None:
+def activate(name: BranchName, project: ProjectName = "", json: Json = False) -> None:
     """Make the containers of an inactive branch anew: its own release, with the data that its parent has now.
 
     Example: trivet environment activate feature/checkout
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    with acting("activate", chosen, name, _progress(output)) as say:
-        made = integration.activate(chosen, name, say)
-    _show(output, made)
+    _show(output, _branch(name, project).activate(listener=lines(output, "line")))
 
 
 @app.command("redeploy")
-def redeploy(name: Branch, project: ProjectName = "", json: Json = False) -> None:
+def redeploy(name: BranchName, project: ProjectName = "", json: Json = False) -> None:
     """Bring the release of a branch live again, with its hooks and the variables that it has now.
 
     Example: trivet environment redeploy feature/checkout
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    with acting("redeploy", chosen, name, _progress(output)) as say:
-        made = integration.redeploy(chosen, name, say)
-    _show(output, made)
+    _show(output, _branch(name, project).redeploy(listener=lines(output, "line")))
 
 
 @app.command("merge")
 def merge(
-    name: Branch,
+    name: BranchName,
     target: Annotated[
         str, typer.Argument(metavar="[TARGET]", help="The branch that gets it; without it, the parent.")
     ] = "",
@@ -237,18 +207,16 @@ def merge(
     Example: trivet environment merge feature/checkout staging
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    into = target or parent_of(integration, chosen, name)
-    commit = merged(chosen, name, into, _progress(output))
+    result = _branch(name, project).merge(target, listener=lines(output, "line"))
     if json:
-        output.data({"event": "done", "branch": name, "target": into, "commit": commit})
+        output.data({"event": "done", **result})
         return
-    output.print(f"{into} has {name}, and serves {commit[:7]}")
+    output.print(f"{result['target']} has {result['branch']}, and serves {result['commit'][:7]}")
 
 
 @app.command("sync")
 def sync(
-    name: Branch,
+    name: BranchName,
     what: Annotated[list[What], typer.Argument(metavar="code|data...", help="What comes from the parent; or both.")],
     project: ProjectName = "",
     yes: Yes = False,
@@ -262,44 +230,34 @@ def sync(
     Example: trivet environment sync feature/checkout data
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    parent = parent_of(integration, chosen, name)
+    chosen = _branch(name, project)
     if What.DATA in what:
-        _confirm(f"Replace all data of {name} by those of {parent}?", yes)
-    if What.CODE in what:
-        merged(chosen, parent, name, _progress(output))
-    if What.DATA in what:
-        with acting("sync", chosen, name, _progress(output)) as say:
-            integration.synchronize(chosen, name, say)
-    _show(output, integration.registry.get(chosen, name))
+        _confirm(f"Replace all data of {name} by those of its parent?", yes)
+    _show(output, chosen.sync(code=What.CODE in what, data=What.DATA in what, listener=lines(output, "line")))
 
 
 @snapshots.command("create")
-def create_snapshot(name: Branch, snapshot: SnapshotName, project: ProjectName = "", json: Json = False) -> None:
+def create_snapshot(name: BranchName, snapshot: SnapshotName, project: ProjectName = "", json: Json = False) -> None:
     """Keep all data of a branch under a name: database, caches, search index and files of one moment.
 
     Example: trivet environment snapshot create feature/checkout before-the-import
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    with acting("snapshot", chosen, name, lambda line: None) as say:
-        seconds = integration.snapshot(chosen, name, snapshot)
-        say(f"{name} is kept as {snapshot}")
+    result = _branch(name, project).create_snapshot(snapshot)
     if json:
-        output.data({"event": "done", "snapshot": snapshot, "still_seconds": round(seconds, 2)})
+        output.data({"event": "done", **result})
         return
-    output.print(f"{name} is kept as {snapshot}; it stood still for {seconds:.1f} s")
+    output.print(f"{name} is kept as {snapshot}; it stood still for {result['still_seconds']:.1f} s")
 
 
 @snapshots.command("list")
-def list_snapshots(name: Branch, project: ProjectName = "", json: Json = False) -> None:
+def list_snapshots(name: BranchName, project: ProjectName = "", json: Json = False) -> None:
     """Show the snapshots of a branch.
 
     Example: trivet environment snapshot list feature/checkout
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    found = integration.snapshots(chosen, name)
+    found = _branch(name, project).snapshots()
     if json:
         output.data({"snapshots": found})
         return
@@ -311,29 +269,26 @@ def list_snapshots(name: Branch, project: ProjectName = "", json: Json = False) 
 
 @snapshots.command("restore")
 def restore_snapshot(
-    name: Branch, snapshot: SnapshotName, project: ProjectName = "", yes: Yes = False, json: Json = False
+    name: BranchName, snapshot: SnapshotName, project: ProjectName = "", yes: Yes = False, json: Json = False
 ) -> None:
     """Have all data of a branch as a snapshot has them. Its release is brought live on them, with its hooks.
 
     Example: trivet environment snapshot restore feature/checkout before-the-import
     """
     output = output_for(json)
-    integration, chosen, name = _place(name, project)
-    integration.registry.get(chosen, name)
+    chosen = _branch(name, project)
+    chosen.snapshots()  # Fails before the prompt if there is no such branch.
     _confirm(f"Replace all data of {name} by those of {snapshot}?", yes)
-    with acting("restore", chosen, name, _progress(output)) as say:
-        made = integration.restore(chosen, name, snapshot, say)
-    _show(output, made)
+    _show(output, chosen.restore_snapshot(snapshot, listener=lines(output, "line")))
 
 
 @app.command("sleep")
-def sleep(name: Branch, project: ProjectName = "") -> None:
+def sleep(name: BranchName, project: ProjectName = "") -> None:
     """Stop the containers of a branch; what is in them stays. The next request, or `wake`, starts them.
 
     Example: trivet environment sleep feature/checkout
     """
-    integration, chosen, name = _place(name, project)
-    integration.sleeping.sleep(chosen, name)
+    _branch(name, project).pause()
 
 
 @app.command("wake")
@@ -353,12 +308,11 @@ def wake(
     if bool(name) == everyone:
         raise InputError("name a branch, or --all", "trivet environment list")
     if everyone:
-        woken = here().sleeping.wake_all(_progress(output))
+        woken = Grid().resume_all(listener=lines(output, "line"))["environments"]
     else:
-        integration, chosen, name = _place(name, project)
-        woken = [integration.sleeping.wake(chosen, name)]
+        woken = [_branch(name, project).resume()]
     if json:
-        output.data({"event": "done", "environments": [item.to_dict() for item in woken]})
+        output.data({"event": "done", "environments": woken})
 
 
 @app.command("serve", hidden=True)
@@ -370,46 +324,40 @@ def serve(
     ] = 0,
 ) -> None:
     """Wake environments that are asked for or have crons, and put idle ones to sleep. A service runs this."""
-    serve_waker(here(), idle_minutes * 60.0, cron_minutes * 60.0, port)
+    serve_waker(idle_minutes * 60.0, cron_minutes * 60.0, port)
 
 
 @app.command("deactivate")
-def deactivate(name: Branch, project: ProjectName = "", yes: Yes = False) -> None:
+def deactivate(name: BranchName, project: ProjectName = "", yes: Yes = False) -> None:
     """Remove the containers of a branch with all their data. `activate` makes them anew, and so does a push.
 
     Example: trivet environment deactivate feature/checkout
     """
-    integration, chosen, name = _place(name, project)
+    chosen = _branch(name, project)
     _confirm(f"Remove the containers and all data of {name}?", yes)
-    with acting("deactivate", chosen, name, lambda line: None):
-        integration.deactivate(chosen, name)
+    chosen.deactivate()
 
 
 @app.command("delete")
-def delete(name: Branch, project: ProjectName = "", yes: Yes = False) -> None:
+def delete(name: BranchName, project: ProjectName = "", yes: Yes = False) -> None:
     """Remove the environment of a branch: containers, data, network. The branch itself stays in Git.
 
     Example: trivet environment delete feature/checkout
     """
-    integration, chosen, name = _place(name, project)
-    integration.registry.get(chosen, name)
+    chosen = _branch(name, project)
+    chosen.snapshots()  # Fails before the prompt if there is no such branch.
     _confirm(f"Remove the environment {name} with all its data?", yes)
-    with acting("delete", chosen, name, lambda line: None):
-        integration.delete(chosen, name)
+    chosen.delete()
 
 
 def _moment(seconds: float) -> str:
     return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(seconds))
 
 
-def _place(name: str, project: str) -> tuple[Integration, str, str]:
-    """The environments of this machine, with the project and the branch that are meant.
-
-    Does not return on the controller: the grid machine does there what was typed here.
-    """
+def _branch(name: str, project: str) -> Branch:
+    """On a controller this does not return: the grid machine runs the whole command, with its prompts."""
     done_there(name, project)
-    integration = here()
-    return integration, *named(integration, name, project)
+    return Branch(name, project)
 
 
 def _confirm(question: str, yes: bool) -> None:
@@ -420,12 +368,8 @@ def _confirm(question: str, yes: bool) -> None:
     typer.confirm(question, abort=True)
 
 
-def _progress(output: Output) -> Callable[[str], None]:
-    return lambda line: output.event("line", text=line)
-
-
-def _show(output: Output, found: BranchEnvironment) -> None:
+def _show(output: Output, found: dict[str, Any]) -> None:
     if output.json:
-        output.data({"event": "done", **found.to_dict(), "url": found.url})
+        output.data({"event": "done", **found})
         return
-    output.print(f"{found.branch} serves {found.release}: {found.url} (Host: {found.host})")
+    output.print(f"{found['branch']} serves {found['release']}: {found['url']} (Host: {found['host']})")

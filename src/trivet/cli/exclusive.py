@@ -7,8 +7,7 @@ from typing import Annotated
 
 import typer
 
-from trivet.api import load_environment
-from trivet.api.exclusive import run_exclusively
+from trivet.api import Environment, run_exclusively
 from trivet.cli.arguments import Env
 from trivet.cli.output import output_for
 from trivet.signals import ended_by_signals
@@ -34,7 +33,7 @@ def exclusive(
     # A program must not outlive the lease that it runs under.
     with ended_by_signals():
         code = run_exclusively(
-            load_environment(env),
+            Environment.load(env).description,
             command,
             purpose or f"running {command[0]}",
             hands_off=hands_off,

@@ -5,17 +5,17 @@ from __future__ import annotations
 
 import sys
 import time
-from dataclasses import asdict
 from typing import Annotated
 
 import typer
 from rich.table import Table
 
-from trivet.api import grid as api
+from trivet.api import Grid
+from trivet.api.types import DataLossError
 from trivet.cli.arguments import Yes
+from trivet.cli.grid_proxy import done_there
 from trivet.cli.output import output_for
-from trivet.cli.there import done_there
-from trivet.errors import InputError
+from trivet.cli.progress import lines
 
 FAILED = 1
 
@@ -40,7 +40,7 @@ def list_machines(env: Through = "", json: Json = False) -> None:
     """
     done_there("", env)
     output = output_for(json)
-    found = api.listed(api.grid_here())
+    found = Grid(env).machines()
     if json:
         output.data({"machines": found})
         return
@@ -61,12 +61,14 @@ def evacuate(machine: Machine, env: Through = "", yes: Yes = False, json: Json =
     Example: trivet grid evacuate grid-2
     """
     done_there("", env)
-    output, grid = output_for(json), api.grid_here()
-    if not yes and api.loses_data(grid, machine):
+    listener = lines(output_for(json), "line")
+    try:
+        Grid(env).evacuate(machine, accept_data_loss=yes, listener=listener)
+    except DataLossError:
         if not sys.stdin.isatty():
-            raise InputError(f"{machine} is lost: what its environments did since their last copy goes", "add --yes")
+            raise
         typer.confirm(f"{machine} is lost. Have its environments go on with the data of their last copy?", abort=True)
-    api.evacuate(grid, machine, lambda line: output.event("line", text=line))
+        Grid(env).evacuate(machine, accept_data_loss=True, listener=listener)
 
 
 @app.command("restore")
@@ -76,7 +78,7 @@ def restore(machine: Machine, env: Through = "") -> None:
     Example: trivet grid restore grid-2
     """
     done_there("", env)
-    api.restore(api.grid_here(), machine)
+    Grid(env).readmit(machine)
 
 
 @app.command("replicate")
@@ -89,7 +91,7 @@ def replicate(env: Through = "", json: Json = False) -> None:
     """
     done_there("", env)
     output = output_for(json)
-    api.replicate(api.grid_here(), lambda line: output.event("line", text=line))
+    Grid(env).replicate(listener=lines(output, "line"))
 
 
 @app.command("certificate")
@@ -105,13 +107,15 @@ def certificate(
     Example: trivet grid certificate --retry
     """
     done_there("", env)
-    output, found = output_for(json), api.renew_certificate(retry=retry)
+    output, found = output_for(json), Grid(env).renew_certificate(retry=retry)
     if json:
-        output.data(asdict(found))
+        output.data(found)
     else:
-        ends = time.strftime("good until %Y-%m-%d %H:%M UTC", time.gmtime(found.ends)) if found.ends else "none yet"
-        output.print(f"{', '.join(found.names)}: {ends}")
-        if found.failure:
-            output.print(f"not renewed: {found.failure}")
-    if found.failure:
+        ends = (
+            time.strftime("good until %Y-%m-%d %H:%M UTC", time.gmtime(found["ends"])) if found["ends"] else "none yet"
+        )
+        output.print(f"{', '.join(found['names'])}: {ends}")
+        if found["failure"]:
+            output.print(f"not renewed: {found['failure']}")
+    if found["failure"]:
         raise typer.Exit(FAILED)

@@ -10,12 +10,9 @@ import typer
 from rich.table import Table
 from rich.text import Text
 
-from trivet import api
-from trivet.api import load_environment
-from trivet.api.agents import AgentsAnswer
-from trivet.api.changes import run_owner
-from trivet.api.events import Timeline
-from trivet.api.recover import SERVICES, Recovery, RecoveryPlan
+from trivet.api import Environment
+from trivet.api._cli import RECOVERABLE_SERVICES, run_owner
+from trivet.api.types import AgentsResult, Recovery, RecoveryPlan, Timeline
 from trivet.cli.arguments import Env, OnlyEnv
 from trivet.cli.output import Output, output_for
 from trivet.errors import TrivetError
@@ -39,7 +36,7 @@ def pause(
     Example: trivet agent pause production --for 30m
     """
     output = output_for(json)
-    answer = api.pause(load_environment(env), owner or run_owner(), duration(length))
+    answer = Environment.load(env).pause_agents(owner or run_owner(), duration(length))
     _show_answer(output, answer, "paused")
 
 
@@ -49,10 +46,10 @@ def resume(env: OnlyEnv, json: Json = False) -> None:
 
     Example: trivet agent resume production
     """
-    _show_answer(output_for(json), api.resume(load_environment(env), run_owner()), "repairs again")
+    _show_answer(output_for(json), Environment.load(env).resume_agents(run_owner()), "repairs again")
 
 
-def _show_answer(output: Output, answer: AgentsAnswer, word: str) -> None:
+def _show_answer(output: Output, answer: AgentsResult, word: str) -> None:
     """What the agents said.
 
     Raises:
@@ -78,7 +75,7 @@ def events(
     Example: trivet events production --since 2h
     """
     output = output_for(json)
-    timeline = api.events(load_environment(env), time.time() - duration(since))
+    timeline = Environment.load(env).events(time.time() - duration(since))
     if json:
         output.data(timeline.to_dict())
     else:
@@ -99,7 +96,7 @@ def _timeline(timeline: Timeline) -> Table:
 def recover(
     env: Env,
     service: Annotated[
-        str | None, typer.Argument(metavar="|".join(SERVICES), help="One service; all by default.")
+        str | None, typer.Argument(metavar="|".join(RECOVERABLE_SERVICES), help="One service; all by default.")
     ] = None,
     plan: Annotated[bool, typer.Option("--plan", help="Only show what would be done, with the evidence.")] = False,
     json: Json = False,
@@ -111,14 +108,14 @@ def recover(
     Example: trivet recover production database --plan
     """
     output = output_for(json)
-    environment = load_environment(env)
+    environment = Environment.load(env)
     if plan:
-        found = api.plan_recovery(environment, service)
+        found = environment.plan_recovery(service)
         _show_plan(output, found)
         if found.silent:
             raise TrivetError("; ".join(f"{name}: {why}" for name, why in found.silent.items()))
         raise typer.Exit(LEFT_EXIT_CODE if found.steps else 0)
-    done = api.recover(environment, service, tell=lambda text: output.event("progress", text=text))
+    done = environment.recover(service, tell=lambda text: output.event("progress", text=text))
     _show_done(output, done)
     if done.left:
         first = next((step for step in done.left if step.next_command), done.left[0])

@@ -14,11 +14,9 @@ from typing import Annotated
 import typer
 from rich.text import Text
 
-from trivet.api.backup_store import BackupStore
-from trivet.api.mail import blocked_port, keep_password, relay_user, relay_variables
-from trivet.api.new_inventory import Answers, Kind, Shop, new_inventory
-from trivet.api.projects import inventory_settings
-from trivet.api.renting import NETWORK, VOLUME_GB, Wish
+from trivet.api import create_inventory, inventory_settings
+from trivet.api._cli import NETWORK, VOLUME_GB, blocked_port, relay_user, relay_variables
+from trivet.api.types import BackupStore, EnvironmentKind, InventoryRequest, ProvisionRequest, Shop
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import output_for
 from trivet.cli.rent import Order
@@ -36,9 +34,9 @@ class Provider(StrEnum):
 
 def init(
     folder: Annotated[Path, typer.Argument(metavar="DIR", help="The folder to write; its name becomes ENV.")],
-    kind: Annotated[Kind, typer.Option(help="Which environment of the platform: integration has one node.")] = (
-        Kind.PRODUCTION
-    ),
+    kind: Annotated[
+        EnvironmentKind, typer.Option(help="Which environment of the platform: integration has one node.")
+    ] = (EnvironmentKind.PRODUCTION),
     node: Annotated[
         list[str] | None,
         typer.Option(
@@ -138,7 +136,7 @@ def init(
     output = output_for(json)
     asks = sys.stdin.isatty() and not json
     platform = inventory_settings(project, release=release)
-    given = Answers(
+    given = InventoryRequest(
         kind=kind,
         name=folder.absolute().name,
         nodes=node or (),
@@ -155,7 +153,7 @@ def init(
         balancer_networks=balancer_network or (),
     )
 
-    def completed() -> Answers:
+    def completed() -> InventoryRequest:
         answers = _with_shop(given if provider else _with_machines(given, asks), asks, mail_relay, mail_user)
         answers = replace(answers, backup=_backup_store(backup_store, asks, answers.kind))
         if provider and answers.backup.machine:
@@ -167,16 +165,13 @@ def init(
     if provider:
         of_own = {"--node": node, "--gateway": gateway, "--balancer": balancer, "--balancer-network": balancer_network}
         _refuse({**of_own, "--user": user != "root", "--port": port, "--jump": jump}, "is for machines that you have")
-        order = Order(folder, Wish(location, network, volume_gb, dedicated), output, asks, plan, yes)
+        order = Order(folder, ProvisionRequest(location, network, volume_gb, dedicated), output, asks, plan, yes)
         order.carry_out(given, completed, lambda answers: _password(asks, answers))
         return
     of_rented = {"--location": location, "--network": network, "--volume-gb": volume_gb, "--dedicated": dedicated}
     _refuse({**of_rented, "--plan": plan}, "needs --provider")
     answers = completed()
-    password = _password(asks, answers)
-    environment = new_inventory(folder, answers)
-    if password:
-        keep_password(environment, password)
+    environment = create_inventory(folder, answers, mail_password=_password(asks, answers))
     files = sorted(str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file())
     if json:
         output.data({"environment": environment.label, "folder": str(folder.absolute()), "files": files})
@@ -184,7 +179,7 @@ def init(
     output.print(f"wrote {folder}: {', '.join(files)}")
     if project is not None:
         output.print(Text(f"chosen for {project}: {', '.join(f'{name}: {item}' for name, item in platform.items())}"))
-    if kind is Kind.PRODUCTION and not answers.backup.variables:
+    if kind is EnvironmentKind.PRODUCTION and not answers.backup.variables:
         output.print("note: Production has no backups until you name a store: docs/how-to/backups.md")
     output.print(f"next: trivet doctor {environment.label}")
 
@@ -200,7 +195,7 @@ def _refuse(options: Mapping[str, object], why: str) -> None:
             raise InputError(f"{option} {why}", "trivet init --help")
 
 
-def _with_machines(answers: Answers, asks: bool) -> Answers:
+def _with_machines(answers: InventoryRequest, asks: bool) -> InventoryRequest:
     """With the machines, and the way of customers to them, that no option names."""
     count = answers.kind.node_count
     question = "Machine {}: where SSH reaches it (HOST, or HOST=PRIVATE)"
@@ -211,7 +206,7 @@ def _with_machines(answers: Answers, asks: bool) -> Answers:
     return replace(answers, gateways=_asked(asks, "--gateway", count, question))
 
 
-def _with_shop(answers: Answers, asks: bool, relay: str | None, user: str) -> Answers:
+def _with_shop(answers: InventoryRequest, asks: bool, relay: str | None, user: str) -> InventoryRequest:
     """With the domain, the folder of the search package and the mail relay that no option names."""
     domains = answers.domains or _asked(asks, "--domain", 1, "Host name of the shop")
     search = answers.variables
@@ -220,7 +215,7 @@ def _with_shop(answers: Answers, asks: bool, relay: str | None, user: str) -> An
         said = typer.prompt(question, default="", show_default=False)
         search = {**search, **_search_source(Path(said) if said else None)}
     if relay is None:
-        relay, user = _asked_relay(asks and answers.kind is Kind.PRODUCTION, user)
+        relay, user = _asked_relay(asks and answers.kind is EnvironmentKind.PRODUCTION, user)
     return replace(answers, domains=domains, variables={**search, **relay_variables(relay, user)})
 
 
@@ -237,7 +232,7 @@ def _search_source(folder: Path | None, key: Path | None = None, fingerprint: st
     return {SEARCH_FOLDER: str(folder.expanduser().absolute())} if folder else {}
 
 
-def _with_search_source(answers: Answers, asks: bool, *, needed: bool) -> Answers:
+def _with_search_source(answers: InventoryRequest, asks: bool, *, needed: bool) -> InventoryRequest:
     """With a source that is there: the converge that follows at once needs it, and the machines are billed by then.
 
     Raises:
@@ -278,13 +273,13 @@ def _valid_answer(question: str, parse: Callable[[str], object]) -> str:
             return answer
 
 
-def _backup_store(given: str | None, asks: bool, kind: Kind) -> BackupStore:
+def _backup_store(given: str | None, asks: bool, kind: EnvironmentKind) -> BackupStore:
     """The store with its credentials; Production is asked for one.
 
     Raises:
         InputError: It is not valid, or a credential is missing.
     """
-    if given is None and asks and kind is Kind.PRODUCTION:
+    if given is None and asks and kind is EnvironmentKind.PRODUCTION:
         question = "Where backups go: s3:https://HOST/BUCKET, rest:https://HOST/, or a machine (empty: no backups)"
         given = _valid_answer(question, BackupStore.parse)
     store, credentials = BackupStore.parse(given or ""), {}
@@ -297,7 +292,7 @@ def _backup_store(given: str | None, asks: bool, kind: Kind) -> BackupStore:
     return replace(store, credentials=credentials)
 
 
-def _password(asks: bool, answers: Answers) -> str:
+def _password(asks: bool, answers: InventoryRequest) -> str:
     """The password of the relay's user; empty where there is no such user.
 
     Raises:

@@ -3,23 +3,19 @@
 
 from __future__ import annotations
 
-import re
 import sys
-import threading
 from typing import Annotated
 
 import typer
 from rich.table import Table
 
-from trivet.api.inside import enter, log_names, login, read_log
-from trivet.api.integration import located
+from trivet.api import Environment
+from trivet.api.types import LogLine
 from trivet.cli.arguments import Inner, Json, OnlyInner
 from trivet.cli.output import Output, output_for
 from trivet.text import visible
 
 INCOMPLETE = 1
-MOMENT = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)")
-"""How the logs write a time: nginx, its errors, systemd's journal and Magento."""
 
 ApplicationName = Annotated[
     str, typer.Option("--application", metavar="NAME", help="Which one, where the project has several.")
@@ -44,17 +40,12 @@ def ssh(
 
     Example: trivet ssh production -- php bin/magento cache:status
     """
-    environment = located(env)
-    names = [item.name for item in environment.machines]
+    environment = Environment.locate(env)
+    names = [item.name for item in environment.description.machines]
     given = list(words or [])
     node = given.pop(0) if given and given[0] in names else ""
     terminal = sys.stdin.isatty() and (not given or sys.stdout.isatty())
-    command = (
-        login(environment, node, given, terminal=terminal)
-        if machine
-        else enter(environment, node, application=application).shell(given, terminal=terminal)
-    )
-    command.take_over()
+    environment.exec(given, node=node, application=application, machine=machine, terminal=terminal)
 
 
 def relationships(env: OnlyInner, json: Json = False) -> None:
@@ -62,9 +53,9 @@ def relationships(env: OnlyInner, json: Json = False) -> None:
 
     Example: trivet relationships shop:feature/checkout
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
-    found = enter(environment).relationships
+    found = environment.relationships()
     if json:
         output.data(found)
         return
@@ -90,52 +81,30 @@ def logs(
 
     Example: trivet logs production error --follow
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
     if not name:
-        names = log_names(environment)
+        names = environment.log_names()
         if json:
             output.data({"logs": names})
         else:
             output.print("\n".join(names))
         return
-    shown = _Shown(output, merged=not follow)
-    problems = read_log(environment, name, node, lines, follow=follow, say=shown.take)
-    shown.end()
+    if follow:
+        problems = environment.follow_logs(name, lambda line: _show(output, line), node=node, lines=lines)
+    else:
+        log = environment.logs(name, node=node, lines=lines)
+        problems = log.errors
+        for line in log.lines:
+            _show(output, line)
     for which, problem in problems.items():
         output.event("missing", text=f"{which}: no log {name}: {problem}")
     if problems:
         raise typer.Exit(INCOMPLETE)
 
 
-class _Shown:
-    """Prints the lines of several nodes: at once, or in the order of time when all are there."""
-
-    def __init__(self, output: Output, *, merged: bool) -> None:
-        self._output = output
-        self._merged = merged
-        self._lock = threading.Lock()
-        self._lines: dict[str, list[tuple[str, str]]] = {}
-
-    def take(self, node: str, text: str) -> None:
-        """A line. One without a time, as of a stack trace, belongs to the line before."""
-        with self._lock:
-            if not self._merged:
-                self._show(node, text)
-                return
-            lines = self._lines.setdefault(node, [])
-            found = MOMENT.search(text)
-            moment = "-".join(found.groups()) if found else (lines[-1][0] if lines else "")
-            lines.append((moment, text))
-
-    def end(self) -> None:
-        """Print what was kept."""
-        rows = [(moment, node, text) for node, lines in self._lines.items() for moment, text in lines]
-        for _moment, node, text in sorted(rows, key=lambda row: row[0]):
-            self._show(node, text)
-
-    def _show(self, node: str, text: str) -> None:
-        if self._output.json:
-            self._output.data({"node": node, "text": text})
-        else:
-            typer.echo(visible(f"{node} | {text}"))
+def _show(output: Output, line: LogLine) -> None:
+    if output.json:
+        output.data({"node": line.node, "text": line.text})
+    else:
+        typer.echo(visible(f"{line.node} | {line.text}"))

@@ -10,10 +10,11 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.labs import Lab, LabStatus, ensure_secrets
+from trivet.api import Lab
+from trivet.api.types import LabStatus
 from trivet.cli.arguments import Yes
 from trivet.cli.output import Output, output_for
+from trivet.cli.progress import task
 
 app = typer.Typer(no_args_is_help=True, help="An environment's topology as system containers on this machine.")
 
@@ -56,13 +57,15 @@ def up(
     Example: trivet lab up --like staging --release bookworm
     """
     output = output_for(json)
-    environment = load_environment(like)
-    with output.task(f"lab {name}") as progress:
-        machines = max(int(grid), grid_machines)
-        Lab(name).up(
-            environment, scale=scale, release=release, grid=machines, balancer=balancer, edges=edges, progress=progress
-        )
-        ensure_secrets(load_environment(name))
+    Lab(name).up(
+        like,
+        scale=scale,
+        release=release,
+        grid_machines=max(int(grid), grid_machines),
+        balancer=balancer,
+        edges=edges,
+        listener=task(output, f"lab {name}"),
+    )
     _show(output, Lab(name).status(), name)
 
 
@@ -77,8 +80,7 @@ def down(name: Name = "lab", yes: Yes = False, json: Json = False) -> None:
     output = output_for(json)
     if sys.stdin.isatty() and not (yes or json):
         typer.confirm(f"Remove the lab {name} and all that is in it?", abort=True)
-    with output.task(f"lab {name} down") as progress:
-        Lab(name).down(progress)
+    Lab(name).down(listener=task(output, f"lab {name} down"))
     if json:
         output.data({"removed": name})
 

@@ -11,15 +11,13 @@ from typing import Annotated
 import typer
 from rich.table import Column, Table
 
-from trivet.api import load_environment, magento
-from trivet.api.dumps import is_production
-from trivet.api.inside import enter
-from trivet.api.integration import located
+from trivet.api import Environment, Magento
+from trivet.api._cli import given_keys, is_production
+from trivet.api.types import EncryptionKeys
 from trivet.cli.arguments import Env, Inner, Json
 from trivet.cli.inside import ApplicationName
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
-from trivet.model import Environment
 from trivet.user_input import NoTextError, value_of
 
 UNREADABLE = 1
@@ -50,13 +48,13 @@ def key(
     Example: trivet magento key staging old-env.php
     """
     keys = _keys_in(file, force=force) if file else ()
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
     if keys:
         _need_meant(environment, "encryption key", yes=yes)
-        found = magento.set_keys(environment, keys, application=application, force=force)
+        found = Magento(environment, application=application).set_keys(keys, force=force)
     else:
-        found = magento.check_keys(enter(environment, application=application))
+        found = Magento(environment, application=application).check_keys()
     if json:
         output.data(asdict(found))
     else:
@@ -82,11 +80,11 @@ def domains(
 
     Example: trivet magento domains staging www.example.com=staging.example.com
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
     if moves:
         _need_meant(environment, "base URLs", yes=yes)
-    found = magento.domains(enter(environment, application=application), moves or ())
+    found = Magento(environment, application=application).domains(moves or ())
     if json:
         output.data([asdict(item) for item in found])
         return
@@ -107,7 +105,7 @@ def _keys_in(file: Path, *, force: bool) -> tuple[str, ...]:
         content = sys.stdin.buffer.read() if piped else file.read_bytes()
         # PHP files may be in any encoding, and only the keys must be text.
         text = content.decode(errors="replace") if b"<?php" in content else value_of(content)
-        return magento.given_keys(text, name, force=force)
+        return given_keys(text, name, force=force)
     except NoTextError as error:
         raise InputError(f"{name}, {error}") from error
     except OSError as error:
@@ -116,13 +114,13 @@ def _keys_in(file: Path, *, force: bool) -> tuple[str, ...]:
 
 
 def _need_meant(environment: Environment, what: str, *, yes: bool) -> None:
-    if is_production(environment) and not yes:
+    if is_production(environment.description) and not yes:
         raise InputError(
             f"this would change the {what} of {environment.name}, which is production", "add --yes if you mean it"
         )
 
 
-def _show_keys(output: Output, environment: Environment, found: magento.Keys) -> None:
+def _show_keys(output: Output, environment: Environment, found: EncryptionKeys) -> None:
     has = f"{environment.name} has {found.keys} {'key' if found.keys == 1 else 'keys'}"
     if not found.serves:
         output.print(f"{has} for its first deploy\nnext: trivet deploy {environment.label} DIR")

@@ -7,8 +7,7 @@ from typing import Annotated
 
 import typer
 
-from trivet.api import load_environment
-from trivet.api.mail import send_test
+from trivet.api import Environment
 from trivet.cli.arguments import Json, OnlyEnv
 from trivet.cli.output import output_for
 
@@ -30,9 +29,9 @@ def test(
 
     Example: trivet mail test production --to you@example.com
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    found = send_test(environment, to, node)
+    found = environment.send_test_mail(to, node=node)
     if json:
         output.data([item.to_dict() for item in found])
     else:

@@ -12,8 +12,7 @@ from typing import Annotated, Any
 import typer
 import yaml
 
-from trivet.api import load_environment
-from trivet.api import metrics as api
+from trivet.api import Environment, Metrics
 from trivet.cli import metrics_text as text
 from trivet.cli.arguments import Env, Json, OnlyEnv
 from trivet.cli.output import Output, output_for
@@ -54,16 +53,16 @@ def metrics(
         raise InputError("give one of --route, --query and --export; --flame needs --route", "trivet metrics --help")
     seconds, output = int(duration(since)), output_for(json)
     _check_writable(flame)
-    environment = load_environment(env)
+    environment = Environment.load(env)
     if export is Export.GRAFANA:
-        typer.echo(json_module.dumps(api.grafana_dashboard(environment.label), indent=None if json else 1))
+        typer.echo(json_module.dumps(environment.metrics.grafana_dashboard(), indent=None if json else 1))
     elif export:
-        rules = api.prometheus_rules(environment.label)
+        rules = environment.metrics.prometheus_rules()
         typer.echo(json_module.dumps(rules) if json else yaml.safe_dump(rules, sort_keys=False, width=1000))
     elif query:
-        _show(output, api.query(environment, query), text.series)
+        _show(output, environment.metrics.query(query), text.series)
     else:
-        found = api.metrics(environment, seconds, route)
+        found = environment.metrics.summary(seconds, route=route)
         _show(output, found, text.route if route else text.overview)
         if found["routes"] and not (route or json):
             first = shlex.quote(found["routes"][0]["route"])
@@ -78,7 +77,7 @@ def errors(env: OnlyEnv, since: Since = "1d", json: Json = False) -> None:
 
     Example: trivet errors production --since 2h
     """
-    _show(output_for(json), api.errors(load_environment(env), int(duration(since))), text.errors)
+    _show(output_for(json), Environment.load(env).metrics.errors(int(duration(since))), text.errors)
 
 
 def trace(
@@ -95,7 +94,7 @@ def trace(
     Example: trivet trace production 0f8fad5b-d9cb-469f-a165-70867728950e
     """
     _check_writable(flame)
-    found = api.trace(load_environment(env), request)
+    found = Environment.load(env).metrics.trace(request)
     _show(output_for(json), found, text.request)
     if not (found["lines"] or found["requests"]):
         raise typer.Exit(1)
@@ -115,7 +114,7 @@ def profile(
     Example: trivet profile production /sale.html --flame sale.svg
     """
     _check_writable(flame)
-    found, output = api.profile_page(load_environment(env), url), output_for(json)
+    found, output = Environment.load(env).metrics.profile(url), output_for(json)
     _show(output, found, text.request)
     if not (flame or json):
         output.print(f"next: trivet trace {found['environment']} {found['id']} --flame page.svg")
@@ -144,6 +143,6 @@ def _write(file: Path | None, found: dict[str, Any]) -> None:
         )
     collapsed = (f"{stack} {milliseconds}\n" for stack, milliseconds in stacks.items())
     try:
-        file.write_text(api.flame_graph(stacks) if file.suffix == ".svg" else "".join(collapsed), encoding="utf-8")
+        file.write_text(Metrics.flame_graph(stacks) if file.suffix == ".svg" else "".join(collapsed), encoding="utf-8")
     except OSError as error:
         raise InputError(f"{file} cannot be written: {error.strerror}") from error

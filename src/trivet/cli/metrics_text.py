@@ -10,7 +10,7 @@ from typing import Any
 from rich.table import Column, Table
 from rich.text import Text
 
-from trivet.api.metrics import ROUTE_COLUMNS, amount, period, route_cells, statement_told
+from trivet.api._cli import ROUTE_COLUMNS, amount, period, route_cells, statement_told
 
 BARS = "▁▂▃▄▅▆▇█"
 COLUMNS = 40

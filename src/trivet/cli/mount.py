@@ -10,12 +10,12 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api.inside import enter
-from trivet.api.integration import located
-from trivet.api.upload import upload as upload_folder
+from trivet.api import Environment, Mounts
+from trivet.api.types import Event
 from trivet.cli.arguments import Inner, Json, OnlyInner
 from trivet.cli.inside import ApplicationName, NodeName
 from trivet.cli.output import Output, output_for
+from trivet.cli.progress import event_line
 
 TOLD_EVERY_SECONDS = 2.0
 
@@ -30,14 +30,14 @@ def list_mounts(env: OnlyInner, node: NodeName = "", application: ApplicationNam
 
     Example: trivet mount list production
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
-    inside = enter(environment, node, application=application)
+    mounts = Mounts(environment, node=node, application=application).list()
     if json:
-        output.data(inside.to_dict()["mounts"])
+        output.data([{"path": path, "shared": shared} for path, shared in mounts.items()])
         return
     table = Table("mount", "of", title=f"mounts of {environment.name}")
-    for path, shared in inside.mounts.items():
+    for path, shared in mounts.items():
         table.add_row(path, "all nodes" if shared else "each node")
     output.print(table)
 
@@ -58,10 +58,10 @@ def download(
 
     Example: trivet mount download production pub/media media --exclude 'cache'
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
-    inside = enter(environment, node, mount=mount, application=application)
-    number = inside.download(mount, target, exclude or (), _Progress(output))
+    mounts = Mounts(environment, node=node, application=application)
+    number = mounts.download(mount, target, exclude=exclude or (), listener=_Progress(output))
     if json:
         output.data({"from": mount, "to": str(target), "files": number})
     else:
@@ -88,11 +88,11 @@ def upload(
 
     Example: trivet mount upload production pub/media media --exclude /catalog/product/cache
     """
-    environment = located(env)
+    environment = Environment.locate(env)
     output = output_for(json)
-    inside = enter(environment, node, mount=mount, application=application)
+    mounts = Mounts(environment, node=node, application=application)
     began = time.monotonic()
-    done = upload_folder(inside, mount, source, exclude or (), _Progress(output))
+    done = mounts.upload(mount, source, exclude=exclude or (), listener=_Progress(output))
     seconds = round(time.monotonic() - began, 1)
     if json:
         output.data({"from": str(source), "to": mount, "files": done.files, "sent": done.sent, "seconds": seconds})
@@ -108,8 +108,8 @@ class _Progress:
         self._number = 0
         self._told = time.monotonic()
 
-    def __call__(self, name: str) -> None:
+    def __call__(self, event: Event) -> None:
         self._number += 1
         if time.monotonic() - self._told > TOLD_EVERY_SECONDS:
             self._told = time.monotonic()
-            self._output.event("progress", text=f"{self._number} files, now {name}")
+            self._output.event("progress", text=f"{self._number} files, now {event_line(event)}")

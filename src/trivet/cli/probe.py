@@ -3,38 +3,18 @@
 
 from __future__ import annotations
 
-import tempfile
-import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Annotated, TypeVar
 
 import typer
 
-from trivet.api.changes import Listener
-from trivet.api.probes import (
-    CONTRACTS,
-    DEFAULT,
-    PAGES,
-    PATIENCE_SECONDS,
-    BackgroundProbe,
-    Capacity,
-    ProbeReport,
-    ProbeSettings,
-    ResultKind,
-    Step,
-    climb,
-    contract_named,
-    customers,
-    leave_result,
-    measured,
-    mix_of,
-    reported,
-)
+from trivet.api import Environment, measure_capacity, measured, reported, run_probe
+from trivet.api._cli import CONTRACTS, DEFAULT_CONTRACT, PAGES, REQUEST_TIMEOUT_SECONDS, contract_named, mix_of
+from trivet.api.types import Capacity, CapacityStep, Event, Listener, ProbeProgress, ProbeReport, ProbeSettings
 from trivet.cli.output import Output, output_for
+from trivet.cli.progress import event_line
 from trivet.errors import InputError
-from trivet.model import Environment
 
 FAILED = 1
 ProbeRate = Annotated[
@@ -52,7 +32,7 @@ ProbeContract = Annotated[
         "--contract",
         metavar="NAME",
         help=f"What the probe asks: {', '.join(CONTRACTS)}. `pages` only reads. "
-        f"Default: `probe` of the environment's application, else {DEFAULT}.",
+        f"Default: `probe` of the environment's application, else {DEFAULT_CONTRACT}.",
     ),
 ]
 
@@ -72,7 +52,7 @@ class Beside:
 
     rate: float = 0.0
     contract: str | None = None
-    patience: float = PATIENCE_SECONDS
+    patience: float = REQUEST_TIMEOUT_SECONDS
 
     def __post_init__(self) -> None:
         if self.contract is not None:
@@ -83,7 +63,7 @@ class Beside:
 
     def question(self, environment: Environment, question: str) -> str:
         """A confirmation prompt, with a warning if the probe will place orders."""
-        if not self or (self.contract or environment.probe_contract) == PAGES.name:
+        if not self or (self.contract or environment.description.probe_contract) == PAGES.name:
             return question
         warning = f"The probe will place real orders in {environment.name}; with --contract pages it only reads."
         return f"{warning}\n{question}"
@@ -102,7 +82,7 @@ def probe(
     host: Annotated[str | None, typer.Option(help="Host header, where the URLs are bare addresses.")] = None,
     contract: Annotated[
         str, typer.Option(metavar="NAME", help=f"What is asked: {', '.join(CONTRACTS)}. `pages` only reads.")
-    ] = DEFAULT,
+    ] = DEFAULT_CONTRACT,
     json: Annotated[bool, typer.Option("--json", help="Print the whole report as JSON.")] = False,
     mix: Annotated[
         str, typer.Option(help="Weights such as home=10,product=30; or toolkit, for contract magento.")
@@ -142,8 +122,7 @@ def probe(
         raise InputError("--cores is for --capacity", "add --capacity, or leave --cores out")
     if capacity:
         raise typer.Exit(0 if _capacity(settings, cores, output).best else FAILED)
-    report, _ = run_probe(settings, output)
-    leave_result(ResultKind.PROBE, customers(report))
+    report = run_probe(settings, listener=live_progress(output))
     if json:
         output.data(report.to_json())
     else:
@@ -151,29 +130,24 @@ def probe(
     raise typer.Exit(0 if report.ok else FAILED)
 
 
-def run_probe(settings: ProbeSettings, output: Output) -> tuple[ProbeReport, bool]:
-    """One run; and whether it came to its own end, not by Ctrl-C."""
-    with tempfile.TemporaryDirectory() as folder:
-        running = BackgroundProbe(settings, Path(folder) / "events.jsonl")
-        running.start()
-        try:
-            _follow(running, output)
-        except KeyboardInterrupt:
-            output.event("stopping", text="stopping the load; the report follows")
-            return running.stop(), False
-        return running.stop(), True
+def live_progress(output: Output) -> Listener:
+    """A listener that prints the counts of a running probe."""
+
+    def show(event: Event) -> None:
+        if isinstance(event, ProbeProgress):
+            output.event("live", text=f"{event.requests} requests, {event.failures} failed, p99 {event.p99_ms} ms")
+        else:
+            output.event("stopping", text=event_line(event))
+
+    return show
 
 
 def _capacity(settings: ProbeSettings, cores: float | None, output: Output) -> Capacity:
-    def run(step: ProbeSettings) -> ProbeReport | None:
-        report, is_whole = run_probe(step, output)
-        return report if is_whole else None
-
-    def tell(step: Step) -> None:
+    def tell(step: CapacityStep) -> None:
         figures = f"{step.failures} of {step.requests} failed, p95 {step.p95_ms:.0f} ms"
         output.event("step", text=f"{step.rate:.1f} requests/s {'passed' if step.passed else 'is too much'}: {figures}")
 
-    found = Capacity(climb(settings, run, tell), cores)
+    found = measure_capacity(settings, cores=cores, listener=live_progress(output), on_step=tell)
     if output.json:
         output.data(found.to_json())
     elif best := found.best:
@@ -206,10 +180,10 @@ def beside_probe(
         typer.Exit: with 1 when the probe saw a failure.
     """
     if not probe:
-        show(output, reported(environment, work, listener=listener))
+        show(output, reported(environment.description, work, listener=listener))
         return
     report, result = measured(
-        environment,
+        environment.description,
         probe.rate,
         work,
         contract=probe.contract,
@@ -221,13 +195,6 @@ def beside_probe(
     show_figures(output, report)
     if not report.ok:
         raise typer.Exit(FAILED)
-
-
-def _follow(running: BackgroundProbe, output: Output) -> None:
-    while running.running:
-        time.sleep(5)
-        live = running.live()
-        output.event("live", text=f"{live.requests} requests, {live.failures} failed, p99 {live.p99_ms:.0f} ms")
 
 
 def show_figures(output: Output, report: ProbeReport) -> None:

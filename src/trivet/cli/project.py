@@ -12,12 +12,11 @@ from rich.console import Group
 from rich.table import Table
 from rich.text import Text
 
-from trivet.api import Project, ProjectFinding, check_project, init_project, load_environment
-from trivet.api.projects import own_environment, recipe_files
-from trivet.api.webhooks import webhook_of
+from trivet import model
+from trivet.api import Grid, Project, ProjectFinding, check_project, init_project, load_environment, recipe_files
+from trivet.api._cli import own_environment
+from trivet.cli.grid_proxy import done_there
 from trivet.cli.output import output_for
-from trivet.cli.there import done_there
-from trivet.model import Environment
 
 app = typer.Typer(no_args_is_help=True, help="Check a repository, write its project files, or show its webhook.")
 
@@ -40,17 +39,17 @@ def webhook(
     Example: trivet project webhook production
     """
     done_there("", name)
-    found = webhook_of(name)
+    found = Grid(name).webhook()
     output = output_for(json)
     if json:
-        output.data(found.to_dict())
+        output.data(found)
         return
-    table = Table(show_header=False, title=f"webhook of {found.project}, for {found.origin}")
-    table.add_row("address", found.address)
+    table = Table(show_header=False, title=f"webhook of {found['project']}, for {found['origin']}")
+    table.add_row("address", found["address"])
     table.add_row("content type", "application/json")
     table.add_row("events", "pushes alone")
-    table.add_row("secret", found.secret)
-    table.add_row("deploy key, to read", found.deploy_key)
+    table.add_row("secret", found["secret"])
+    table.add_row("deploy key, to read", found["deploy_key"])
     output.print(table)
 
 
@@ -124,7 +123,7 @@ def init(
         output.print(Text(f"wrote {', '.join(written)} in {directory}\nnext: commit them"))
 
 
-def _environment(context: typer.Context, name: str) -> str | Environment:
+def _environment(context: typer.Context, name: str) -> str | model.Environment:
     """Only a name that the user has typed refers to an inventory."""
     source = context.get_parameter_source("environment")
     return name if source is None or source.name == "DEFAULT" else own_environment(name)

@@ -3,14 +3,12 @@
 
 from __future__ import annotations
 
-import os
 import signal
-import sys
 from typing import Annotated
 
 import typer
 
-from trivet.api.push import Client, Output, pusher, receive
+from trivet.api._cli import receive_from_hook
 
 
 def receive_push(
@@ -23,12 +21,4 @@ def receive_push(
     # A client that hangs up must not cut a deploy off: it is noticed where it is told something.
     for number in (signal.SIGHUP, signal.SIGPIPE):
         signal.signal(number, signal.SIG_IGN)
-    output = Output(Client().write)
-    taken = receive(
-        project,
-        sys.stdin,
-        by=pusher(),
-        quarantine=os.environ.get("GIT_QUARANTINE_PATH", ""),
-        output=output,
-    )
-    raise typer.Exit(0 if taken else 1)
+    raise typer.Exit(0 if receive_from_hook(project) else 1)

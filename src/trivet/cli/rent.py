@@ -12,14 +12,13 @@ from pathlib import Path
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.mail import keep_password
-from trivet.api.new_inventory import Answers, is_taken
-from trivet.api.renting import Market, Price, Wish, begun, check, checked_token, has_token, keep_access, rental_of
+from trivet.api import Environment, ProviderCatalog
+from trivet.api._cli import begun, check_request, checked_token, has_token, is_taken, keep_access
+from trivet.api.types import InventoryRequest, Price, ProvisionRequest
 from trivet.cli.converge import converge_environment
 from trivet.cli.output import Output
+from trivet.cli.progress import task
 from trivet.errors import InputError, TrivetError
-from trivet.model import Environment
 from trivet.user_input import secret_line
 
 TOKEN_VARIABLE = "HCLOUD_TOKEN"
@@ -37,13 +36,18 @@ class Order:
     """
 
     folder: Path
-    wish: Wish
+    wish: ProvisionRequest
     output: Output
     asks: bool
     plan: bool
     yes: bool
 
-    def carry_out(self, given: Answers, completed: Callable[[], Answers], password: Callable[[Answers], str]) -> None:
+    def carry_out(
+        self,
+        given: InventoryRequest,
+        completed: Callable[[], InventoryRequest],
+        password: Callable[[InventoryRequest], str],
+    ) -> None:
         """From a token to nodes that are converged. With a folder that was begun, it goes on from there.
 
         Args:
@@ -55,7 +59,7 @@ class Order:
         token = os.environ.pop(TOKEN_VARIABLE, "")
         if not (self.asks or self.plan or self.yes):
             raise InputError("nobody can be asked here whether to rent machines: add --yes, or --plan for the price")
-        check(given, self.wish)
+        check_request(given, self.wish)
         if is_taken(self.folder):
             environment = self._taken_up(given, token)
         else:
@@ -70,32 +74,30 @@ class Order:
             error.next_command = f"{error.next_command}. Then {again}" if error.next_command else again
             raise
 
-    def _written(self, answers: Answers, token: str, password: Callable[[Answers], str]) -> Environment:
+    def _written(
+        self, answers: InventoryRequest, token: str, password: Callable[[InventoryRequest], str]
+    ) -> Environment:
         """A new inventory, once its price is accepted."""
-        check(answers, self.wish)
+        check_request(answers, self.wish)
         if not (self.asks or self.wish.location):
             raise InputError("--location is needed, since nobody can be asked here", "trivet init --help")
         token = self._token(token)
-        market = Market(token, self._tell)
+        market = ProviderCatalog(token, self._tell)
         location = self.wish.location
         if not location:
             places = ", ".join(f"{name} ({city})" for name, city in market.locations().items())
             location = typer.prompt(f"Location: {places}").strip()
         offer = market.offer(answers, replace(self.wish, location=location))
         self._agree(offer.price, offer.things)
-        secret = password(answers)
-        environment = offer.accept(self.folder, token)
-        if secret:
-            keep_password(environment, secret)
-        return environment
+        return Environment(offer.accept(self.folder, token, mail_password=password(answers)))
 
-    def _taken_up(self, given: Answers, token: str) -> Environment:
+    def _taken_up(self, given: InventoryRequest, token: str) -> Environment:
         """The inventory of an earlier run, once the price is accepted again."""
-        environment = begun(self.folder, given, self.wish)
+        description = begun(self.folder, given, self.wish)
         if not self.plan:
-            keep_access(environment, "" if has_token(environment) else self._token(token))
-        rental = rental_of(environment, self._tell)
-        self._agree(rental.price(), rental.missing())
+            keep_access(description, "" if has_token(description) else self._token(token))
+        environment = Environment(description)
+        self._agree(*environment.provider_price(listener=task(self.output, "hetzner")))
         return environment
 
     def _token(self, given: str) -> str:
@@ -126,22 +128,19 @@ class Order:
             typer.confirm(f"Go on, for {price.gross} {price.currency} a month?", abort=True)
 
     def _set_up(self, environment: Environment) -> None:
-        rental_of(environment, self._tell).make()
-        # With the addresses that Hetzner gave.
-        environment = load_environment(str(environment.inventory))
+        environment.create_machines(listener=task(self.output, "hetzner"))
         converge_environment(environment, self.output)
-        rental_of(environment, self._tell).await_customers()
+        environment.wait_for_balancer(listener=task(self.output, "hetzner"))
+        inventory = environment.description
         # Without a role it has no code until its first deploy.
-        serves = bool(environment.application and environment.application.role)
-        addresses = list(environment.public_addresses)
+        serves = bool(inventory.application and inventory.application.role)
+        addresses = list(inventory.public_addresses)
         if self.output.json:
-            folder = str(environment.inventory)
+            folder = str(inventory.inventory)
             self.output.event("done", environment=environment.label, folder=folder, addresses=addresses, serves=serves)
             return
         self.output.print(f"{'the shop' if serves else 'the load balancer'} is at {', '.join(addresses)}")
-        self.output.print(
-            f"point {', '.join(environment.domains)} there, and back up what {self.folder}/README.md names"
-        )
+        self.output.print(f"point {', '.join(inventory.domains)} there, and back up what {self.folder}/README.md names")
         self.output.print(f"next: trivet {'status' if serves else 'deploy'} {self.folder}")
 
     def _tell(self, words: str) -> None:

@@ -3,29 +3,19 @@
 
 from __future__ import annotations
 
-import datetime
-import re
 from typing import Annotated
 
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.backups import LATEST, Aim, Restore, RestorePlan, RestoreReport, Wish, plan
-from trivet.api.changes import refuse
+from trivet.api import Environment
+from trivet.api._cli import refuse
+from trivet.api.types import RestorePlan, RestoreReport, RestoreRequest
 from trivet.cli.arguments import Json, OnlyEnv, Yes
 from trivet.cli.change import PlanOnly, show_refusals
 from trivet.cli.output import Output, output_for
-from trivet.cli.tell import tell
+from trivet.cli.progress import tell
 from trivet.errors import InputError, TrivetError
-
-MOMENT = re.compile(
-    r"(?P<date>\d{4}-\d\d-\d\d)[ T]+(?P<hour>\d{1,2})[:.](?P<minute>\d\d)(?:[:.](?P<second>\d\d)(?P<fraction>\.\d+)?)?"
-    r" ?(?P<zone>Z|UTC|[+-]\d\d:?\d\d)?",
-    re.IGNORECASE,
-)
-"""As Trivet prints one, and as people write one: `14.45` is a time in many countries."""
-NEEDED = "say what: --database NAME, --files [PATH] or --everything"
 
 
 def restore(
@@ -64,10 +54,13 @@ def restore(
 
     trivet restore production --everything --plan
     """
-    environment = load_environment(env)
+    environment = Environment.load(env)
     output = output_for(json)
-    wish = _wish(backup, to, database, tuple(table or ()), files, into, everything=everything)
-    made = plan(environment, wish)
+    made = environment.plan_restore(
+        RestoreRequest(
+            backup=backup, to=to, database=database, tables=table or (), files=files, into=into, everything=everything
+        )
+    )
     if json and not (plan_only or yes):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
     if plan_only or not yes:
@@ -77,61 +70,7 @@ def restore(
     refuse(made)
     if not yes:
         typer.confirm("Do this?", abort=True)
-    _show(output, Restore(environment, made, lambda event: tell(output, event)).apply())
-
-
-def _wish(
-    backup: str, to: str, database: str, tables: tuple[str, ...], files: str, into: str, *, everything: bool
-) -> Wish:
-    """What the options ask for.
-
-    Raises:
-        InputError: they do not go together.
-    """
-    if sum((bool(database), bool(files), everything)) != 1:
-        raise InputError(NEEDED)
-    if tables and not (database and into):
-        raise InputError("--table needs --database, and --into: tables go beside the live ones")
-    if everything and into:
-        raise InputError("--everything has its own place: leave --into out")
-    if to and files:
-        raise InputError("files are as they were at a backup: name one by --backup, and leave --to out")
-    aim = Aim.EVERYTHING if everything else Aim.FILES if files else Aim.BESIDE if into else Aim.DATABASE
-    to = "latest" if everything and not (to or backup) else to
-    return Wish(aim, backup, moment_of(to), database, tables, files.strip("/"), into)
-
-
-def moment_of(text: str) -> float | None:
-    """Epoch seconds of a moment in UTC; None of an empty text, and LATEST of `latest`.
-
-    Raises:
-        InputError: it is none, or lies ahead.
-    """
-    if not text:
-        return None
-    if text.strip().lower() == "latest":
-        return LATEST
-    try:
-        moment = _parsed(text.strip())
-    except ValueError as error:
-        raise InputError(f"--to {text!r} is no moment: write it as '2026-11-30 14:03:20', in UTC") from error
-    aware = moment if moment.tzinfo else moment.replace(tzinfo=datetime.UTC)
-    if aware > datetime.datetime.now(datetime.UTC):
-        raise InputError(f"--to {text!r} lies ahead: moments are in UTC, unless you write their offset")
-    return aware.timestamp()
-
-
-def _parsed(text: str) -> datetime.datetime:
-    match = MOMENT.fullmatch(text)
-    if match is None:
-        if "." in text or "," in text:
-            # Python takes what follows for a part of an hour.
-            raise ValueError(text)
-        return datetime.datetime.fromisoformat(text)
-    hour, minute, second = (int(match[name] or 0) for name in ("hour", "minute", "second"))
-    zone = "+00:00" if (match["zone"] or "Z").upper() in ("Z", "UTC") else match["zone"]
-    time = f"{hour:02}:{minute:02}:{second:02}{match['fraction'] or ''}"
-    return datetime.datetime.fromisoformat(f"{match['date']}T{time}{zone}")
+    _show(output, environment.restore(made, listener=lambda event: tell(output, event)))
 
 
 def _show_plan(output: Output, made: RestorePlan) -> None:

@@ -9,14 +9,13 @@ from typing import Annotated, Any
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.changes import Rotations
+from trivet.api import Environment
+from trivet.api.types import Rotations
 from trivet.cli.arguments import Json, OnlyEnv, Yes
 from trivet.cli.change import run, stoppable
 from trivet.cli.output import Output, output_for
 from trivet.cli.probe import Beside, ProbeContract, ProbeRate
 from trivet.errors import InputError, LeaseHeld
-from trivet.model import Environment
 
 app = typer.Typer(
     no_args_is_help=True,
@@ -36,7 +35,7 @@ def status(env: OnlyEnv, json: Json = False) -> None:
     Example: trivet rotation status production
     """
     output = output_for(json)
-    found = Rotations(load_environment(env)).status()
+    found = Environment.load(env).rotations().status()
     if json:
         output.data(found)
     elif not found:
@@ -53,7 +52,7 @@ def history(env: OnlyEnv, json: Json = False) -> None:
     Example: trivet rotation history production
     """
     output = output_for(json)
-    found = Rotations(load_environment(env)).history()
+    found = Environment.load(env).rotations().history()
     if json:
         output.data(found)
         return
@@ -85,7 +84,7 @@ def report(
     Example: trivet rotation report production
     """
     output = output_for(json)
-    files = Rotations(load_environment(env)).report(journal)
+    files = Environment.load(env).rotations().report(journal)
     if json:
         output.data({"html": str(files.html), "json": str(files.json)})
     else:
@@ -108,8 +107,8 @@ def resume(
     Example: trivet rotation resume production --probe 25 --contract pages
     """
     output = output_for(json)
-    environment = load_environment(env)
-    with Rotations(environment) as rotations:
+    environment = Environment.load(env)
+    with environment.rotations() as rotations:
         # Before a probe begins to place orders.
         rotations.check_open()
         with stoppable(output) as stop:
@@ -126,8 +125,8 @@ def abort(env: OnlyEnv, yes: Yes = False, json: Json = False) -> None:
     Example: trivet rotation abort production
     """
     output = output_for(json)
-    environment = load_environment(env)
-    with Rotations(environment) as rotations:
+    environment = Environment.load(env)
+    with environment.rotations() as rotations:
         rotations.check_open()
         _ask(output, yes, "End it, and bring the node in hand back into use as it is?")
         _abort(environment, output, rotations)
@@ -161,8 +160,8 @@ def rollback(
     Example: trivet rotation rollback production
     """
     output = output_for(json)
-    environment = load_environment(env)
-    with Rotations(environment) as rotations:
+    environment = Environment.load(env)
+    with environment.rotations() as rotations:
         rotations.check_open()
         beside = Beside(probe, contract)
         _ask(output, yes, beside.question(environment, "Take it back on every node that it has touched?"))

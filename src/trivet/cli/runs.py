@@ -11,8 +11,9 @@ import typer
 from rich.table import Table
 from rich.text import Text
 
-from trivet import api
-from trivet.api.runs import SHOWN_RUNS, RunDetails, RunSummary
+from trivet.api import Environment
+from trivet.api._cli import SHOWN_RUNS
+from trivet.api.types import RunDetails, RunSummary
 from trivet.cli.arguments import Env
 from trivet.cli.output import Output, output_for
 
@@ -31,11 +32,11 @@ def runs(
     Example: trivet runs production --limit 5
     """
     output = output_for(json)
-    environment = api.load_environment(env)
+    environment = Environment.load(env)
     if id is not None:
-        _show_one(output, api.run_details(environment, id))
+        _show_one(output, environment.run_details(id))
         return
-    found = api.runs(environment, limit)
+    found = environment.runs(limit)
     if json:
         output.data([item.to_dict() for item in found])
     elif not found:

@@ -3,28 +3,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
 from typing import Annotated
 
 import typer
 from rich.table import Table
 
-from trivet.api import load_environment
-from trivet.api.changes import (
-    SCALING_STEPS,
-    ScaleIn,
-    ScaleOut,
-    ScalePlan,
-    ScaleReport,
-    machine_of,
-    refuse,
-)
+from trivet.api import Environment
+from trivet.api._cli import SCALING_STEPS, machine_of, refuse
+from trivet.api.types import ScalePlan, ScaleReport
 from trivet.cli.arguments import OnlyEnv, Yes
 from trivet.cli.change import REFUSED, show_refusals, stoppable
 from trivet.cli.output import Output, output_for
 from trivet.cli.probe import Beside, ProbeContract, ProbeRate, beside_probe
-from trivet.cli.tell import tell
+from trivet.cli.progress import tell
 from trivet.errors import InputError
-from trivet.model import Environment
 
 OnlyPlan = Annotated[bool, typer.Option("--plan", help="Only show what would be done, and what refuses it.")]
 Json = Annotated[bool, typer.Option("--json", help="JSON lines instead of text; needs --yes or --plan.")]
@@ -63,10 +57,10 @@ def scale_out(
     """
     given = _given(host or [])
     output = output_for(json)
-    environment = load_environment(env)
-
-    with ScaleOut(environment, web, size=size, given=given, listener=lambda event: tell(output, event)) as scaling:
-        _run(environment, output, scaling, plan=plan, yes=yes, probe=Beside(probe, contract))
+    environment = Environment.load(env)
+    make_plan = partial(environment.plan_scale_out, web, size=size, hosts=given)
+    apply = partial(environment.scale_out, web, size=size, hosts=given)
+    _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=Beside(probe, contract))
 
 
 def scale_in(
@@ -89,10 +83,9 @@ def scale_in(
     Example: trivet scale-in production --web 1 --plan
     """
     output = output_for(json)
-    environment = load_environment(env)
-
-    with ScaleIn(environment, web, listener=lambda event: tell(output, event)) as scaling:
-        _run(environment, output, scaling, plan=plan, yes=yes, probe=Beside(probe, contract))
+    environment = Environment.load(env)
+    make_plan, apply = partial(environment.plan_scale_in, web), partial(environment.scale_in, web)
+    _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=Beside(probe, contract))
 
 
 def _given(hosts: list[str]) -> dict[str, str]:
@@ -115,7 +108,8 @@ def _given(hosts: list[str]) -> dict[str, str]:
 def _run(
     environment: Environment,
     output: Output,
-    scaling: ScaleOut | ScaleIn,
+    make_plan: Callable[..., ScalePlan],
+    apply: Callable[..., ScaleReport],
     *,
     plan: bool,
     yes: bool,
@@ -123,15 +117,12 @@ def _run(
 ) -> None:
     """Show a scale-out or scale-in, ask, make it, and show what it did.
 
-    Args:
-        scaling: makes it.
-
     Raises:
         typer.Exit: with 1 when the probe saw a failure.
     """
     if output.json and not (plan or yes):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
-    shown = scaling.plan()
+    shown = make_plan(listener=lambda event: tell(output, event))
     if plan or not yes:
         show_plan(output, shown)
     if plan:
@@ -145,7 +136,7 @@ def _run(
             environment,
             output,
             probe,
-            lambda listener: scaling.bound(listener, stop).apply(shown),
+            lambda listener: apply(listener=listener, plan=shown, stop=stop),
             listener=lambda event: tell(output, event),
             show=show_report,
         )

@@ -5,7 +5,9 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable
+from contextlib import closing
 from dataclasses import replace
+from itertools import chain
 from typing import Annotated
 
 import typer
@@ -14,12 +16,12 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from trivet.api import load_environment
-from trivet.api.verdict import Finding, State, Verdict, looking
+from trivet import model
+from trivet.api import Environment
+from trivet.api.types import Finding, HealthReport, State
 from trivet.cli.arguments import OnlyEnv
 from trivet.cli.output import output_for
 from trivet.errors import TrivetError
-from trivet.model import Environment
 
 COLOURS = {State.HEALTHY: "green", State.BUSY: "yellow", State.BROKEN: "bold red", State.UNKNOWN: "magenta"}
 
@@ -38,31 +40,28 @@ def status(
     """
     output = output_for(json)
     try:
-        environment = load_environment(env)
+        environment = Environment.load(env)
     except TrivetError as error:
         # To a monitor, an environment that cannot be read is unknown and not broken.
         error.exit_code = State.UNKNOWN.exit_code
         raise
-    with looking(environment) as look:
-        verdict = look()
+    with closing(environment.watch(interval)) as reports:
+        report = next(reports)
         if not watch:
             if json:
-                output.data(verdict.to_dict())
+                output.data(report.to_dict())
             else:
-                output.print(shown(environment, verdict))
-            raise typer.Exit(verdict.state.exit_code)
+                output.print(shown(environment.description, report))
+            raise typer.Exit(report.state.exit_code)
         if json:
-            while True:
-                output.data({"at": round(time.time(), 3), **verdict.to_dict()})
-                time.sleep(interval)
-                verdict = look()
-        with Live(shown(environment, verdict), console=output.terminal, auto_refresh=False) as live:
-            while True:
-                time.sleep(interval)
-                live.update(shown(environment, look()), refresh=True)
+            for each in chain([report], reports):
+                output.data({"at": round(time.time(), 3), **each.to_dict()})
+        with Live(shown(environment.description, report), console=output.terminal, auto_refresh=False) as live:
+            for each in reports:
+                live.update(shown(environment.description, each), refresh=True)
 
 
-def shown(environment: Environment, verdict: Verdict) -> Group:
+def shown(environment: model.Environment, verdict: HealthReport) -> Group:
     """A table of services by nodes, then every finding that is not healthy with its next command, then the notes."""
     table = Table(
         "service",

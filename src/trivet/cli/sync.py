@@ -8,11 +8,13 @@ from typing import Annotated
 
 import typer
 
-from trivet.api import load_environment
-from trivet.api.sync import RULES_FILE, Rules, SyncPlan, cleaning_rules, plan_sync, sync
+from trivet.api import Environment
+from trivet.api._cli import RULES_FILE
+from trivet.api.types import PreparedSync
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.change import PlanOnly
 from trivet.cli.output import Output, output_for
+from trivet.cli.progress import lines
 from trivet.errors import InputError
 from trivet.signals import ended_by_signals
 
@@ -50,49 +52,42 @@ def synchronize(
     output = output_for(json)
     if json and not (plan or yes):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
-    rules = cleaning_rules(project)
-    if rules is None and not uncleaned:
-        raise InputError(
-            f"{project / RULES_FILE} is missing: nothing says what becomes of personal data",
-            "write it (for Magento `like: magento` is enough), or add --uncleaned",
-        )
-    found = plan_sync(
-        load_environment(source),
-        load_environment(target),
-        rules or Rules(),
-        cleaned=not uncleaned,
+    origin, environment = Environment.load(source), Environment.load(target)
+    prepared = environment.plan_sync(
+        origin,
+        project=project,
         database=database or not media,
         media=media,
+        sanitize=not uncleaned,
         relationship=relationship,
         backup=backup,
     )
     if plan or not yes:
-        _show(output, found)
+        _show(output, environment.name, prepared)
     if plan:
         return
     if not yes:
-        typer.confirm(f"Replace the data of {found.target.environment.name}?", abort=True)
+        typer.confirm(f"Replace the data of {environment.name}?", abort=True)
     with ended_by_signals():
-        result = sync(found, lambda text: output.event("progress", text=text))
+        result = prepared.apply(listener=lines(output, "progress"))
     if json:
         output.data(result)
     else:
-        output.print(f"{found.target.environment.name} has the data, after {result['seconds']:.0f} s")
+        output.print(f"{environment.name} has the data, after {result['seconds']:.0f} s")
 
 
-def _show(output: Output, plan: SyncPlan) -> None:
-    """What would be done, as text or JSON."""
+def _show(output: Output, target: str, plan: PreparedSync) -> None:
     if output.json:
         output.data(plan.to_dict())
         return
-    output.print(f"{plan.target.environment.name}: {plan.purpose}")
-    if plan.database:
-        output.print(f"  the database, {plan.size_bytes / MIB:.0f} MiB, replaces the one that is there")
-    for table, what in plan.steps:
+    output.print(f"{target}: {plan.summary}")
+    if plan.database_bytes is not None:
+        output.print(f"  the database, {plan.database_bytes / MIB:.0f} MiB, replaces the one that is there")
+    for table, what in plan.sanitized_tables:
         output.print(f"    {table}: {what}")
-    if plan.unruled:
-        output.print(f"  no rule has these columns, whose names sound personal: {', '.join(plan.unruled)}")
+    if plan.suspicious_columns:
+        output.print(f"  no rule has these columns, whose names sound personal: {', '.join(plan.suspicious_columns)}")
     for mount in plan.mounts:
         output.print(f"  the files of {mount} are added; those of the same name are replaced")
-    for command in plan.rules.after:
+    for command in plan.commands:
         output.print(f"  then: {command}")

@@ -9,12 +9,12 @@ from typing import Annotated
 import typer
 from rich.table import Table
 
-from trivet.api.magento import VARIABLE as CRYPT_KEY
-from trivet.api.variables import Variables, variables_for
+from trivet.api import Variables
+from trivet.api._cli import CRYPT_KEY
 from trivet.cli.arguments import Inner, Json, OnlyInner
+from trivet.cli.grid_proxy import done_there
 from trivet.cli.output import Output, output_for
 from trivet.cli.parsing import TakesNegativeNumbers
-from trivet.cli.there import done_there
 from trivet.errors import InputError
 from trivet.user_input import LARGEST_BYTES, LARGEST_MIB, NoTextError, value_of
 
@@ -41,7 +41,7 @@ def list_variables(env: OnlyInner, json: Json = False) -> None:
     Example: trivet variable list production
     """
     done_there(env)
-    variables = variables_for(env)
+    variables = Variables(env)
     output = output_for(json)
     found = variables.all().values()
     if json:
@@ -57,7 +57,7 @@ def list_variables(env: OnlyInner, json: Json = False) -> None:
             ]
         )
         return
-    table = Table("variable", "value", "from", title=f"variables of {variables.name}")
+    table = Table("variable", "value", "from", title=f"variables of {variables.environment_name}")
     for item in found:
         table.add_row(item.name, HIDDEN if item.sensitive else item.value, item.origin)
     output.print(table)
@@ -70,16 +70,11 @@ def get(env: Inner, name: Name, json: Json = False) -> None:
     Example: trivet variable get production env:KEY
     """
     done_there(env)
-    variables = variables_for(env)
-    found = variables.all().get(name)
-    if found is None:
-        raise InputError(f"{variables.name} has no variable {name}", f"trivet variable list {env}")
-    if found.sensitive:
-        raise InputError(f"{name} is sensitive", variables.told_by)
+    value = Variables(env).get(name)
     if json:
-        output_for(json).data({"name": name, "value": found.value})
+        output_for(json).data({"name": name, "value": value})
     else:
-        typer.echo(found.value)
+        typer.echo(value)
 
 
 @app.command("set", cls=TakesNegativeNumbers)
@@ -101,7 +96,7 @@ def set_one(
       trivet variable set production build:COMPOSER_AUTH --sensitive < auth.json
     """
     done_there(env)
-    variables = variables_for(env)
+    variables = Variables(env)
     given = value if value is not None else _asked(name, hidden=sensitive)
     if value is None and sensitive and not given:
         raise InputError(f"the value of {name} is empty; nothing was set", 'to set an empty value, give "" as VALUE')
@@ -118,7 +113,7 @@ def delete(env: Inner, name: Name, json: Json = False) -> None:
     Example: trivet variable delete production env:KEY
     """
     done_there(env)
-    variables = variables_for(env)
+    variables = Variables(env)
     variables.delete(name)
     _show(output_for(json), variables, {"name": name, "changed": True}, "removed")
 
@@ -139,6 +134,6 @@ def _show(output: Output, variables: Variables, values: dict[str, object], words
     if output.json:
         output.data(values)
         return
-    output.print(f"{values['name']} of {variables.name}: {words}")
+    output.print(f"{values['name']} of {variables.environment_name}: {words}")
     if values["changed"]:
-        output.print(f"next: {variables.applied_by(str(values['name']))}")
+        output.print(f"next: {variables.apply_command(str(values['name']))}")

@@ -8,8 +8,7 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import asdict
 from typing import Any, Protocol
 
-from trivet.api import backups, deploy
-from trivet.api.variables import Variable, variables_of_inventory
+from trivet.branches.variables import Variable
 from trivet.changes.run.runs import list_runs, read_run
 from trivet.desk.wire import Data
 from trivet.machines.ansible import load_environment
@@ -18,6 +17,8 @@ from trivet.metrics.read import Reader
 from trivet.node.contracts import metrics
 from trivet.node.contracts.backup import ENABLED
 from trivet.node.verdict.assess import Verdict
+from trivet.operations import backups, deploy
+from trivet.operations.variables import variables_of_inventory
 
 RUNS = 50
 GLANCE_SECONDS = 3600

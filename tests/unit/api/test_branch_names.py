@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from tests.unit.environments import environment
-from trivet.api import integration as api
 from trivet.branches.life import Integration
 from trivet.errors import InputError
 from trivet.model import Node
+from trivet.operations import integration as api
 from trivet.push.settings import read_settings
 
 

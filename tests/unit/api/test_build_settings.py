@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from tests.unit.environments import environment
-from trivet.api import build_settings as module
-from trivet.api.build_settings import build_settings, project_settings
 from trivet.model import Environment
+from trivet.operations import build_settings as module
+from trivet.operations.build_settings import build_settings, project_settings
 from trivet.push.settings import Project, Settings
 
 GIVEN = {

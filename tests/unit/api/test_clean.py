@@ -14,7 +14,6 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner
 
-from trivet.cli import clean as command
 from trivet.cli.main import app
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
 from trivet.machines.remote import RemoteResult
@@ -113,8 +112,8 @@ def world(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> World:
     made = World()
     monkeypatch.setattr(FakeNodes, "world", made, raising=False)
     # The package has the function of that name in the module's place.
-    monkeypatch.setattr(importlib.import_module("trivet.api.clean"), "Nodes", FakeNodes)
-    monkeypatch.setattr(command, "load_environment", lambda _env: ENVIRONMENT)
+    monkeypatch.setattr(importlib.import_module("trivet.operations.clean"), "Nodes", FakeNodes)
+    monkeypatch.setattr("trivet.api.load_environment", lambda _env: ENVIRONMENT)
     return made
 
 

@@ -24,7 +24,7 @@ from trivet.model import Environment, Node
 from trivet.node.contracts.registry import terms_of
 
 # The package's name "converge" is the function.
-converge_module = sys.modules["trivet.api.converge"]
+converge_module = sys.modules["trivet.operations.converge"]
 
 NAMES = ("shop-1", "shop-2", "shop-3")
 OURS: dict[str, Any] = {"environment": "shop", "search_engine": "opensearch"}

@@ -15,12 +15,12 @@ from typing import Any
 
 import pytest
 
-from trivet.api import exclusive
-from trivet.api.exclusive import run_exclusively
 from trivet.changes.run.recorded import Recorded
 from trivet.errors import InputError, LeaseHeld
 from trivet.model import Environment
 from trivet.node.health.facts import LeaseMode
+from trivet.operations import exclusive
+from trivet.operations.exclusive import run_exclusively
 from trivet.signals import ended_by_signals
 
 
@@ -133,7 +133,7 @@ def test_a_signal_ends_the_program_before_the_lease_is_given_back(number: signal
 
 KILLED = """
 import contextlib, sys
-from trivet.api import exclusive
+from trivet.operations import exclusive
 from trivet.changes.run.recorded import Recorded
 exclusive.Nodes = lambda environment: contextlib.nullcontext()
 exclusive.recorded = lambda *unused, **mode: contextlib.nullcontext(Recorded(None, "", ""))

@@ -12,12 +12,12 @@ from typing import Any
 import pytest
 
 from tests.unit.environments import environment
-from trivet.api.inside import Inside
-from trivet.api.upload import Uploaded, upload
 from trivet.changes.sync.addresses import in_name
 from trivet.errors import InputError, RemoteError
 from trivet.machines.inside import application as inside
+from trivet.machines.inside.application import Inside
 from trivet.machines.remote import NodeCommand
+from trivet.operations.upload import Uploaded, upload
 
 
 def on_a_node(words: list[str]) -> NodeCommand:
@@ -129,7 +129,7 @@ def test_a_dump_is_read_where_nothing_is_written(here: Inside, monkeypatch: pyte
 
 
 def test_without_rsync_all_files_are_sent(here: Inside, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("trivet.api.upload.SERVER", "no-such-rsync")
+    monkeypatch.setattr("trivet.operations.upload.SERVER", "no-such-rsync")
     (tmp_path / "up").mkdir()
     (tmp_path / "up" / "a").touch()
     assert upload(here, "media", tmp_path / "up", (), str) == Uploaded(1, 1)

@@ -6,10 +6,10 @@ from __future__ import annotations
 import pytest
 
 from trivet.api import load_environment
-from trivet.api.project_lab import BUILD_AUTH, lab_inventory
-from trivet.api.variables import variables_for
 from trivet.errors import InputError
 from trivet.machines.ansible.secrets import check_secrets, ensure_secrets, has_secrets
+from trivet.operations.project_lab import BUILD_AUTH, lab_inventory
+from trivet.operations.variables import variables_for
 
 
 @pytest.mark.slow

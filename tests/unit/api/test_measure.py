@@ -12,14 +12,14 @@ from typing import Any
 
 import pytest
 
-from trivet.api import measure
-from trivet.api.deploy import PATIENCE_SECONDS
 from trivet.changes.run.directories import journals_directory
 from trivet.changes.run.events import Noted, ProbeBegan, ProbeSeen, Reported, RunBegan, StepEnded
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.model import Environment, Node
 from trivet.model.application import Application
 from trivet.node.services.proxy.hold import REQUEST_SECONDS
+from trivet.operations import load_test as measure
+from trivet.operations.deploy import PATIENCE_SECONDS
 from trivet.probe import LiveFigures, ProbeReport, ProbeSettings
 from trivet.probe.contracts.demo import DEMO
 from trivet.probe.report import Figures, Gap, Latency, Mark, Orders

@@ -11,9 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from trivet.api.backup_store import BackupStore
-from trivet.api.mail import keep_password, relay_variables
-from trivet.api.new_inventory import Answers, Kind, Shop, new_inventory
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import read_vault
@@ -23,6 +20,9 @@ from trivet.machines.lab.lab import _shared_variables
 from trivet.machines.remote.observe import expectation_of
 from trivet.node.contracts.backup import NO_BACKUPS
 from trivet.node.verdict.assess import assess
+from trivet.operations.backup_store import BackupStore
+from trivet.operations.mail import keep_password, relay_variables
+from trivet.operations.new_inventory import Answers, Kind, Shop, new_inventory
 from trivet.release.runtime.mail import relay_of
 
 pytestmark = pytest.mark.slow

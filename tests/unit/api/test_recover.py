@@ -19,18 +19,17 @@ from tests.unit import agent_views as views
 from tests.unit.agent_views import NAMES, UUID, Cluster
 from trivet.api import events as events_module
 from trivet.api import recover as recover_call
-from trivet.api.events import event_text
-from trivet.api.recover import services
 from trivet.changes.run.lease import run_owner
 from trivet.changes.run.recorded import Recorded
-from trivet.cli import heal as command
 from trivet.cli.main import app
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
 from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
 from trivet.node.agent.journal import summary
+from trivet.operations.events import event_text
+from trivet.operations.recover import services
 
-api_recover = importlib.import_module("trivet.api.recover")
+api_recover = importlib.import_module("trivet.operations.recover")
 ENVIRONMENT = Environment(
     name="test",
     inventory=Path("inventories/test"),
@@ -165,11 +164,11 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
         monotonic = staticmethod(lambda: clock[0])
         sleep = staticmethod(lambda seconds: clock.__setitem__(0, clock[0] + seconds))
 
-    for name in ("trivet.api.recover", "trivet.api.events", "trivet.api.agents"):
+    for name in ("trivet.operations.recover", "trivet.operations.events", "trivet.operations.agents"):
         monkeypatch.setattr(importlib.import_module(name), "Nodes", FakeNodes)
     monkeypatch.setattr(api_recover, "recorded", FakeLease.recorded)
     monkeypatch.setattr(api_recover, "time", Clock)
-    monkeypatch.setattr(command, "load_environment", lambda _name: ENVIRONMENT)
+    monkeypatch.setattr("trivet.api.load_environment", lambda _name: ENVIRONMENT)
     return made
 
 

@@ -12,7 +12,6 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner
 
-from trivet import api
 from trivet.chaos import catalogue, lab_of, run_chaos
 from trivet.chaos.events import SuiteNoted
 from trivet.cli import chaos as command
@@ -114,8 +113,8 @@ def invoked(environment: Environment, monkeypatch: pytest.MonkeyPatch) -> list[l
             raise KeyboardInterrupt
         return SimpleNamespace(rows=(), json=Path("a.json"), markdown=Path("a.md"), ok=options["rate"] == 50)
 
-    monkeypatch.setattr(command, "load_environment", lambda _name: environment)
-    monkeypatch.setattr(api, "run_chaos", run)
+    monkeypatch.setattr("trivet.api.load_environment", lambda _name: environment)
+    monkeypatch.setattr(command, "run_chaos", run)
     return runs
 
 

@@ -13,9 +13,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from trivet.api.new_inventory import Answers, Kind, files_of
 from trivet.cli.main import app, report_errors
 from trivet.machines.ansible import load_environment
+from trivet.operations.new_inventory import Answers, Kind, files_of
 
 pytestmark = pytest.mark.slow
 

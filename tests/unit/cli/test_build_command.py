@@ -12,10 +12,10 @@ from typer.testing import CliRunner
 
 from tests.unit.build.applications import write_project
 from trivet.api import Release
-from trivet.api.builds import application_named
 from trivet.cli import build as command
 from trivet.cli.main import app
 from trivet.errors import InputError
+from trivet.operations.builds import application_named
 from trivet.release.project import check
 
 

@@ -11,9 +11,9 @@ import pytest
 from typer.testing import CliRunner
 
 from tests.unit.environments import environment
-from trivet.api.inside import Inside
 from trivet.cli import db
 from trivet.errors import InputError
+from trivet.machines.inside.application import Inside
 
 
 @pytest.fixture
@@ -23,9 +23,10 @@ def loaded(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[bytes]:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     given = environment()
     relationships = {"database": {"scheme": "mysql", "path": "shop"}}
-    monkeypatch.setattr(db, "located", lambda name: replace(given, name=name))
+    monkeypatch.setattr("trivet.operations.application.located", lambda name: replace(given, name=name))
     monkeypatch.setattr(
-        db, "enter", lambda found, _node, **_options: Inside(found, found.nodes[0], "shop-0", {}, relationships)
+        "trivet.api.data.enter",
+        lambda found, _node, **_options: Inside(found, found.nodes[0], "shop-0", {}, relationships),
     )
     monkeypatch.setattr(Inside, "load", lambda _self, _relationship, lines: taken.extend(lines))
     monkeypatch.setattr(Inside, "ask", lambda *_arguments: "table\titem\ntable\tsale\n")

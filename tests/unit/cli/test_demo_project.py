@@ -10,12 +10,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from trivet.api.labs import Lab
-from trivet.api.project_lab import DOMAIN, build_variables, lab_inventory
 from trivet.cli import demo, demo_project
 from trivet.cli.output import output_for
 from trivet.errors import InputError
+from trivet.machines.lab import Lab
 from trivet.model import Environment
+from trivet.operations.project_lab import DOMAIN, build_variables, lab_inventory
 from trivet.paths import collection_root, shop_directory
 
 AUTH = json.dumps({"http-basic": {"repo.magento.com": {"username": "public", "password": "private"}}})

@@ -11,7 +11,6 @@ import pytest
 from typer.testing import CliRunner
 
 from tests.unit.environments import environment
-from trivet.cli import inside
 from trivet.cli.main import app
 
 LINES = {
@@ -31,8 +30,8 @@ def answers(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
                 say(node, line)
         return problems
 
-    monkeypatch.setattr(inside, "located", lambda _name: environment())
-    monkeypatch.setattr(inside, "read_log", read_log)
+    monkeypatch.setattr("trivet.operations.application.located", lambda _name: environment())
+    monkeypatch.setattr("trivet.operations.application.read_log", read_log)
     return problems
 
 

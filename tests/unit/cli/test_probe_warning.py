@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from tests.unit.environments import environment
+from trivet.api import Environment
 from trivet.cli.probe import Beside
 from trivet.model.application import Application
 from trivet.paths import collection_root
@@ -32,4 +33,4 @@ def test_no_example_orders_in_production():
 )
 def test_the_prompt_says_when_the_probe_orders(probe, default, warns):
     target = replace(environment(), application=Application("magento", "/health_check.php", probe=default))
-    assert ("will place real orders" in probe.question(target, "Do this?")) is warns
+    assert ("will place real orders" in probe.question(Environment(target), "Do this?")) is warns

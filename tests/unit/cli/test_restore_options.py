@@ -7,22 +7,14 @@ from typing import Any
 
 import pytest
 
-from trivet.api.backups import LATEST, Aim, Wish
-from trivet.cli.restore import _wish, moment_of
+from trivet.changes.backup.restore import Aim, Wish
 from trivet.errors import InputError
+from trivet.node.services.backup.catalogue import LATEST
+from trivet.operations.restore import RestoreRequest, moment_of, validated
 
 
 def wish(**options: Any) -> Wish:
-    given: dict[str, Any] = {
-        "backup": "",
-        "to": "",
-        "database": "",
-        "tables": (),
-        "files": "",
-        "into": "",
-        "everything": False,
-    }
-    return _wish(**{**given, **options})
+    return validated(RestoreRequest(**options))
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ from typer.testing import CliRunner
 
 from tests.unit.environments import environment
 from trivet import api
-from trivet.api.runs import RunDetails, RunSummary
+from trivet.changes.run.runs import RunDetails, RunSummary
 from trivet.cli.main import app
 
 ID = "20301201-120400-alice@laptop:4211"
@@ -33,8 +33,10 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[int]:
 
     monkeypatch.setenv("COLUMNS", "200")
     monkeypatch.setattr(api, "load_environment", lambda _name: environment())
-    monkeypatch.setattr(api, "runs", runs)
-    monkeypatch.setattr(api, "run_details", lambda _environment, id: RunDetails(RUN, LINES) if id == ID else None)
+    monkeypatch.setattr("trivet.operations.runs.runs", runs)
+    monkeypatch.setattr(
+        "trivet.operations.runs.run_details", lambda _environment, id: RunDetails(RUN, LINES) if id == ID else None
+    )
     return limits
 
 

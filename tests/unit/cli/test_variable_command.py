@@ -33,7 +33,7 @@ class Kept:
 def kept(monkeypatch: pytest.MonkeyPatch) -> Kept:
     found = Kept()
     monkeypatch.setattr(variable, "done_there", lambda name: None)
-    monkeypatch.setattr(variable, "variables_for", lambda name: found)
+    monkeypatch.setattr("trivet.operations.variables.variables_for", lambda name: found)
     return found
 
 

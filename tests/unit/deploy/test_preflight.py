@@ -10,13 +10,13 @@ from tests.unit.deploy.test_compose import environment, release
 from tests.unit.project.shops import commit_vendor, shop
 from tests.unit.project.test_check import write
 from trivet.api import init_project
-from trivet.api.build_settings import build_settings
 from trivet.changes.deploy.compose import compose
 from trivet.changes.deploy.preflight import check_for
 from trivet.changes.deploy.source import PROJECT, Source, keep_project
 from trivet.errors import InputError
 from trivet.model.application import Application
 from trivet.node.contracts.registry import terms_of
+from trivet.operations.build_settings import build_settings
 from trivet.release.build import tree_of_directory
 
 AUTH = {"trivet_variables": {"build:COMPOSER_AUTH": json.dumps({"http-basic": {"repo.magento.com": {}}})}}

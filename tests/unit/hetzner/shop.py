@@ -10,12 +10,12 @@ from typing import Any
 import yaml
 
 from tests.hetzner.api import TOKEN
-from trivet.api.new_inventory import Answers, Kind, files_of
-from trivet.api.renting import Market, Wish
 from trivet.machines.providers.hetzner import folder as files
 from trivet.machines.providers.hetzner.provider import HetznerProvider
 from trivet.machines.providers.hetzner.rental import Rental
 from trivet.model import Environment, Node
+from trivet.operations.new_inventory import Answers, Kind, files_of
+from trivet.operations.provisioning import ProviderCatalog, ProvisionRequest
 
 ANSWERS = Answers(Kind.PRODUCTION, "shop", (), (), ["shop.example"])
 PUBLIC_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f"
@@ -49,7 +49,7 @@ class Shop:
         self.said: list[str] = []
         self.variables: dict[str, Any] = {}
         self.web: dict[str, str] = {}
-        written = files_of(Market(TOKEN).offer(ANSWERS, Wish("fsn1")).answers)
+        written = files_of(ProviderCatalog(TOKEN).offer(ANSWERS, ProvisionRequest("fsn1")).answers)
         self.write({**written, files.TOKEN: TOKEN, f"{files.KEY}.pub": PUBLIC_KEY})
 
     def write(self, texts: Mapping[Any, str]) -> None:

@@ -15,8 +15,7 @@ import pytest
 
 from tests.hetzner.api import TOKEN, Api, Fault
 from tests.unit.hetzner.shop import NODES, Shop
-from trivet.api import renting
-from trivet.cli import destroy, rent
+from trivet.cli import rent
 from trivet.cli.main import app, report_errors
 from trivet.model import Environment
 
@@ -58,8 +57,8 @@ def trivet(converged: list[Environment], monkeypatch: pytest.MonkeyPatch, capsys
 @pytest.fixture
 def quickly(rented: Shop, monkeypatch: pytest.MonkeyPatch) -> Shop:
     """A shop that the commands read without Ansible."""
-    for module in (destroy, rent, renting):
-        monkeypatch.setattr(module, "load_environment", lambda name: rented.load())
+    for module in ("trivet.api", "trivet.operations.provisioning"):
+        monkeypatch.setattr(f"{module}.load_environment", lambda name: rented.load())
     return rented
 
 

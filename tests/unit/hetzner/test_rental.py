@@ -12,10 +12,10 @@ import yaml
 
 from tests.hetzner.api import CUT, READING_TOKEN, TOKEN, Api, Fault
 from tests.unit.hetzner.shop import ANSWERS, NODES, PUBLIC_KEY, Clock, Shop
-from trivet.api.renting import Market, Wish
 from trivet.errors import InputError, TrivetError
 from trivet.machines.providers.hetzner import cloud
 from trivet.machines.providers.hetzner.folder import TOKEN as TOKEN_FILE
+from trivet.operations.provisioning import ProviderCatalog, ProvisionRequest
 
 WHOLE = {
     **dict.fromkeys(("servers", "volumes", "primary_ips"), NODES),
@@ -49,17 +49,17 @@ def foreign_server(api: Api, name: str, **more: Any) -> dict[str, Any]:
     ("size", "wish", "types", "net"),
     [
         # Not the deprecated cx22, nor the ARM server, nor one with too little memory.
-        ("6", Wish("fsn1"), "cx23 cx33 cx43 ccx43 ccx53", "30.00"),
-        ("6", Wish("ash", volume_gb=10), "ccx13 ccx23 ccx33 ccx43 ccx53", "69.00"),
+        ("6", ProvisionRequest("fsn1"), "cx23 cx33 cx43 ccx43 ccx53", "30.00"),
+        ("6", ProvisionRequest("ash", volume_gb=10), "ccx13 ccx23 ccx33 ccx43 ccx53", "69.00"),
         # The way back to size 6 needs a type that takes the disk of size 12.
-        ("12", Wish("fsn1"), "cpx22 cx33 cx43 ccx43 ccx53", "39.00"),
-        ("24", Wish("fsn1", dedicated=True), "ccx33 ccx43 ccx53", "255.00"),
+        ("12", ProvisionRequest("fsn1"), "cpx22 cx33 cx43 ccx43 ccx53", "39.00"),
+        ("24", ProvisionRequest("fsn1", dedicated=True), "ccx33 ccx43 ccx53", "255.00"),
     ],
 )
 def test_the_cheapest_servers_are_offered_and_nothing_is_made(
-    api: Api, size: str, wish: Wish, types: str, net: str
+    api: Api, size: str, wish: ProvisionRequest, types: str, net: str
 ) -> None:
-    offer = Market(TOKEN).offer(replace(ANSWERS, size=size), wish)
+    offer = ProviderCatalog(TOKEN).offer(replace(ANSWERS, size=size), wish)
     assert offer.answers.rented
     assert list(offer.answers.rented.settings["trivet_hetzner_server_types"].values()) == types.split()
     assert offer.price.net == Decimal(net)
@@ -69,10 +69,10 @@ def test_the_cheapest_servers_are_offered_and_nothing_is_made(
 
 def test_a_type_that_is_sold_out_is_passed_over(api: Api) -> None:
     api.project.sell_out("cx23")
-    assert "cpx22" in Market(TOKEN).offer(ANSWERS, Wish("fsn1")).price.items[0].what
+    assert "cpx22" in ProviderCatalog(TOKEN).offer(ANSWERS, ProvisionRequest("fsn1")).price.items[0].what
     api.project.sell_out("ccx13")
     with pytest.raises(InputError, match="no server for size 6 to give in ash"):
-        Market(TOKEN).offer(ANSWERS, Wish("ash"))
+        ProviderCatalog(TOKEN).offer(ANSWERS, ProvisionRequest("ash"))
 
 
 def test_all_is_made_and_a_second_run_changes_nothing(shop: Shop, api: Api) -> None:

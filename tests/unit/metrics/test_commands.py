@@ -14,16 +14,15 @@ from typer.testing import CliRunner
 
 from tests.console.measured import REQUEST, measured
 from tests.unit.deploy.test_compose import environment
-from trivet.api import autoscale
-from trivet.api import metrics as api
 from trivet.changes.scaling.record import Progress, Record, WebHost
-from trivet.cli import metrics as commands
 from trivet.cli.main import app
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.metrics.read import Reader
 from trivet.model import Node
 from trivet.node.contracts.registry import terms_of
 from trivet.node.services.metrics import trace
+from trivet.operations import autoscale
+from trivet.operations import metrics as api
 
 RUDE = "[red]\x1b]0;title\x07:smile:"
 
@@ -35,7 +34,7 @@ RUDE = "[red]\x1b]0;title\x07:smile:"
 def test_a_text_of_the_shop_does_nothing_to_a_terminal(
     line: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(commands, "load_environment", lambda _name: environment())
+    monkeypatch.setattr("trivet.api.load_environment", lambda _name: environment())
     for name in ("metrics", "errors", "trace", "profile_page"):
         monkeypatch.setattr(api, name, lambda *_: measured("x", RUDE, "route", "kept"))
     done = CliRunner().invoke(app, line.format(tmp_path / "a.svg").split())

@@ -10,10 +10,10 @@ from typer.testing import CliRunner
 from tests.unit.project.shops import SCOPES, commit_vendor, shop
 from tests.unit.project.test_check import write
 from trivet.api import init_project
-from trivet.api.projects import inventory_settings
 from trivet.cli.project import app
 from trivet.errors import InputError
 from trivet.model.package_sources import PHP_VERSIONS
+from trivet.operations.projects import inventory_settings
 from trivet.release.project import check
 from trivet.release.project.shop.constraints import allows
 from trivet.release.project.target import Target

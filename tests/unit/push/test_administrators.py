@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from trivet.api.integration import acting_person
 from trivet.errors import InputError
 from trivet.model.people import ADMIN, CONTRIBUTOR, PERSON_VARIABLE, Administrator, from_variable, to_variable
+from trivet.operations.integration import acting_person
 from trivet.push.merge import Branches
 from trivet.push.settings import Project
 
@@ -64,7 +64,7 @@ def test_the_hook_of_a_merge_knows_an_administrator(tmp_path: Path) -> None:
     other = branches._must("commit-tree", tree.stdout.strip(), "-p", commit, "-m", "two").strip()
     branches._must("update-ref", "refs/heads/feature", other)
     source = Path(__file__).parents[3] / "src"
-    program = "from trivet.api.push import pusher; who = pusher(); print(type(who).__name__, who)"
+    program = "from trivet.operations.push import pusher; who = pusher(); print(type(who).__name__, who)"
     hook = bare / "hooks" / "pre-receive"
     hook.write_text(f"#!/bin/sh\nPYTHONPATH={source} exec {sys.executable} -c '{program}'\n")
     hook.chmod(0o755)

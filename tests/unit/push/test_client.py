@@ -7,7 +7,7 @@ import os
 
 import pytest
 
-from trivet.api.push import ClientGone, Output
+from trivet.operations.push import ClientGone, Output
 from trivet.push import client
 from trivet.push.client import Client
 

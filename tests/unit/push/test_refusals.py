@@ -132,7 +132,7 @@ def test_names_of_one_push_exclude_one_another_too() -> None:
 RECEIVE = """
 import os, sys
 from pathlib import Path
-from trivet.api import push
+from trivet.operations import push
 from trivet.push import settings
 settings.REPOSITORIES = Path.cwd().parent
 shop = settings.Project("shop", {"production": "live"}, ("anna",), True)

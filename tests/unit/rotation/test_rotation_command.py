@@ -92,9 +92,9 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
         world.probed = world.probed or bool(rate)
         options["show"](output, work(lambda event: None))
 
-    for module in (change_command, rotation_command):
-        monkeypatch.setattr(module, "Rotations", FakeRotations)
-        monkeypatch.setattr(module, "load_environment", lambda _env: environment())
+    monkeypatch.setattr("trivet.operations.rollout.Rotations", FakeRotations)
+    monkeypatch.setattr(rotation_command, "Rotations", FakeRotations)
+    monkeypatch.setattr("trivet.api.load_environment", lambda _env: environment())
     monkeypatch.setattr(change_command, "beside_probe", beside)
     return world
 

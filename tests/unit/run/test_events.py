@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from trivet.changes.run import events
 from trivet.changes.run.events import Event, RunBegan, StepBegan, StepEnded
-from trivet.cli.tell import event_line
+from trivet.cli.progress import event_line
 
 KINDS = [kind for kind in vars(events).values() if isinstance(kind, type) and issubclass(kind, Event) and kind != Event]
 VALUES: dict[str, st.SearchStrategy[Any]] = {
@@ -47,7 +47,7 @@ def test_an_event_is_a_line_that_is_its_own(event: Event) -> None:
 
 
 def test_kinds_have_names_of_their_own() -> None:
-    assert len({kind.kind for kind in KINDS}) == len(KINDS) == 10
+    assert len({kind.kind for kind in KINDS}) == len(KINDS) == 12
 
 
 @pytest.mark.parametrize(

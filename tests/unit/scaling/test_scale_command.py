@@ -21,7 +21,6 @@ from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling import ScalePlan, ScaleReport
 from trivet.changes.scaling.record import Progress, WebHost
 from trivet.cli import probe as probe_command
-from trivet.cli import scale
 from trivet.cli.main import app
 from trivet.errors import ChangeStopped, InputError
 from trivet.model import Environment, Node
@@ -50,7 +49,7 @@ class World:
 
     def scaling(self, _environment: Environment, count: int, **options: Any) -> FakeScaling:
         self.made.append({"count": count, **options})
-        return FakeScaling(self)
+        return FakeScaling(self, options.get("listener"), options.get("stop"))
 
     def applied(self, listener: Listener, stop: StopRequest) -> Callable[[ScalePlan | None], ScaleReport]:
         def apply(shown: ScalePlan | None) -> ScaleReport:
@@ -90,28 +89,21 @@ class World:
 
 
 class FakeScaling:
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: World, listener: Listener, stop: StopRequest) -> None:
         self._world = world
-
-    def __enter__(self) -> FakeScaling:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        return None
+        self.apply = world.applied(listener, stop)
 
     def plan(self) -> ScalePlan:
         return replace(PLAN, refusals=self._world.refusals)
-
-    def bound(self, listener: Listener, stop: StopRequest) -> SimpleNamespace:
-        return SimpleNamespace(apply=self._world.applied(listener, stop))
 
 
 @pytest.fixture
 def world(monkeypatch: pytest.MonkeyPatch) -> World:
     made = World()
-    monkeypatch.setattr(scale, "load_environment", lambda _name: ENVIRONMENT)
-    monkeypatch.setattr(scale, "ScaleOut", made.scaling)
-    monkeypatch.setattr(scale, "ScaleIn", made.scaling)
+    monkeypatch.setattr("trivet.api.load_environment", lambda _name: ENVIRONMENT)
+    monkeypatch.setattr("trivet.operations.rollout.ScaleOut", made.scaling)
+    monkeypatch.setattr("trivet.operations.rollout.ScaleIn", made.scaling)
+    monkeypatch.setattr("trivet.operations.load_test.reported", lambda _environment, work, listener: work(listener))
     monkeypatch.setattr(probe_command, "measured", made.measured)
     monkeypatch.setattr(probe_command, "reported", made.reported)
     monkeypatch.setattr(probe_command, "show_report", lambda output, report: output.print(f"probe ok: {report.ok}"))

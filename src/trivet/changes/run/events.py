@@ -107,6 +107,23 @@ class Noted(Event):
 
 
 @dataclass(frozen=True, slots=True)
+class Logged(Event):
+    """A line of a log, such as that of a build."""
+
+    kind: ClassVar[str] = "log"
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Transferred(Event):
+    """The bytes of a dump that a step has processed so far. The steps are ``dump``, ``check`` and ``load``."""
+
+    kind: ClassVar[str] = "transferred"
+    step: str
+    count: int
+
+
+@dataclass(frozen=True, slots=True)
 class Reported(Event):
     """The report was written; paths of its two files."""
 
@@ -147,3 +164,8 @@ Listener = Callable[[Event], None]
 
 def unheard(event: Event) -> None:
     """A listener that hears nothing."""
+
+
+def log_to(listener: Listener) -> Callable[[str], None]:
+    """A function that sends each line to a listener."""
+    return lambda text: listener(Logged(text))

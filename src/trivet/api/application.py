@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The application's variables, crons and Magento settings."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import asdict, replace
+from functools import cached_property
+from typing import Any, TypeVar
+
+from trivet.api.environment import Environment
+from trivet.branches.variables import Variable
+from trivet.changes.run.events import Listener, Progressed, unheard
+from trivet.changes.run.lease import run_owner
+from trivet.errors import InputError
+from trivet.machines.inside import crons
+from trivet.machines.inside.application import enter
+from trivet.operations import magento, variables
+from trivet.operations.grid_proxy import on_grid
+from trivet.operations.magento import Address, Keys
+
+Result = TypeVar("Result")
+
+
+class Variables:
+    """Variables that the application gets at its next deploy: NAME, env:NAME, php:NAME and build:NAME.
+
+    Args:
+        environment: An environment, its name, or PROJECT:BRANCH.
+    """
+
+    def __init__(self, environment: Environment | str) -> None:
+        self._environment = environment
+        self._label = environment if isinstance(environment, str) else environment.label
+
+    @cached_property
+    def _store(self) -> variables.Variables:
+        if isinstance(self._environment, str) or self._environment.is_branch:
+            return variables.variables_for(self._label)
+        return variables.variables_of_inventory(self._environment.description)
+
+    @property
+    def environment_name(self) -> str:
+        """The name of the environment or branch."""
+        return self._store.name
+
+    def apply_command(self, name: str) -> str:
+        """Return the command that makes a change of this variable take effect."""
+        return self._store.applied_by(name)
+
+    def all(self) -> dict[str, Variable]:
+        """Return all variables by name, including inherited ones. The value of a sensitive one is empty."""
+
+        def read() -> list[dict[str, Any]]:
+            return [{**asdict(item), "from": item.origin} for item in self._store.all().values()]
+
+        found = (
+            Variable(row["name"], row["value"], row["sensitive"], row["from"]) for row in self._run(["list"], read)
+        )
+        return {item.name: replace(item, value="") if item.sensitive else item for item in found}
+
+    def get(self, name: str) -> str:
+        """Return the value of a variable that is not sensitive."""
+
+        def read() -> dict[str, str]:
+            if (variable := self._store.all().get(name)) is None:
+                raise InputError(f"{self._store.name} has no variable {name}", f"trivet variable list {self._label}")
+            if variable.sensitive:
+                raise InputError(f"{name} is sensitive", self._store.told_by)
+            return {"value": variable.value}
+
+        return self._run(["get"], read, name)["value"]
+
+    def set(self, name: str, value: str, *, sensitive: bool = False) -> bool:
+        """Set a variable, and return whether it changed. A sensitive one is stored in the vault."""
+
+        def write() -> dict[str, bool]:
+            return {"changed": self._store.set(name, value, sensitive=sensitive)}
+
+        # Other users of a machine can read arguments, so a secret is sent as input.
+        arguments, stdin = ([name], value) if sensitive and value else ([name, value], "")
+        changed = self._run(["set", *["--sensitive"] * sensitive], write, *arguments, stdin=stdin)["changed"]
+        self._reload()
+        return changed
+
+    def delete(self, name: str) -> None:
+        """Remove a variable."""
+        self._run(["delete"], lambda: self._store.delete(name), name)
+        self._reload()
+
+    def _reload(self) -> None:
+        if not isinstance(self._environment, str):
+            self._environment.reload()
+
+    def _run(self, command: list[str], local: Callable[[], Result], *arguments: str, stdin: str = "") -> Result:
+        argv = ["variable", *command, "--json", "--", self._label, *arguments]
+        return on_grid(self._label, "", argv, local, lambda line: None, stdin=stdin)
+
+
+class Crons:
+    """The application's crons."""
+
+    def __init__(self, environment: Environment) -> None:
+        self._environment = environment
+
+    def list(self) -> dict[str, Any]:
+        """Return the crons, the node that runs them, and any pause."""
+        return crons.crons(self._environment.description)
+
+    def run(self, name: str, *, listener: Listener = unheard) -> int:
+        """Run a cron now, and return its exit code."""
+        return crons.run_cron(self._environment.description, name, lambda node, line: listener(Progressed(node, line)))
+
+    def pause(self, seconds: float = 86400, *, stop: bool = False) -> dict[str, Any]:
+        """Start no cron for a time. With ``stop``, also end those that are running."""
+        return crons.pause_crons(self._environment.description, run_owner(), seconds, stop=stop)
+
+    def resume(self) -> bool:
+        """End a pause, and return whether there was one."""
+        return crons.resume_crons(self._environment.description)
+
+
+class Magento:
+    """The encryption keys and base URLs of a Magento that moves in from another host."""
+
+    def __init__(self, environment: Environment, *, application: str = "") -> None:
+        self._environment, self._application = environment, application
+
+    def check_keys(self) -> Keys:
+        """Try the current keys on the database's encrypted settings."""
+        return magento.check_keys(enter(self._environment.description, application=self._application))
+
+    def set_keys(self, keys: Sequence[str], *, force: bool = False) -> Keys:
+        """Set the keys, oldest first. Without ``force``, they must decrypt the database's settings."""
+        result = magento.set_keys(self._environment.description, keys, application=self._application, force=force)
+        self._environment.reload()
+        return result
+
+    def domains(self, changes: Sequence[str] = ()) -> list[Address]:
+        """List the base URLs, after renaming each host that is given as OLD=NEW."""
+        return magento.domains(enter(self._environment.description, application=self._application), changes)

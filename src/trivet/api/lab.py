@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An environment in system containers on this machine."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from trivet.api.environment import Environment
+from trivet.changes.run.events import Listener, log_to, unheard
+from trivet.machines import lab
+from trivet.machines.ansible import ensure_secrets, load_environment
+from trivet.machines.lab import LabStatus
+
+
+@dataclass(frozen=True, slots=True)
+class Lab:
+    """A lab. It needs root on Debian, and installs Incus."""
+
+    name: str = "lab"
+
+    def up(
+        self,
+        like: str = "production",
+        *,
+        scale: float | None = None,
+        release: str | None = None,
+        grid_machines: int = 0,
+        balancer: bool = False,
+        edges: int = 0,
+        listener: Listener = unheard,
+    ) -> Environment:
+        """Create the lab's machines and secrets, or repair an incomplete lab. Converge it next.
+
+        Args:
+            like: The environment whose topology and settings it copies.
+            scale: A factor for the machine sizes, up to 1; by default, what fits this machine.
+            release: The Debian release; by default, that of ``like``.
+        """
+        lab.Lab(self.name).up(
+            load_environment(like),
+            scale=scale,
+            release=release,
+            grid=grid_machines,
+            balancer=balancer,
+            edges=edges,
+            progress=log_to(listener),
+        )
+        environment = Environment.load(self.name)
+        ensure_secrets(environment.description)
+        environment.reload()
+        return environment
+
+    def down(self, *, listener: Listener = unheard) -> None:
+        """Remove the lab's machines, network and files, if it exists."""
+        lab.Lab(self.name).down(log_to(listener))
+
+    def status(self) -> LabStatus:
+        """List its nodes, gateway addresses and shop URLs."""
+        return lab.Lab(self.name).status()

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The arguments, results and events of :mod:`trivet.api`."""
+
+from __future__ import annotations
+
+import sys
+from typing import TYPE_CHECKING
+
+from trivet.api._lazy import LazyModule
+
+if TYPE_CHECKING:
+    from trivet.branches.variables import Variable
+    from trivet.changes.backup.backups import Listing as BackupListing
+    from trivet.changes.backup.restore import RestorePlan, RestoreReport
+    from trivet.changes.deploy import DeployPlan, DeployReport
+    from trivet.changes.load.previous import Previous as PreviousDatabase
+    from trivet.changes.rotation.change import Change
+    from trivet.changes.rotation.change import Kind as ChangeKind
+    from trivet.changes.rotation.engine import RotationReport
+    from trivet.changes.rotation.plan import Plan, Refusal
+    from trivet.changes.rotation.rotations import Rotations
+    from trivet.changes.run.events import (
+        Event,
+        Listener,
+        Logged,
+        Noted,
+        Progressed,
+        Replanned,
+        Reported,
+        StepEnded,
+        Transferred,
+    )
+    from trivet.changes.run.events import LeaseTold as LeaseEvent
+    from trivet.changes.run.events import ProbeBegan as ProbeStarted
+    from trivet.changes.run.events import ProbeSeen as ProbeProgress
+    from trivet.changes.run.events import RunBegan as RunStarted
+    from trivet.changes.run.events import StepBegan as StepStarted
+    from trivet.changes.run.runs import RunDetails, RunSummary
+    from trivet.changes.run.stop import StopRequest
+    from trivet.changes.scaling import ScalePlan, ScaleReport
+    from trivet.machines.ansible.playbook import Listener as PlaybookListener
+    from trivet.machines.ansible.playbook import PlaybookResult
+    from trivet.machines.doctor import Examination, Problem
+    from trivet.machines.lab import LabStatus
+    from trivet.machines.providers.price import Price
+    from trivet.metrics.demand import Decision as AutoscaleDecision
+    from trivet.node.health.findings import Finding, State
+    from trivet.node.services.backup.catalogue import Backup
+    from trivet.node.services.backup.catalogue import Proof as Verification
+    from trivet.node.verdict.assess import Verdict as HealthReport
+    from trivet.operations.agents import AgentsAnswer as AgentsResult
+    from trivet.operations.alerts import SentAlert
+    from trivet.operations.application import LogLine, Logs
+    from trivet.operations.backup_store import BackupStore
+    from trivet.operations.cache import Explanation as CacheExplanation
+    from trivet.operations.cache import NodeCache
+    from trivet.operations.clean import Cleaned
+    from trivet.operations.clean import LeftFlag as StaleFlag
+    from trivet.operations.clean import Leftovers as StaleFlags
+    from trivet.operations.deploy import PreparedDeploy
+    from trivet.operations.events import Timeline
+    from trivet.operations.grid import DataLossError
+    from trivet.operations.load import Loaded as LoadResult
+    from trivet.operations.magento import Address as BaseUrl
+    from trivet.operations.magento import Keys as EncryptionKeys
+    from trivet.operations.mail import Sent as SentMail
+    from trivet.operations.new_inventory import Answers as InventoryRequest
+    from trivet.operations.new_inventory import Kind as EnvironmentKind
+    from trivet.operations.new_inventory import Shop
+    from trivet.operations.provisioning import Offer, PreparedDestroy, ProvisionRequest, Resource
+    from trivet.operations.recover import Recovery, RecoveryPlan
+    from trivet.operations.restore import RestoreRequest
+    from trivet.operations.sync import PreparedSync
+    from trivet.operations.upload import Uploaded as UploadResult
+    from trivet.probe import ProbeReport, ProbeSettings
+    from trivet.probe.capacity import Capacity
+    from trivet.probe.capacity import Step as CapacityStep
+
+__all__ = [
+    "AgentsResult",
+    "AutoscaleDecision",
+    "Backup",
+    "BackupListing",
+    "BackupStore",
+    "BaseUrl",
+    "CacheExplanation",
+    "Capacity",
+    "CapacityStep",
+    "Change",
+    "ChangeKind",
+    "Cleaned",
+    "DataLossError",
+    "DeployPlan",
+    "DeployReport",
+    "EncryptionKeys",
+    "EnvironmentKind",
+    "Event",
+    "Examination",
+    "Finding",
+    "HealthReport",
+    "InventoryRequest",
+    "LabStatus",
+    "LeaseEvent",
+    "Listener",
+    "LoadResult",
+    "LogLine",
+    "Logged",
+    "Logs",
+    "NodeCache",
+    "Noted",
+    "Offer",
+    "Plan",
+    "PlaybookListener",
+    "PlaybookResult",
+    "PreparedDeploy",
+    "PreparedDestroy",
+    "PreparedSync",
+    "PreviousDatabase",
+    "Price",
+    "ProbeProgress",
+    "ProbeReport",
+    "ProbeSettings",
+    "ProbeStarted",
+    "Problem",
+    "Progressed",
+    "ProvisionRequest",
+    "Recovery",
+    "RecoveryPlan",
+    "Refusal",
+    "Replanned",
+    "Reported",
+    "Resource",
+    "RestorePlan",
+    "RestoreReport",
+    "RestoreRequest",
+    "RotationReport",
+    "Rotations",
+    "RunDetails",
+    "RunStarted",
+    "RunSummary",
+    "ScalePlan",
+    "ScaleReport",
+    "SentAlert",
+    "SentMail",
+    "Shop",
+    "StaleFlag",
+    "StaleFlags",
+    "State",
+    "StepEnded",
+    "StepStarted",
+    "StopRequest",
+    "Timeline",
+    "Transferred",
+    "UploadResult",
+    "Variable",
+    "Verification",
+]
+
+sys.modules[__name__].__class__ = LazyModule

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a change tells, and the probe beside it: as a line for people, or as JSON."""
+
+from __future__ import annotations
+
+from trivet.api.types import (
+    Event,
+    LeaseEvent,
+    Listener,
+    Logged,
+    Noted,
+    ProbeProgress,
+    ProbeStarted,
+    Progressed,
+    Replanned,
+    Reported,
+    RunStarted,
+    StepEnded,
+    StepStarted,
+    Transferred,
+)
+from trivet.cli.output import Output
+
+
+def tell(output: Output, event: Event) -> None:
+    """Show an event."""
+    if output.json:
+        values = event.to_dict()
+        output.event(values.pop("event"), **values)
+    else:
+        output.event(event.kind, text=event_line(event))
+
+
+def lines(output: Output, kind: str) -> Listener:
+    """A listener that prints each line of a log as an event of this kind."""
+    return lambda event: output.event(kind, text=event_line(event))
+
+
+def task(output: Output, name: str) -> Listener:
+    """A listener that prints each line of a log as progress of a named task."""
+    return lambda event: output.event("progress", task=name, text=f"{name}: {event_line(event)}")
+
+
+def event_line(event: Event) -> str:
+    """An event in a line."""
+    match event:
+        case RunStarted():
+            return f"{event.summary}; journal {event.journal}"
+        case Replanned():
+            return f"planned anew: {event.reason}"
+        case StepStarted():
+            return f"{_of(event.node)}{event.step} …"
+        case StepEnded():
+            return f"{_of(event.node)}{event.step} done in {event.seconds:.1f} s"
+        case Progressed():
+            return f"{event.node}:   {event.text}"
+        case ProbeStarted():
+            load = f"{event.rate:g} requests/s of contract {event.contract}"
+            return f"probe: {load} on {', '.join(event.urls)}; events in {event.events}"
+        case ProbeProgress():
+            return f"  probe: {event.requests} requests, {event.failures} failed, p99 {event.p99_ms} ms"
+        case Transferred():
+            return f"{event.step}: {event.count} bytes"
+        case Reported():
+            return f"report: {event.html}"
+        case LeaseEvent() | Noted() | Logged():
+            return event.text
+    return event.kind
+
+
+def _of(node: str | None) -> str:
+    return f"{node}: " if node else ""

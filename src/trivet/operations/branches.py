@@ -1,0 +1,137 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Actions on a branch environment of this machine. Each returns what its command prints as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from trivet.branches.state import BranchEnvironment
+from trivet.changes.deploy import Source
+from trivet.operations import integration
+from trivet.operations.integration import Say, acting, here
+
+Json = dict[str, Any]
+
+
+def list_all(project: str) -> Json:
+    """The environments of a project, or of all projects, and the state files that cannot be read."""
+    grid = here()
+    environments = grid.registry.list(integration.project_of(grid, project) if project else "")
+    machines, lost, damaged = grid.settings.machines, grid.members.lost(environments), grid.registry.damaged()
+    return {
+        "environments": [
+            {
+                **item.to_dict(),
+                "machine": machines.called(item.member) if machines.others else "",
+                "lost": item.member in lost,
+            }
+            for item in environments
+        ],
+        "damaged": [str(path) for path in damaged],
+        "warnings": list(damaged.values()),
+    }
+
+
+class LocalBranch:
+    """A branch, as :func:`integration.named` resolves it. Changes are recorded as activities."""
+
+    def __init__(self, name: str, project: str, log: Say) -> None:
+        self._grid, self._log = here(), log
+        self._project, self._name = self._key = integration.named(self._grid, name, project)
+
+    def create(self, parent: str) -> Json:
+        """Copy the parent's code and data, and create the branch in Git."""
+        with acting("branch", *self._key, self._log) as log:
+            integration.refuse_branch(*self._key)
+            created = self._grid.branch(*self._key, parent, log)
+            integration.begin_branch(*self._key, parent, log)
+        return _summary(created)
+
+    def push(self, source: str, application: str) -> Json:
+        """Build and deploy a folder or commit."""
+        origin = Source.named(source, application)
+        return self._change("push", lambda log: self._grid.push(*self._key, origin, log))
+
+    def info(self) -> Json:
+        """Its state, address and containers."""
+        return integration.described(self._grid, *self._key)
+
+    def state(self) -> Json:
+        """Its stored state. Unlike :meth:`info`, this contacts no container."""
+        return _summary(self._grid.registry.get(*self._key))
+
+    def parent(self) -> str:
+        """Raise InputError if it has none."""
+        return integration.parent_of(self._grid, *self._key)
+
+    def activate(self) -> Json:
+        """Recreate its containers."""
+        return self._change("activate", lambda log: self._grid.activate(*self._key, log))
+
+    def redeploy(self) -> Json:
+        """Deploy its release again."""
+        return self._change("redeploy", lambda log: self._grid.redeploy(*self._key, log))
+
+    def merge(self, target: str) -> Json:
+        """Merge it into the target, by default its parent."""
+        target = target or self.parent()
+        return {"branch": self._name, "target": target, "commit": integration.merged(*self._key, target, self._log)}
+
+    def sync(self, *, code: bool, data: bool) -> Json:
+        """Take the parent's code, data or both."""
+        parent = self.parent()
+        if code:
+            integration.merged(self._project, parent, self._name, self._log)
+        if data:
+            with acting("sync", *self._key, self._log) as log:
+                self._grid.synchronize(*self._key, log)
+        return self.state()
+
+    def create_snapshot(self, snapshot: str) -> Json:
+        """Save all its data under a name."""
+        with acting("snapshot", *self._key, self._log) as log:
+            seconds = self._grid.snapshot(*self._key, snapshot)
+            log(f"{self._name} is kept as {snapshot}")
+        return {"snapshot": snapshot, "still_seconds": round(seconds, 2)}
+
+    def snapshots(self) -> Json:
+        """The creation time of each snapshot."""
+        return {"snapshots": self._grid.snapshots(*self._key)}
+
+    def restore_snapshot(self, snapshot: str) -> Json:
+        """Replace all its data."""
+        self.state()
+        return self._change("restore", lambda log: self._grid.restore(*self._key, snapshot, log))
+
+    def pause(self) -> None:
+        """Stop its containers."""
+        self._grid.sleeping.sleep(*self._key)
+
+    def resume(self) -> Json:
+        """Start its containers."""
+        return {"environments": [self._grid.sleeping.wake(*self._key).to_dict()]}
+
+    def deactivate(self) -> None:
+        """Remove its containers and data."""
+        with acting("deactivate", *self._key, self._log):
+            self._grid.deactivate(*self._key)
+
+    def delete(self) -> None:
+        """Remove the environment."""
+        self.state()
+        with acting("delete", *self._key, self._log):
+            self._grid.delete(*self._key)
+
+    def _change(self, kind: str, action: Callable[[Say], BranchEnvironment]) -> Json:
+        with acting(kind, *self._key, self._log) as log:
+            return _summary(action(log))
+
+
+def resume_all(log: Say) -> Json:
+    """Start every environment that was not paused on purpose."""
+    return {"environments": [item.to_dict() for item in here().sleeping.wake_all(log)]}
+
+
+def _summary(environment: BranchEnvironment) -> Json:
+    return {**environment.to_dict(), "url": environment.url}

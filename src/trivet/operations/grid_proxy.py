@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run an action on the grid machine: directly if this is that machine, otherwise as a command over SSH."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import tempfile
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import Any, TypeVar, cast
+
+from trivet.errors import RemoteError
+from trivet.operations.integration import Say, passed_on
+
+Result = TypeVar("Result")
+
+
+def on_grid(
+    name: str, project: str, argv: Sequence[str], local: Callable[[], Result], log: Say, *, stdin: str = ""
+) -> Result:
+    """Return the result of ``local``, or the last JSON document of ``trivet ARGV``, which has the same form.
+
+    Args:
+        name: A branch or PROJECT:BRANCH; may be empty.
+
+    Raises:
+        RemoteError: The command failed without a result.
+    """
+    if (command := passed_on(name, project, argv, terminal=False)) is None:
+        return local()
+    result: Any = None
+    with tempfile.TemporaryFile() as errors:
+        with command.read.running(stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors) as process:
+            assert process.stdin is not None and process.stdout is not None
+            # A command that has failed early reads nothing.
+            with suppress(BrokenPipeError), process.stdin:
+                process.stdin.write(stdin.encode())
+            for line in process.stdout:
+                document = json.loads(line)
+                if isinstance(document, dict) and document.pop("event", "done") != "done":
+                    log(document["text"])
+                else:
+                    result = document
+        if process.returncode != 0 and result is None:
+            errors.seek(0)
+            message, _, advice = errors.read().decode(errors="replace").strip().partition("\n  next: ")
+            raise RemoteError(f"the grid machine: {message.removeprefix('error: ')}", advice or None)
+    return cast(Result, result)

@@ -1,0 +1,194 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a Magento needs beside code, database and files when it comes from elsewhere: its keys and its domains."""
+
+from __future__ import annotations
+
+import base64
+import fnmatch
+import json
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from urllib.parse import urlsplit
+
+from trivet.changes.run.recorded import recorded
+from trivet.changes.sync.domains import PATHS, Setting, moved, moves_of
+from trivet.changes.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
+from trivet.errors import InputError, RemoteError
+from trivet.machines.ansible.variables import set_variable
+from trivet.machines.inside.application import Inside, enter
+from trivet.machines.remote import Nodes
+from trivet.model import Environment
+from trivet.node.common.sql import identifier, literal
+from trivet.node.health.facts import LeaseMode
+from trivet.node.magento.database import CONFIG_TABLE
+from trivet.node.services.application import magento
+from trivet.node.services.application.shell import NO_RELEASE
+from trivet.signals import ended_by_signals, shielded
+
+__all__ = ["VARIABLE", "Address", "Keys", "check_keys", "domains", "given_keys", "set_keys"]
+
+VARIABLE = "CRYPT_KEY"
+"""ece-tools takes it only while ``env.php`` has no key (``Step/Deploy/SetCryptKey``): before the first deploy."""
+FILE = f"{magento.SETTINGS_FOLDER}/{magento.SETTINGS}"
+DATABASE = "database"
+WRITE = (
+    'trap \'rm -f "$1.part"\' EXIT; cp -p "$1" "$1.part"; cat >"$1.part"; test "$(wc -c <"$1.part")" = "$3";'
+    ' cp -p "$1" "$2"; mv "$1.part" "$1"'
+)
+"""Replaces a file by its input, once that has come whole. Arguments: the file, a name for the old one, the length."""
+
+
+@dataclass(frozen=True, slots=True)
+class Keys:
+    """How keys fit a database.
+
+    Attributes:
+        keys: how many they are.
+        encrypted: how many settings they were tried on.
+        unreadable: those of them that they do not open.
+        serves: whether a release does; else there is nothing to try them on.
+        kept: the copy of the file with the former keys; empty where these stay.
+    """
+
+    keys: int
+    encrypted: int = 0
+    unreadable: tuple[str, ...] = ()
+    serves: bool = True
+    kept: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Address:
+    """A setting with a host name, what it was before, and whether it leads to another place than the environment."""
+
+    scope: str
+    path: str
+    value: str
+    was: str
+    elsewhere: bool
+
+
+def check_keys(inside: Inside) -> Keys:
+    """Try the keys of the Magento that serves on its encrypted settings."""
+    return _tried(keys_of(_settings_file(inside), f"{FILE} of {inside.environment.name}"), _encrypted(inside))
+
+
+def set_keys(environment: Environment, keys: Sequence[str], *, application: str = "", force: bool = False) -> Keys:
+    """Have keys in the vault, and in the ``env.php`` of the Magento that serves, if one does.
+
+    Args:
+        force: also where they do not fit the database.
+
+    Raises:
+        InputError: they do not fit the database; nothing is changed.
+    """
+    # A deploy would copy the file before it is written.
+    with (
+        ended_by_signals(),
+        Nodes(environment) as nodes,
+        recorded(nodes, "key", "set the encryption key", mode=LeaseMode.NO_CHANGE),
+    ):
+        try:
+            inside = enter(environment, application=application)
+        except RemoteError as error:
+            if NO_RELEASE not in error.message:
+                raise
+            _keep(environment, keys)
+            return Keys(len(keys), serves=False)
+        return exchange_keys(inside, keys, force=force)
+
+
+def exchange_keys(inside: Inside, keys: Sequence[str], *, force: bool) -> Keys:
+    """The part of :func:`set_keys` for a Magento that serves; the caller has the lease."""
+    environment = inside.environment
+    php, name, values = _settings_file(inside), f"{FILE} of {environment.name}", _encrypted(inside)
+    former = keys_of(php, name)
+    if former == tuple(keys):
+        _keep(environment, keys)
+        return _tried(keys, values)
+    closed = [item for item in values if not opens(keys, item.value)]
+    lost = closed if closed == values else [item for item in closed if opens(former, item.value)]
+    if lost and not force:
+        raise InputError(
+            f"these keys do not open {len(closed)} of {len(values)} encrypted settings of {environment.name}, "
+            f"such as {lost[0].path}",
+            "load the old shop's database first, and give all its keys, the oldest first; --force sets them anyway",
+        )
+    content = with_keys(php, name, keys).encode(errors="surrogateescape")
+    kept = f"{FILE}.before-{time.time_ns() // 10**6}"
+    with shielded():
+        _keep(environment, keys)
+        inside.feed(["sh", "-ec", WRITE, "sh", FILE, kept, str(len(content))], content, name)
+    return _tried(keys, values, kept)
+
+
+def domains(inside: Inside, pairs: Sequence[str] = ()) -> list[Address]:
+    """The addresses in a Magento's database, after hosts got new names in one transaction.
+
+    Args:
+        pairs: ``OLD=NEW``; none to change nothing.
+
+    Raises:
+        InputError: an old host is not there, or the environment does not answer to a new one.
+    """
+    environment, moves = inside.environment, moves_of(pairs)
+    routes = json.loads(base64.b64decode(inside.read(["printenv", "MAGENTO_CLOUD_ROUTES"])))
+    hosts = sorted({*environment.domains, *(urlsplit(url).hostname or "" for url in routes)})
+
+    def is_foreign(name: str) -> bool:
+        return bool(name) and not any(fnmatch.fnmatch(name, pattern) for pattern in hosts)
+
+    if unknown := next(filter(is_foreign, moves.values()), None):
+        raise InputError(
+            f"{environment.name} does not answer to {unknown}; it has {', '.join(hosts)}",
+            f"add it to trivet_domains in the inventory, and run trivet converge {environment.label}",
+        )
+    table = _table(inside)
+    before = _rows(inside, table, f"path REGEXP {literal(PATHS)}")
+    both = list(zip(before, moved(before, moves), strict=True))
+    changed = [new for old, new in both if new != old]
+    if changed:
+        updates = "".join(
+            f"UPDATE {table} SET value = {literal(new.value)} WHERE config_id = {new.id};\n" for new in changed
+        )
+        inside.load(DATABASE, [f"BEGIN;\n{updates}COMMIT;\n".encode()])
+    return [Address(new.scope, new.path, new.value, old.value, is_foreign(new.host)) for old, new in both]
+
+
+def _keep(environment: Environment, keys: Sequence[str]) -> None:
+    set_variable(environment, VARIABLE, "\n".join(keys), sensitive=True)
+
+
+def _settings_file(inside: Inside) -> str:
+    return inside.read(["cat", FILE]).decode(errors="surrogateescape")
+
+
+def _tried(keys: Sequence[str], values: Sequence[Setting], kept: str = "") -> Keys:
+    closed = tuple(f"{item.path} ({item.scope})" for item in values if not opens(keys, item.value))
+    return Keys(len(keys), len(values), closed, kept=kept)
+
+
+def _encrypted(inside: Inside) -> list[Setting]:
+    return _rows(inside, _table(inside), f"value REGEXP {literal(ENCRYPTED)}")
+
+
+def _table(inside: Inside) -> str:
+    """The table of settings, which may have a prefix; a longer name is somebody's copy of it."""
+    names = [name for name in inside.tables(DATABASE) if name.endswith(CONFIG_TABLE)]
+    if not names:
+        raise InputError(
+            f"the database of {inside.environment.name} has no table {CONFIG_TABLE}: it is no Magento's",
+            f"trivet db load {inside.environment.label} FILE --replace",
+        )
+    return identifier(min(names, key=len))
+
+
+def _rows(inside: Inside, table: str, condition: str) -> list[Setting]:
+    said = inside.ask(
+        DATABASE,
+        f"SELECT config_id, CONCAT(scope, ' ', scope_id), path, HEX(CONVERT(value USING utf8mb4)) FROM {table}"
+        f" WHERE value <> '' AND {condition} ORDER BY scope, scope_id, path",
+    )
+    rows = (line.split("\t") for line in said.splitlines())
+    return [Setting(int(number), scope, path, bytes.fromhex(value).decode()) for number, scope, path, value in rows]

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Validate a restore request, plan it, and apply it."""
+
+from __future__ import annotations
+
+import datetime
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from trivet.changes.backup.restore import Aim, Restore, RestorePlan, RestoreReport, Wish
+from trivet.changes.backup.restore import plan as plan_restore
+from trivet.changes.rotation.rotations import refuse
+from trivet.changes.run.events import Listener
+from trivet.errors import InputError
+from trivet.model import Environment
+from trivet.node.services.backup.catalogue import LATEST
+
+MOMENT = re.compile(
+    r"(?P<date>\d{4}-\d\d-\d\d)[ T]+(?P<hour>\d{1,2})[:.](?P<minute>\d\d)(?:[:.](?P<second>\d\d)(?P<fraction>\.\d+)?)?"
+    r" ?(?P<zone>Z|UTC|[+-]\d\d:?\d\d)?",
+    re.IGNORECASE,
+)
+"""As Trivet prints one, and as people write one: `14.45` is a time in many countries."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RestoreRequest:
+    """What to restore: exactly one of ``database``, ``files`` and ``everything``.
+
+    Attributes:
+        backup: Its id or name; by default the newest.
+        to: A point in time after a backup, or ``latest``. Without a time zone it is in UTC.
+        tables: Only these of the database. Needs ``into``.
+        files: A path in the shared folder.
+        into: Restore to this new database or path, and leave the live data unchanged.
+    """
+
+    backup: str = ""
+    to: str | datetime.datetime = ""
+    database: str = ""
+    tables: Sequence[str] = ()
+    files: str = ""
+    into: str = ""
+    everything: bool = False
+
+
+def plan(environment: Environment, request: RestoreRequest) -> RestorePlan:
+    """Choose the backup and the steps. Changes nothing."""
+    return plan_restore(environment, validated(request))
+
+
+def apply(environment: Environment, request: RestoreRequest | RestorePlan, listener: Listener) -> RestoreReport:
+    """Restore, unless a precondition of the plan has failed."""
+    chosen = plan(environment, request) if isinstance(request, RestoreRequest) else request
+    refuse(chosen)
+    return Restore(environment, chosen, listener).apply()
+
+
+def validated(request: RestoreRequest) -> Wish:
+    """Raise InputError if its fields contradict each other."""
+    database, files, into, everything = request.database, request.files, request.into, request.everything
+    if sum((bool(database), bool(files), everything)) != 1:
+        raise InputError("say what: --database NAME, --files [PATH] or --everything")
+    if request.tables and not (database and into):
+        raise InputError("--table needs --database, and --into: tables go beside the live ones")
+    if everything and into:
+        raise InputError("--everything has its own place: leave --into out")
+    if request.to and files:
+        raise InputError("files are as they were at a backup: name one by --backup, and leave --to out")
+    scope = Aim.EVERYTHING if everything else Aim.FILES if files else Aim.BESIDE if into else Aim.DATABASE
+    to = "latest" if everything and not (request.to or request.backup) else str(request.to)
+    return Wish(scope, request.backup, moment_of(to), database, tuple(request.tables), files.strip("/"), into)
+
+
+def moment_of(text: str) -> float | None:
+    """Epoch seconds of a moment in UTC; None of an empty text, and LATEST of `latest`.
+
+    Raises:
+        InputError: it is none, or lies ahead.
+    """
+    if not text:
+        return None
+    if text.strip().lower() == "latest":
+        return LATEST
+    try:
+        moment = _parsed(text.strip())
+    except ValueError as error:
+        raise InputError(f"--to {text!r} is no moment: write it as '2026-11-30 14:03:20', in UTC") from error
+    aware = moment if moment.tzinfo else moment.replace(tzinfo=datetime.UTC)
+    if aware > datetime.datetime.now(datetime.UTC):
+        raise InputError(f"--to {text!r} lies ahead: moments are in UTC, unless you write their offset")
+    return aware.timestamp()
+
+
+def _parsed(text: str) -> datetime.datetime:
+    match = MOMENT.fullmatch(text)
+    if match is None:
+        if "." in text or "," in text:
+            # Python takes what follows for a part of an hour.
+            raise ValueError(text)
+        return datetime.datetime.fromisoformat(text)
+    hour, minute, second = (int(match[name] or 0) for name in ("hour", "minute", "second"))
+    zone = "+00:00" if (match["zone"] or "Z").upper() in ("Z", "UTC") else match["zone"]
+    time = f"{hour:02}:{minute:02}:{second:02}{match['fraction'] or ''}"
+    return datetime.datetime.fromisoformat(f"{match['date']}T{time}{zone}")

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Rolling updates, and changes of the number of web nodes."""
+
+from __future__ import annotations
+
+from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.scaling import ScaleIn, ScaleOut
+
+__all__ = ["Rotations", "ScaleIn", "ScaleOut"]

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Sample products for the empty Magento of a lab: the probe's contract ``magento`` needs one in stock."""
+
+from __future__ import annotations
+
+import json
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from trivet.errors import RemoteError
+from trivet.machines.inside.application import enter
+from trivet.model import Environment
+
+PROGRAM = Path(__file__).with_suffix(".php")
+NAMES = ("Trivet Kettle", "Trivet Skillet", "Trivet Teapot")
+INDEX_SECONDS, RETRY_SECONDS = 300.0, 10.0
+
+
+@dataclass(frozen=True, slots=True)
+class SampleProduct:
+    """A simple product that has an image and is always in stock.
+
+    Attributes:
+        path: Of its page.
+    """
+
+    sku: str
+    name: str
+    path: str
+
+
+def add_sample_products(environment: Environment) -> list[SampleProduct]:
+    """Create the missing ones, and wait until the search finds all.
+
+    Raises:
+        RemoteError: Magento refused a product, or did not index it.
+    """
+    inside = enter(environment)
+    program = PROGRAM.read_text(encoding="utf-8").removeprefix("<?php")
+    deadline = time.monotonic() + INDEX_SECONDS
+    while True:
+        # Magento and its modules may print notices first.
+        result = json.loads(inside.read(["php", "-r", program, "--", *NAMES]).splitlines()[-1])
+        if result["indexed"]:
+            return [SampleProduct(**product) for product in result["products"]]
+        if time.monotonic() > deadline:
+            raise RemoteError(
+                f"the search of {environment.name} does not find the sample products after {INDEX_SECONDS:.0f} s",
+                f"trivet ssh {environment.label} -- php bin/magento indexer:status",
+            )
+        time.sleep(RETRY_SECONDS)

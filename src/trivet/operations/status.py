@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the health of an environment."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Generator
+
+from trivet.machines.remote import Nodes, observe
+from trivet.model import Environment
+from trivet.node.verdict.assess import Verdict
+
+
+def watch(environment: Environment, interval_seconds: float) -> Generator[Verdict, None, None]:
+    """Yield a health report now, and after each interval. The connections stay open until the generator is closed."""
+    with Nodes(environment) as nodes:
+        while True:
+            yield observe(nodes).verdict
+            time.sleep(interval_seconds)

@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The blocks of docs/reference/python.md: an example file, and the members of ``trivet.api``."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Iterator
+from typing import Any
+
+from pages.places import ROOT
+from trivet import api
+
+CLASSES = "Environment Database Mounts Variables Crons Cache Metrics Magento Lab Grid Branch"
+
+
+def example(name: str) -> str:
+    """A file of docs/examples, without its license line."""
+    code = (ROOT / "docs/examples" / name).read_text(encoding="utf-8").partition("\n")[2]
+    return f"```python\n{code}```"
+
+
+def members() -> str:
+    """A table for each class."""
+    return "\n".join(line for name in CLASSES.split() for line in _section(getattr(api, name)))
+
+
+def functions(*names: str) -> str:
+    """A table of these functions."""
+    return "\n".join(["| function | effect |", "|---|---|", *(_row(name, getattr(api, name)) for name in names)])
+
+
+def _section(kind: type) -> Iterator[str]:
+    yield from (f"### {kind.__name__}", "", "| member | effect |", "|---|---|")
+    yield from (_row(name, getattr(kind, name)) for name in vars(kind) if _is_documented(kind, name))
+    yield ""
+
+
+def _is_documented(kind: type, name: str) -> bool:
+    member = getattr(kind, name)
+    return not name.startswith("_") and (inspect.isroutine(member) or isinstance(member, property))
+
+
+def _row(name: str, member: Any) -> str:
+    """The required parameters, and the first line of the docstring."""
+    if not isinstance(member, property):
+        parameters = [item for item in inspect.signature(member).parameters.values() if item.name != "self"]
+        required = [item.name for item in parameters if item.default is item.empty]
+        name += f"({','.join([*required, *['…'] * (len(required) < len(parameters))])})"
+    summary = (inspect.getdoc(member) or "").partition("\n")[0].replace("``", "`")
+    return f"| `{name.replace(',', ', ')}` | {summary} |"
