@@ -44,7 +44,8 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.trivet.commerce.plugins.plugin_utils.source import inventory_source, module, own, seen_release
 
-SERIES, RELEASE = "database_series", "base_debian_release"
+SERIES = "database_series"
+RELEASE = "base_debian_release"
 
 
 class LookupModule(LookupBase):

@@ -28,10 +28,13 @@ def settle(variables: dict[str, Any]) -> None:
     write_vault(path, {"agent_alert_receivers": receivers, **variables})
 
 
-def played(playbook: str, variables: dict[str, Any], *, check: bool = False) -> int:
-    """Run one part of a converge with some settings; how many tasks changed something."""
+def played(playbook: str, variables: dict[str, Any], *, check: bool = False) -> list[str]:
+    """Run one part of a converge with some settings, and return the tasks that changed something."""
     settle(variables)
-    return run_playbook(load_environment(LAB), playbook, check=check).changed
+    result = run_playbook(load_environment(LAB), playbook, check=check)
+    changed = [event.task for event in result.tasks if event.state == "changed"]
+    assert bool(changed) == bool(result.changed)
+    return changed
 
 
 @pytest.fixture(scope="session", autouse=True)

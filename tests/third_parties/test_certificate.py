@@ -72,14 +72,14 @@ def test_without_a_provider_it_is_refused(settings: dict[str, Any]) -> None:
 
 
 def test_a_converge_orders_it(settings: dict[str, Any]) -> None:
-    assert converged(settings) > 0
+    assert converged(settings)
     assert "Pebble" in shown() and f"DNS:*.{DOMAIN}" in shown()
     assert on(GRID, "systemctl is-active trivet-acme.timer; systemctl is-enabled trivet-acme.timer").split() == [
         "active",
         "enabled",
     ]
     assert "good until" in trivet("grid", "certificate", "--env", LAB).stdout
-    assert converged(settings) == 0 and alerts() == []
+    assert converged(settings) == [] and alerts() == []
 
 
 def test_a_failure_is_told_once_and_so_is_its_end(settings: dict[str, Any]) -> None:
@@ -90,7 +90,7 @@ def test_a_failure_is_told_once_and_so_is_its_end(settings: dict[str, Any]) -> N
             on(GRID, "systemctl start trivet-acme.service")
     (alert,) = alerts()
     assert alert["human_needed"] and "permission denied" in alert["reason"] and shown() == before
-    assert converged(settings) == 0, "a failed order ends no converge"
+    assert converged(settings) == [], "a failed order ends no converge"
     on(GRID, f"chmod 755 /opt/provider; {AGE}; systemctl start trivet-acme.service")
     assert [(item["incident"], item["state"]) for item in alerts()[1:]] == [(alert["incident"], "resolved")]
     assert shown() != before and on(GRID, "pgrep haproxy") == process

@@ -50,7 +50,7 @@ def left() -> set[str]:
 
 
 def test_check_mode_touches_nothing(settings: dict[str, str]) -> None:
-    assert converged(settings, check=True) > 0 and left() == set()
+    assert converged(settings, check=True) and left() == set()
 
 
 def test_a_repository_with_another_signature_is_not_taken(settings: dict[str, str], tmp_path: Path) -> None:
@@ -68,7 +68,7 @@ def test_keys_bring_extensions_and_daemons(settings: dict[str, str]) -> None:
     assert LICENSE in on(NODE, "cat /etc/php/*/fpm/conf.d/99-trivet-newrelic.ini")
     assert on(NODE, f"runuser -u nobody -- grep -rls -e {LICENSE} -e {TOKEN} /etc /var/log || :") == ""
     assert on(NODE, "ps -o uid= -p $(systemctl show --value -p MainPID newrelic-daemon)").strip() != "0"
-    assert converged(settings) == 0
+    assert converged(settings) == []
 
 
 def test_a_new_token_restarts_its_daemon_and_a_missing_key_removes_its_agent(settings: dict[str, str]) -> None:
@@ -86,6 +86,6 @@ def test_without_keys_nothing_is_left() -> None:
 def test_an_agent_that_somebody_else_has_installed_stays(settings: dict[str, str]) -> None:
     on(NODE, "dpkg --install /opt/vendors/newrelic-daemon_*.deb")
     try:
-        assert converged({}) == 0 and left() == {"newrelic"}
+        assert converged({}) == [] and left() == {"newrelic"}
     finally:
         on(NODE, "dpkg --purge newrelic-daemon")

@@ -171,6 +171,7 @@ def test_resize_as_upscale_advises_for_one_node(machine: Machine, inventory: Pat
     before = int(machine.run(buffer_pool))
     machine.shut_down()
     machine.start(SIZES["12"])
+    wait_until_healthy(inventory)
     converge(inventory)
     assert_serves(machine, inventory)
     assert int(machine.run(buffer_pool)) > before

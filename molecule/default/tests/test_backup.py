@@ -84,7 +84,8 @@ class Backups:
     def fit(self) -> bool:
         # testinfra's word for a node that SSH does not reach.
         with suppress(RuntimeError):
-            return self.node.run("trivet-agent backup fit").stdout.strip() == '{"why": null}'
+            result = self.node.run("trivet-agent backup fit")
+            return result.succeeded and json.loads(result.stdout)["why"] is None
         return False
 
     def free(self) -> None:
@@ -196,13 +197,14 @@ def test_a_store_that_takes_nothing_is_told(backups: Backups, changed: dict[str,
 
 @pytest.fixture
 def damaged(backups: Backups) -> Iterator[None]:
-    """One byte in the middle of each large file of the store is another, for a time."""
+    """Corrupt each large file of the store throughout: the latest backup may use only a part of it."""
     store = Path(os.environ.get("TRIVET_LABS", "/var/lib/trivet/labs")) / f"backups-of-{backups.environment.label}"
     packs = [path for path in store.rglob("data/*/*") if path.stat().st_size > LARGE_BYTES]
     whole = {path: path.read_bytes() for path in packs}
     for path, content in whole.items():
-        middle = len(content) // 2
-        path.write_bytes(content[:middle] + bytes([content[middle] ^ 1]) + content[middle + 1 :])
+        corrupt = bytearray(content)
+        corrupt[::1024] = bytes(byte ^ 1 for byte in content[::1024])
+        path.write_bytes(corrupt)
     yield
     for path, content in whole.items():
         path.write_bytes(content)
