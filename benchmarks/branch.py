@@ -26,7 +26,7 @@ from trivet.branches.live import wait_for_services
 from trivet.branches.settings import MOST_ACTIVE, Settings
 from trivet.changes.deploy.source import Source
 from trivet.containers.shell import run
-from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.specs.web import NGINX_PORT
 from trivet.paths import shop_directory
 from trivet.results import ResultKind, leave, machine
 

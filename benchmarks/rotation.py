@@ -25,7 +25,7 @@ from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes
 from trivet.model import Node
 from trivet.node.agent.journal import parse
-from trivet.node.contracts.debian import RELEASES
+from trivet.node.specs.debian import RELEASES
 from trivet.results import ResultKind, leave
 
 ENGINES = ("elasticsearch", "opensearch")

@@ -11,7 +11,7 @@ import testinfra
 from testinfra.host import Host
 
 from trivet.machines.lab import LabState
-from trivet.node.contracts.debian import RELEASES, Release
+from trivet.node.specs.debian import RELEASES, Release
 from trivet.operations.demo_project import shop_for
 
 

@@ -31,7 +31,7 @@ from typing import Any
 import yaml
 
 from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror
-from trivet.node.contracts.debian import BOOKWORM, TRIXIE
+from trivet.node.specs.debian import BOOKWORM, TRIXIE
 
 ROOT = CACHE_DIRECTORY / "test-repository"
 PORT = 8452

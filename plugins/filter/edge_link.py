@@ -41,7 +41,7 @@ def edge_link(secret: str) -> str:
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
     from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-    host = module("trivet.node.contracts.edge").LINK_NAME.default
+    host = module("trivet.node.specs.edge").LINK_NAME.default
     key = Ed25519PrivateKey.from_private_bytes(hmac.digest(secret.encode(), b"trivet edge link", "sha256"))
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, host)])
     # RFC 5280, 4.1.2.5: this date means none.

@@ -10,7 +10,7 @@ author: Trivet (@trivet)
 version_added: 0.2.0
 short_description: Ports, paths and names of the services
 description:
-  - What the services rely on of each other, from their contracts (C(src/trivet/node/contracts)).
+  - What the services rely on of each other, from their contracts (C(src/trivet/node/specs)).
   - A setting has the value of the variable of its name, else the contract's default. Set it in the inventory, for all
     nodes alike. Everything else is fixed.
   - Which Debian it has a node knows better than C(base_debian_release), once M(trivet.commerce.node_facts) has looked.

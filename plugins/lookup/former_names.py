@@ -35,7 +35,7 @@ class LookupModule(LookupBase):
 
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[dict[str, Any]]:
         """Those of this host."""
-        former = module("trivet.node.contracts.former")
+        former = module("trivet.node.specs.deprecated")
         variables = variables or {}
         values = former.renamed(variables)
         if not values:

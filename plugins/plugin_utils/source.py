@@ -47,7 +47,7 @@ def own(variables: Mapping[str, Any]) -> list[str]:
 def seen_release(variables: Mapping[str, Any]) -> str | None:
     """The Debian release in a host's facts; None before they are gathered, or if it is not supported."""
     version = variables.get("ansible_facts", {}).get("distribution_major_version")
-    release = module("trivet.node.contracts.debian").release_of_version(str(version))
+    release = module("trivet.node.specs.debian").release_of_version(str(version))
     return release.name if release else None
 
 
@@ -59,4 +59,4 @@ def inventory_source(variables: Mapping[str, Any]) -> Path:
 
 def registry() -> ModuleType:
     """The contracts of all services."""
-    return module("trivet.node.contracts.registry")
+    return module("trivet.node.specs.registry")

@@ -44,6 +44,6 @@ class VarsModule(BaseVarsPlugin):
             # In Ansible's order of precedence.
             given = get_group_vars(groups) | files.get_vars(loader, path, groups)
             given |= host.vars | files.get_vars(loader, path, [host])
-            renamed = module("trivet.node.contracts.former").renamed(given)
+            renamed = module("trivet.node.specs.deprecated").renamed(given)
             found |= {name: value for name, value in renamed.items() if name not in given}
         return found

@@ -14,7 +14,7 @@ from collections.abc import Iterable
 from typing import BinaryIO
 
 from trivet.errors import InputError
-from trivet.node.contracts.gateway import HTTP_PORT, HTTPS_PORT
+from trivet.node.specs.gateway import HTTP_PORT, HTTPS_PORT
 
 SPACES = dict.fromkeys("\u00a0\u202f", "a no-break space") | dict.fromkeys(
     "\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u205f\u3000", "a typographic space"

@@ -17,7 +17,7 @@ from trivet.api import converge, measured
 from trivet.errors import InputError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
-from trivet.node.contracts.gateway import BALANCER_HEALTH_PORT, BALANCER_PORTS, HAPROXY_SOCKET, MODE
+from trivet.node.specs.gateway import BALANCER_HEALTH_PORT, BALANCER_PORTS, HAPROXY_SOCKET, MODE
 from trivet.probe import ProbeReport
 from trivet.results import ResultKind, leave
 

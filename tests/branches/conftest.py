@@ -24,7 +24,7 @@ from trivet.branches.state import BranchEnvironment
 from trivet.changes.deploy.source import Source
 from trivet.containers.machine import POOL, prepare
 from trivet.containers.shell import run
-from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.specs.web import NGINX_PORT
 from trivet.paths import collection_root
 
 PROJECT = "proof"

@@ -26,9 +26,9 @@ from trivet.branches.state import BranchEnvironment
 from trivet.branches.variables import have
 from trivet.containers.shell import run
 from trivet.errors import ChangeHalted, InputError
-from trivet.node.contracts.application import STORE
-from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.services.application.cron.state import CLAIMS, DONE
+from trivet.node.specs.application import STORE
+from trivet.node.specs.web import NGINX_PORT
 
 
 def test_a_push_makes_an_environment_that_serves(grid: Grid, main: BranchEnvironment) -> None:

@@ -24,10 +24,10 @@ from trivet.desk.door import Door
 from trivet.desk.sight import status_of
 from trivet.desk.site import Site
 from trivet.node.common.atomic import replace_file
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.registry import SERVICES, present
 from trivet.node.health.findings import Finding, State
-from trivet.node.verdict.assess import Verdict
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.registry import SERVICES, present
+from trivet.node.status.assess import Verdict
 from trivet.push import settings
 from trivet.push.activity import RUNNING, activities
 

@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from trivet.machines.scratch import ScratchDatabase
-from trivet.node.contracts.database import SOCKET
 from trivet.node.services.backup.rows import client
+from trivet.node.specs.database import SOCKET
 
 
 @dataclass

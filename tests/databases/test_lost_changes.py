@@ -11,7 +11,7 @@ import pytest
 
 from tests.databases.conftest import Begin
 from trivet.node.common.errors import AgentError
-from trivet.node.services.backup.intact import counts_anew, intact, lead_on
+from trivet.node.services.backup.binlog_check import counts_anew, intact, lead_on
 from trivet.node.services.backup.restored import Restored
 
 LATEST = float("inf")

@@ -13,7 +13,7 @@ import pytest
 from tests.databases.conftest import Begin, Scratch
 from tests.scratch.test_sync import Here, World
 from trivet.changes.sync import run as sync
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 
 SHOP = """
 CREATE TABLE visits (id INT PRIMARY KEY, email VARCHAR(99)) WITH SYSTEM VERSIONING;

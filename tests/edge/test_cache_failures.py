@@ -15,8 +15,8 @@ import pytest
 
 from tests.templates.caches import caches, kept, purge, settle, tagged, varnish
 from tests.templates.edge import DOMAIN, Answer, Node, Page, Shop, ip, load, network, until
-from trivet.node.contracts.cache import RELAY_UNIT, VARNISH_UNIT
 from trivet.node.services.cache.relay import PERMIT_SECONDS
+from trivet.node.specs.cache import RELAY_UNIT, VARNISH_UNIT
 
 shop = Shop()
 

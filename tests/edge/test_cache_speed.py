@@ -9,7 +9,7 @@ from pathlib import Path
 
 from tests.templates.caches import caches, tagged
 from tests.templates.edge import DOMAIN, ROOT, Shop
-from trivet.node.contracts.cache import PORT, VARNISH_UNIT
+from trivet.node.specs.cache import PORT, VARNISH_UNIT
 
 LEAST_SHARE = 0.2
 """Of Varnish alone, for a page that passes HAProxy with TLS too."""

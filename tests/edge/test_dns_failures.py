@@ -13,7 +13,7 @@ import pytest
 from tests.templates import names, test_acme
 from tests.templates.edge import Node, ip, until
 from tests.templates.names import ALL, BY_UPDATE, FURTHER, GATEWAYS, ON, ZONE, at, at_provider, seconds_until, stays
-from trivet.node.contracts.dns import WATCHER_UNIT
+from trivet.node.specs.dns import WATCHER_UNIT
 
 GOAL_SECONDS = 5.0
 LONG_ENOUGH_SECONDS = 6.0

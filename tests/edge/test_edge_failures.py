@@ -14,9 +14,9 @@ from tests.edge.test_cache_failures import cut
 from tests.templates import names
 from tests.templates.caches import EDGES, WITH_EDGES, caches, follows, purge, settle, tagged
 from tests.templates.edge import Node, Page, Shop, load, until
-from trivet.node.contracts.cache import RELAY_UNIT, VARNISH_UNIT
-from trivet.node.contracts.dns import WATCHER_UNIT
 from trivet.node.services.cache import edges as of_edges
+from trivet.node.specs.cache import RELAY_UNIT, VARNISH_UNIT
+from trivet.node.specs.dns import WATCHER_UNIT
 
 shop = Shop()
 FAR = f"far.{names.ZONE}"

@@ -16,7 +16,7 @@ from tests.failures.commands import Run, healthy, incus, measure, on, record, si
 from trivet.api import Environment
 from trivet.chaos.ground import LabGround
 from trivet.machines.lab import LabState
-from trivet.node.contracts.contract import Terms
+from trivet.node.specs.contract import Terms
 from trivet.probe import ProbeReport
 
 NETWORK_LOST_SECONDS = 60

@@ -9,8 +9,8 @@ from pathlib import Path
 from tests.deploying import edit
 from tests.failures.commands import on
 from trivet.machines.lab import LabState
-from trivet.node.contracts.solr import STATE_FILE
 from trivet.node.services.solr.volume import URL
+from trivet.node.specs.solr import STATE_FILE
 
 CORE = f"{URL}/solr/collection1"
 

@@ -16,8 +16,8 @@ from tests.features import solr
 from tests.metrics.traffic import alerts, clear_alerts, customers, eventually
 from trivet.machines.lab import LabState
 from trivet.model import Environment
-from trivet.node.contracts.solr import COPY
 from trivet.node.services.metrics.alert_rules import ALERT_RULES
+from trivet.node.specs.solr import COPY
 
 pytestmark = pytest.mark.piece(number=4)
 

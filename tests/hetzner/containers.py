@@ -22,7 +22,7 @@ from trivet.machines.lab.balancer import balancer_configuration, balancer_of, en
 from trivet.machines.lab.lab import LAB_PACKAGES
 from trivet.machines.lab.search_packages import ensure_search_package
 from trivet.model import Checks, Size
-from trivet.node.contracts import debian, gateway
+from trivet.node.specs import debian, gateway
 
 INTERFACE = "enp7s0"
 PRIVATE = """

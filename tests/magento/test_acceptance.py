@@ -20,7 +20,7 @@ import pytest
 from tests.deploying import edit
 from tests.magento.lab import ADMINISTRATOR, DOMAIN, ShopLab, shop_lab, trivet, wait_for
 from trivet.api import load_environment
-from trivet.node.contracts.magento import CONFIG_FILE
+from trivet.node.specs.magento import CONFIG_FILE
 from trivet.operations.new_inventory import Kind
 from trivet.operations.sample_products import SampleProduct, add_sample_products
 from trivet.probe.contracts.magento import ADDRESS

@@ -22,7 +22,7 @@ import pytest
 from tests.failures.commands import incus, trivet
 from tests.push.clones import Clone
 from trivet.machines.lab import LabState
-from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.specs.web import NGINX_PORT
 from trivet.paths import collection_root, labs_directory
 
 SECONDS = 900

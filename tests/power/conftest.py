@@ -13,7 +13,7 @@ import pytest
 from tests.power.cluster import Cluster, cluster_in
 from tests.templates.conftest import FACTS, Environment, daemons_of
 from trivet.containers.machine import install_packages
-from trivet.node.contracts.debian import DEFAULT, RELEASES
+from trivet.node.specs.debian import DEFAULT, RELEASES
 
 RELEASE = RELEASES[os.environ.get("TRIVET_POWER_RELEASE", DEFAULT.name)]
 Clusters = Callable[..., AbstractContextManager[Cluster]]

@@ -15,16 +15,16 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.command import run_command
-from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup import binary_logs, make, restore
 from trivet.node.services.backup.catalogue import LATEST
-from trivet.node.services.backup.notes import Notes
 from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.shared_state import Notes
 from trivet.node.services.backup.store import Store
 from trivet.node.services.database import collect, command, server
 from trivet.node.services.database.election import MemberReport
+from trivet.node.specs.backup import DIRECTORY
 
 NODE = NodeConfig.load()
 SETTINGS = Settings(NODE.environment, "/outside/store", "not-a-secret")

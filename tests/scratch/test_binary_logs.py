@@ -40,7 +40,7 @@ import json, shutil, sys
 from pathlib import Path
 sys.path.insert(0, "{EXCHANGE}/agent.pyz")
 from trivet.node.common.errors import AgentError
-from trivet.node.services.backup.intact import intact
+from trivet.node.services.backup.binlog_check import intact
 copies = Path("/tmp/copies")
 shutil.rmtree(copies, ignore_errors=True)
 copies.mkdir()

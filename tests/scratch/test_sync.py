@@ -24,7 +24,7 @@ from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, TrivetError
 from trivet.machines.inside.application import DumpChoice, Inside
 from trivet.machines.scratch import ScratchDatabase, scratch_database
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.release.project.check import cleaning_rules
 
 RULES = """

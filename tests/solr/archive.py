@@ -12,7 +12,7 @@ import zipfile
 from pathlib import Path
 
 from trivet.containers.machine import CACHE_DIRECTORY
-from trivet.node.contracts.solr import VERSION
+from trivet.node.specs.solr import VERSION
 
 PACKAGE = "https://conda.anaconda.org/conda-forge/noarch/apache-solr-9.10.1-hd8ed1ab_0.conda"
 SHA256 = "fcf4ba0f47e6280fb4e3df6047e718cb3fd4f04ecc6bf5be920d0df272e3cccc"

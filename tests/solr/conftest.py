@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from tests.solr.archive import archive
-from trivet.node.contracts import solr
 from trivet.node.services.solr import cores
+from trivet.node.specs import solr
 
 
 @pytest.fixture(scope="session")

@@ -15,14 +15,14 @@ from types import SimpleNamespace
 import pytest
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import solr
-from trivet.node.contracts.files import MOUNT
 from trivet.node.services.backup import files as files_module
 from trivet.node.services.backup import store as module
 from trivet.node.services.backup.files import copy_files
 from trivet.node.services.backup.restore import restore_files
 from trivet.node.services.backup.settings import Settings
 from trivet.node.services.backup.store import PRUNING, Store
+from trivet.node.specs import solr
+from trivet.node.specs.files import MOUNT
 
 TAGS = {"backup": "a", "part": "files"}
 NAMES = ("bild\x85.jpg", "a\u2028b", "two\nlines", "a[1]*?.jpg", "back\\slash", "umläut", "-option", " ")

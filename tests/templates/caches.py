@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.templates.edge import CLIENT, Answer, Node, Page, Shop, ask, edge, network, until
-from trivet.node.contracts.cache import PORT, PURGE_PORT, RELAY_UNIT, VARNISH_UNIT
+from trivet.node.specs.cache import PORT, PURGE_PORT, RELAY_UNIT, VARNISH_UNIT
 
 PUBLIC = ("Cache-Control", "max-age=86400, public, s-maxage=86400")
 

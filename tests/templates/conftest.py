@@ -25,8 +25,8 @@ from tests.templates.daemons import Daemons
 from trivet.changes.scaling.record import Progress, Record, WebHost
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import PLATFORM_SECRETS
-from trivet.node.contracts.debian import BOOKWORM, TRIXIE, Release
-from trivet.node.contracts.registry import CONTRACTS
+from trivet.node.specs.debian import BOOKWORM, TRIXIE, Release
+from trivet.node.specs.registry import CONTRACTS
 from trivet.paths import collections_path
 
 init_plugin_loader(collections_path().split(":"))

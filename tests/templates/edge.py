@@ -34,9 +34,9 @@ from tests.templates.conftest import FACTS, ROOT, Environment, Written
 from tests.templates.daemons import Daemons
 from tests.templates.test_daemons import CERTIFICATE
 from trivet.node.agent.archive import build
-from trivet.node.contracts.debian import RELEASES
-from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.services.proxy.haproxy import Runtime, parse_stat, stat_command
+from trivet.node.specs.debian import RELEASES
+from trivet.node.specs.web import NGINX_PORT
 
 PACKAGES = (
     *("haproxy", "openssl", "varnish", "varnish-modules", "lego", "pebble", "python3", "iproute2"),

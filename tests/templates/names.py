@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.templates.edge import RELEASE, Node, Shop, edge, ip, network, until
-from trivet.node.contracts.dns import WATCHER_UNIT
+from trivet.node.specs.dns import WATCHER_UNIT
 
 GATEWAYS = ("192.0.2.21", "192.0.2.22", "192.0.2.23")
 FURTHER = "192.0.2.99"

@@ -15,7 +15,7 @@ from cryptography import x509
 
 from tests.templates.conftest import Environment
 from tests.templates.edge import DOMAIN, Node, Shop, edge, load, until
-from trivet.node.contracts.gateway import CERTIFICATE_FILE
+from trivet.node.specs.gateway import CERTIFICATE_FILE
 
 ON = {"acme_enabled": True, "acme_email": "you@shop.example"}
 AUTHORITY, ASKED = "192.0.2.11", "192.0.2.12"

@@ -20,10 +20,10 @@ import pytest
 
 from tests.templates.daemons import Daemons
 from tests.templates.fastcgi import responder
-from trivet.node.contracts.application import SOCKETS
 from trivet.node.health.http import exchange
 from trivet.node.services.application import web
 from trivet.node.services.application.instance import Instance
+from trivet.node.specs.application import SOCKETS
 from trivet.release.project import Project, check
 from trivet.release.runtime import nginx, routes
 from trivet.release.runtime.places import Places

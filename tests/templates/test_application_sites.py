@@ -16,11 +16,11 @@ import pytest
 from tests.templates.conftest import Environment
 from tests.templates.daemons import Daemons
 from tests.templates.test_application_nginx import Answer, Site, serving
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import web
 from trivet.node.services.application.instance import Instance
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.web import NGINX_PORT
 from trivet.release.project import Project, check
 from trivet.release.runtime import cache, nginx
 from trivet.release.runtime.sites import sites

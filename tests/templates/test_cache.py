@@ -15,9 +15,9 @@ import pytest
 from tests.templates.caches import PUBLIC, caches, kept, purge, tagged, varnish
 from tests.templates.conftest import Environment
 from tests.templates.edge import CLIENT, DOMAIN, Node, Page, Shop, ask, until
-from trivet.node.contracts.cache import PORT, RELAY_PORT
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.cache.keys import of_path
+from trivet.node.specs.cache import PORT, RELAY_PORT
 
 shop = Shop()
 PERSONAL_PATHS = (

@@ -21,10 +21,10 @@ import pytest
 from tests.templates.caches import EDGES, PUBLIC, WITH_EDGES, caches, follows, kept, purge, tagged, varnish
 from tests.templates.conftest import Environment
 from tests.templates.edge import CLIENT, DOMAIN, OTHER_CLIENT, UNVERIFIED, Node, Page, Shop, ask, until
-from trivet.node.contracts.cache import RELAY_PORT, RELAY_UNIT
-from trivet.node.contracts.edge import LINK_NAME
 from trivet.node.services.cache.keys import ALL, of_path
 from trivet.node.services.metrics.readings import CUSTOMERS
+from trivet.node.specs.cache import RELAY_PORT, RELAY_UNIT
+from trivet.node.specs.edge import LINK_NAME
 
 shop = Shop()
 TOKEN, API_PORT = "token-0123456789", 8099

@@ -12,8 +12,8 @@ import pytest
 
 from tests.templates.caches import EDGES, WITH_EDGES
 from tests.templates.edge import DOMAIN, PACKAGES, RELEASE, Node, machines, until
-from trivet.node.contracts.cache import RELAY_UNIT, VARNISH_UNIT
-from trivet.node.contracts.web import ATTEMPTS, MAX_HEADER_KIB, MAX_URL_KIB
+from trivet.node.specs.cache import RELAY_UNIT, VARNISH_UNIT
+from trivet.node.specs.web import ATTEMPTS, MAX_HEADER_KIB, MAX_URL_KIB
 
 KIB, MIB = 1024, 1024 * 1024
 SETTINGS = {

@@ -20,11 +20,11 @@ from tests.templates.edge import CLIENT, DOMAIN, RELEASE, Node, ask, machines, u
 from trivet.errors import RemoteError
 from trivet.metrics import demand, export, read
 from trivet.metrics.read import Reader
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.metrics import PORT, RECORDER_UNIT, STORE_UNIT
 from trivet.node.services.metrics.alert_rules import ALERT_RULES
 from trivet.node.services.metrics.recorder import matching
 from trivet.node.services.metrics.store import Store
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.metrics import PORT, RECORDER_UNIT, STORE_UNIT
 
 PHP = f"php{RELEASE.php}"
 PACKAGES = (

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from tests.templates.conftest import ROOT, Environment
-from trivet.node.contracts.gateway import HAPROXY_FILE, HAPROXY_MASTER_SOCKET
-from trivet.node.contracts.registry import BACKENDS
 from trivet.node.health.config import NODE_FILE
 from trivet.node.services.proxy.former_sessions import OF_REQUESTS
+from trivet.node.specs.gateway import HAPROXY_FILE, HAPROXY_MASTER_SOCKET
+from trivet.node.specs.registry import BACKENDS
 
 FOLDER = "/tmp/reloading"
 COMMAND = f"""set -e

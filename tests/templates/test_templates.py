@@ -17,10 +17,10 @@ from tests.templates.conftest import ROLES, ROOT, SECRETS, Environment
 from trivet.changes.rotation.turns.gateway import ANNOUNCED_SECONDS
 from trivet.node.agent.alerts import Alerts
 from trivet.node.agent.heal import Settings
-from trivet.node.contracts.registry import SETTINGS, terms_of
 from trivet.node.health.config import KEEPALIVED_ALIVE, NodeConfig
 from trivet.node.services.gateway.facts import KEEPALIVED_SILENCE_SECONDS
 from trivet.node.services.proxy.haproxy import BACKEND_SERVICES
+from trivet.node.specs.registry import SETTINGS, terms_of
 
 NODES = ["production-1", "production-2", "production-3"]
 ADDRESSES = dict(zip(NODES, ["192.0.2.11", "192.0.2.12", "192.0.2.13"], strict=True))

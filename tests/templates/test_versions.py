@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 
 from trivet.containers.shell import run
-from trivet.node.contracts.debian import BOOKWORM, TRIXIE, Release
+from trivet.node.specs.debian import BOOKWORM, TRIXIE, Release
 
 
 @pytest.mark.parametrize(("root", "release"), [("daemons", BOOKWORM), ("daemons_of_trixie", TRIXIE)])

@@ -7,7 +7,6 @@ from dataclasses import replace
 from typing import Any
 
 from trivet.node.common.symptom import View
-from trivet.node.contracts.redis import INSTANCES
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.facts import Drain, Flag, HostFacts, LeaseMode, NodeFacts, Vote, by_name
 from trivet.node.services.application.facts import ApplicationFacts
@@ -19,6 +18,7 @@ from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
 from trivet.node.services.search.facts import SearchFacts
 from trivet.node.services.web.facts import Page, WebFacts
+from trivet.node.specs.redis import INSTANCES
 
 NAMES = ("n1", "n2", "n3")
 UUID = "7d1a3c52-0a6e-11ef-9f3e-0242ac120002"

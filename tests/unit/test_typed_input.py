@@ -17,7 +17,7 @@ from trivet.machines.ansible.variables import check_name
 from trivet.machines.inside.application import _within
 from trivet.machines.providers.hetzner.folder import checked_token
 from trivet.model.verbs import VERBS
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.operations import cache
 from trivet.operations.backup_store import BackupStore
 from trivet.operations.mail import relay_variables

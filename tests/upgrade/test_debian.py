@@ -17,7 +17,7 @@ from tests import package_repository
 from tests.failures.commands import Run, healthy, on, record, trivet
 from trivet.api import Environment, measured
 from trivet.machines.lab import LabState
-from trivet.node.contracts.debian import BOOKWORM, TRIXIE
+from trivet.node.specs.debian import BOOKWORM, TRIXIE
 from trivet.operations.demo_project import shop_for
 
 RATE = 35.0

@@ -22,7 +22,7 @@ from tests import package_repository
 from tests.failures.commands import healthy, on, trivet
 from tests.failures.store import back_up, backed_up_here
 from trivet.machines.lab import LabState
-from trivet.node.contracts.debian import TRIXIE
+from trivet.node.specs.debian import TRIXIE
 from trivet.operations.demo_project import shop_for
 
 SERIES = package_repository.SERIES

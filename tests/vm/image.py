@@ -12,7 +12,7 @@ from trivet.containers.image import MMDEBSTRAP, PACKAGES, Recipe
 from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_packages
 from trivet.containers.shell import run
 from trivet.machines.lab.search_packages import ensure_search_package
-from trivet.node.contracts.debian import DEFAULT
+from trivet.node.specs.debian import DEFAULT
 
 CLOUD_PACKAGES = ("apparmor", "cloud-init", "e2fsprogs", "linux-image-cloud-amd64", "netplan.io", "sudo")
 PHP_PARTS = "fpm cli apcu bcmath curl gd intl mbstring mysql opcache redis soap xml zip"

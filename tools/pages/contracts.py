@@ -6,8 +6,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from trivet.node.contracts.contract import Days, Limit, Listen, Name, NameBy, Peer, Place, Port, Term
-from trivet.node.contracts.registry import BACKENDS, CONTRACTS, SETTINGS
+from trivet.node.specs.contract import Days, Limit, Listen, Name, NameBy, Peer, Place, Port, Term
+from trivet.node.specs.registry import BACKENDS, CONTRACTS, SETTINGS
 
 WHO = {
     Peer.PUBLIC: "everybody",

@@ -4,22 +4,22 @@
 from __future__ import annotations
 
 from pages.contracts import table
-from trivet.node.contracts import former
+from trivet.node.specs import deprecated
 
 
 def variables() -> str:
     """Those whose value holds, and the others; each with what took its place."""
     renamed: dict[str, str] = {}
-    by_role: dict[str, list[str]] = {role: [] for role in former.ROLES}
-    for old, new in sorted(former.RENAMED.items()):
-        role = next((role for role, now in former.ROLES.items() if old.replace(role, now, 1) == new), None)
+    by_role: dict[str, list[str]] = {role: [] for role in deprecated.ROLES}
+    for old, new in sorted(deprecated.RENAMED.items()):
+        role = next((role for role, now in deprecated.ROLES.items() if old.replace(role, now, 1) == new), None)
         if role:
             by_role[role].append(old)
         else:
             renamed[f"`{old}`"] = f"`{new}`"
-    renamed |= {_listed(olds): f"the same, with `{former.ROLES[role]}_`" for role, olds in by_role.items()}
+    renamed |= {_listed(olds): f"the same, with `{deprecated.ROLES[role]}_`" for role, olds in by_role.items()}
     others: dict[str, list[str]] = {}
-    for old, today in (*((old, f"`{new}`") for old, new in former.MERGED.items()), *former.GONE.items()):
+    for old, today in (*((old, f"`{new}`") for old, new in deprecated.MERGED.items()), *deprecated.GONE.items()):
         others.setdefault(today, []).append(old)
     return "\n".join(
         (

@@ -10,7 +10,7 @@ from pages.blocks import Block
 from pages.contracts import table
 from pages.places import ROOT
 from trivet.node.agent.commands import build_parser
-from trivet.node.contracts.registry import SERVICES
+from trivet.node.specs.registry import SERVICES
 
 
 def services() -> str:

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.node.contracts.debian import RELEASES
+from trivet.node.specs.debian import RELEASES
 
 SERVICES = (
     *("PHP", "MariaDB", "Galera", "Redis", "Valkey", "RabbitMQ", "OpenSearch", "Java"),

@@ -540,7 +540,7 @@ def _verbs(root: Path, role: Path) -> list[str]:
 def settings(root: Path) -> Iterator[Item]:
     """Settings of the services that an inventory may have."""
     try:
-        registry = importlib.import_module("trivet.node.contracts.registry")
+        registry = importlib.import_module("trivet.node.specs.registry")
     except ModuleNotFoundError:
         return
     standard = registry.settings_of(registry.terms_of({}))

@@ -18,8 +18,8 @@ import yaml
 from testinfra.host import Host
 
 from trivet.machines.lab import LabState
-from trivet.node.contracts.contract import Peer
-from trivet.node.contracts.registry import for_roles, opened, settings_of, terms_of
+from trivet.node.specs.contract import Peer
+from trivet.node.specs.registry import for_roles, opened, settings_of, terms_of
 
 VARIABLES = Path(__file__).parents[1] / "inventory/group_vars/all/alternative.yml"
 SET: dict[str, Any] = yaml.safe_load(VARIABLES.read_text(encoding="utf-8"))

@@ -13,7 +13,7 @@ from tests.deploying import RATE
 from trivet.api import Environment, measured
 from trivet.changes.run.directories import reports_directory
 from trivet.machines.lab import Lab, LabState
-from trivet.node.contracts.gateway import CERTIFICATE_FILE
+from trivet.node.specs.gateway import CERTIFICATE_FILE
 from trivet.paths import state_directory
 
 pytestmark = pytest.mark.core

@@ -18,7 +18,7 @@ from trivet.errors import TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
 from trivet.model import Environment
-from trivet.node.contracts.debian import Release
+from trivet.node.specs.debian import Release
 
 LONGEST_MS = 2000.0
 """Of one request where nobody is held. How much slower the others are is a figure (docs/promises.md) and no test."""

@@ -12,7 +12,7 @@ import yaml
 from testinfra.host import Host
 
 from trivet.machines.lab import LabState
-from trivet.node.contracts.debian import RELEASES
+from trivet.node.specs.debian import RELEASES
 from trivet.paths import collection_root
 
 UNITS = (

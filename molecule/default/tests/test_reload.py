@@ -12,7 +12,7 @@ import pytest
 from testinfra.host import Host
 
 from trivet.machines.lab import LabState
-from trivet.node.contracts.registry import BACKENDS
+from trivet.node.specs.registry import BACKENDS
 
 pytestmark = pytest.mark.long
 

@@ -16,7 +16,7 @@ from testinfra.host import Host
 
 from trivet.machines.ansible import load_environment, run_playbook
 from trivet.machines.lab import LabState
-from trivet.node.contracts.gateway import CERTIFICATE_FILE
+from trivet.node.specs.gateway import CERTIFICATE_FILE
 from trivet.paths import labs_directory
 
 LEAST_HARDENING = 80

@@ -16,7 +16,7 @@ from tests.first_day.machines import LOGIN, PORT, configuration_of_ssh, make_fre
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import secrets_file
 from trivet.machines.lab import LabState
-from trivet.node.contracts.search import VERSION
+from trivet.node.specs.search import VERSION
 
 PASSWORD = "open sesame"
 HOST_ADDRESS, NODE_ADDRESS = "fd00:7219::1", "fd00:7219::11"

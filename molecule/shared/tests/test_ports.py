@@ -16,11 +16,11 @@ from testinfra.host import Host
 
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
-from trivet.node.contracts.contract import Listen, Peer, Port, Terms
-from trivet.node.contracts.database import IST_PORT, SST_PORT
-from trivet.node.contracts.files import BRICK_PORTS
-from trivet.node.contracts.host import MAIL_PORT
-from trivet.node.contracts.registry import CONTRACTS, opened
+from trivet.node.specs.contract import Listen, Peer, Port, Terms
+from trivet.node.specs.database import IST_PORT, SST_PORT
+from trivet.node.specs.files import BRICK_PORTS
+from trivet.node.specs.host import MAIL_PORT
+from trivet.node.specs.registry import CONTRACTS, opened
 
 NMAP = "nmap -sS -sU -n -Pn --max-retries 1 -oX -"
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get --quiet=2 --yes --no-install-recommends install nmap"

@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from trivet.node.health.findings import Finding, State
     from trivet.node.services.backup.catalogue import Backup
     from trivet.node.services.backup.catalogue import Proof as Verification
-    from trivet.node.verdict.assess import Verdict as HealthReport
+    from trivet.node.status.assess import Verdict as HealthReport
     from trivet.operations.agents import AgentsAnswer as AgentsResult
     from trivet.operations.alerts import SentAlert
     from trivet.operations.application import LogLine, Logs

@@ -11,7 +11,7 @@ import trivet
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.changes.rotation.agents import READ, own_starter
 from trivet.node.agent import archive
-from trivet.node.contracts.host import AGENT_ARCHIVE, AGENT_PROGRAM
+from trivet.node.specs.host import AGENT_ARCHIVE, AGENT_PROGRAM
 from trivet.paths import collection_root
 
 INSTALL = """

@@ -11,9 +11,9 @@ from trivet.errors import InputError
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.acme import SETTINGS_FILE
 from trivet.node.services.acme.lego import Order
 from trivet.node.services.acme.renew import renew, show
+from trivet.node.specs.acme import SETTINGS_FILE
 
 SHOWN = FOLDER / "certificate.pem"
 RECORD = FOLDER / "acme.json"

@@ -15,8 +15,8 @@ from trivet.changes.deploy.source import release_store
 from trivet.containers.locks import in_turn
 from trivet.model.grid import FIRST
 from trivet.node.common.atomic import replace_file
-from trivet.node.contracts.application import HOME
 from trivet.node.services.application.instance import Instance
+from trivet.node.specs.application import HOME
 from trivet.release.build import Release
 
 ALL = ".all"

@@ -26,12 +26,12 @@ from trivet.machines.ansible import run_in_container
 from trivet.machines.lab.search_packages import SEARCH_DIRECTORY, ensure_search_package
 from trivet.model.grid import FIRST
 from trivet.model.package_sources import PackageSource
-from trivet.node.contracts.database import DATA_DIRECTORY, SOCKET
-from trivet.node.contracts.debian import Release
-from trivet.node.contracts.php import MAGENTO_EXTENSIONS
-from trivet.node.contracts.redis import DATA_DIRECTORY as REDIS_DIRECTORY
-from trivet.node.contracts.registry import BACKENDS
-from trivet.node.contracts.search import ENGINE, HTTP_PORT
+from trivet.node.specs.database import DATA_DIRECTORY, SOCKET
+from trivet.node.specs.debian import Release
+from trivet.node.specs.php import MAGENTO_EXTENSIONS
+from trivet.node.specs.redis import DATA_DIRECTORY as REDIS_DIRECTORY
+from trivet.node.specs.registry import BACKENDS
+from trivet.node.specs.search import ENGINE, HTTP_PORT
 from trivet.paths import collection_root
 from trivet.release.project.services import Service
 

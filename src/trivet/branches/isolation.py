@@ -10,7 +10,7 @@ from trivet.containers.network import GUARD_METRIC
 from trivet.containers.shell import run
 from trivet.containers.state import SUBNET_PREFIX as GRID_PREFIX
 from trivet.containers.way_out import CLOUD_METADATA, names_only
-from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.specs.web import NGINX_PORT
 
 PACKAGES = ("nftables",)
 TABLE = "trivet_integration"

@@ -25,11 +25,11 @@ from trivet.changes.deploy.source import Opened, Source, release_store
 from trivet.changes.deploy.steps import complaint
 from trivet.errors import ChangeHalted, GridError, InputError
 from trivet.model import Environment, Node
-from trivet.node.contracts.application import HOOKS, RELEASES
-from trivet.node.contracts.redis import DATA_DIRECTORY as REDIS_DIRECTORY
-from trivet.node.contracts.registry import terms_of
-from trivet.node.contracts.solr import ENABLED as SOLR_ENABLED
 from trivet.node.services.application.instance import Instance
+from trivet.node.specs.application import HOOKS, RELEASES
+from trivet.node.specs.redis import DATA_DIRECTORY as REDIS_DIRECTORY
+from trivet.node.specs.registry import terms_of
+from trivet.node.specs.solr import ENABLED as SOLR_ENABLED
 from trivet.release.build import BuildSettings, Release
 from trivet.release.project.application import Relationship
 from trivet.release.project.services import CONTAINER_ID, Service

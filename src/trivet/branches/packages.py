@@ -17,7 +17,7 @@ from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_p
 from trivet.containers.shell import attempt
 from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
-from trivet.node.contracts.debian import Release
+from trivet.node.specs.debian import Release
 
 APT_ROOTS = CACHE_DIRECTORY / "branch-apt"
 """Has apt's state for each Debian release, so that package lists are downloaded only when they change."""

@@ -12,7 +12,7 @@ from pathlib import Path
 from trivet.branches.state import APPLICATION_NUMBER, INACTIVE, BranchEnvironment
 from trivet.errors import GridError
 from trivet.node.common.atomic import replace_file
-from trivet.node.contracts.gateway import HAPROXY_FILE, HAPROXY_SOCKET
+from trivet.node.specs.gateway import HAPROXY_FILE, HAPROXY_SOCKET
 
 FOLDER = Path("/etc/trivet/router")
 AWAKE, ASLEEP = "hosts.map", "asleep.map"

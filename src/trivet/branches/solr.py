@@ -11,8 +11,8 @@ from typing import Any
 
 from trivet.branches.containers import Containers
 from trivet.errors import ChangeHalted, InputError
-from trivet.node.contracts import solr
 from trivet.node.services.solr import cores
+from trivet.node.specs import solr
 
 PROGRAM, HOME, CONFIGURE = "/opt/solr", "/var/lib/solr", "/opt/cores.py"
 AS_SOLR = ("setpriv", "--reuid", str(solr.UID), "--regid", str(solr.UID), "--clear-groups")

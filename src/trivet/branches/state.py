@@ -18,9 +18,9 @@ from trivet.containers.locks import in_turn
 from trivet.errors import InputError, LeaseHeld
 from trivet.model.grid import FIRST
 from trivet.node.common.atomic import PRIVATE, replace_file
-from trivet.node.contracts.debian import BOOKWORM, RELEASES, Release
-from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.health import formats
+from trivet.node.specs.debian import BOOKWORM, RELEASES, Release
+from trivet.node.specs.web import NGINX_PORT
 
 SUBNET_PREFIX = "10.87"
 """Of the networks of all environments, a /24 each."""

@@ -22,9 +22,9 @@ from trivet.model.package_sources import (
     php_versions,
     with_key_files,
 )
-from trivet.node.contracts import debian
-from trivet.node.contracts.database import SERIES
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.specs import debian
+from trivet.node.specs.database import SERIES
+from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.release.build import BuildSettings
 from trivet.release.project.application import Application
 from trivet.release.project.shop.versions import ALLOW_UNLISTED

@@ -19,7 +19,7 @@ from trivet.branches import router
 from trivet.branches.life import Integration
 from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, BranchEnvironment
 from trivet.errors import TrivetError
-from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.specs.web import NGINX_PORT
 
 LOOK_SECONDS = 15.0
 ANSWERS_SECONDS = 60.0

@@ -20,10 +20,10 @@ from trivet.chaos import watcher
 from trivet.chaos.timeline import Look, Sighting
 from trivet.machines.remote import Nodes, observe
 from trivet.node.agent.events import EVENTS_DIRECTORY, NEWEST
-from trivet.node.contracts.gateway import HAPROXY_SOCKET
 from trivet.node.health.facts import ClusterFacts
 from trivet.node.health.findings import State
-from trivet.node.verdict.assess import Verdict
+from trivet.node.specs.gateway import HAPROXY_SOCKET
+from trivet.node.status.assess import Verdict
 
 VERDICT_SECONDS = 2.5
 APART_SECONDS = 0.2

@@ -14,8 +14,8 @@ from trivet.containers.machine import POOL
 from trivet.containers.shell import attempt, run
 from trivet.errors import GridError
 from trivet.machines.lab import LabState, chaos_table
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.host import HEAL_MEMORY_FILE
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.host import HEAL_MEMORY_FILE
 
 INTERFACE = "eth0"
 POWER_SECONDS = 120.0

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Protocol
 
-from trivet.node.contracts.contract import Terms
+from trivet.node.specs.contract import Terms
 
 
 class Where(StrEnum):

@@ -11,7 +11,7 @@ from trivet.containers.shell import run
 from trivet.containers.state import LONGEST_HOST_NAME, GridNode, GridState, check_name
 from trivet.errors import GridError
 from trivet.model.size import Size
-from trivet.node.contracts import debian
+from trivet.node.specs import debian
 
 Progress = Callable[[str], None]
 

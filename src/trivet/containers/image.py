@@ -21,7 +21,7 @@ from trivet.containers.machine import CACHE_DIRECTORY, debian_mirror, proxy_of_p
 from trivet.containers.shell import attempt, run
 from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
-from trivet.node.contracts import debian
+from trivet.node.specs import debian
 
 # As root, mmdebstrap 1.5 makes every mount it sees private, so it sees a namespace of its own: in the machine's, Incus
 # could mount nothing more into containers that run.

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from trivet.containers.shell import attempt, run
 from trivet.errors import GridError
-from trivet.node.contracts import debian
+from trivet.node.specs import debian
 
 Progress = Callable[[str], None]
 

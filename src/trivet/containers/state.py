@@ -10,8 +10,8 @@ from typing import Any, Self
 
 from trivet.errors import GridError, InputError
 from trivet.node.common.atomic import replace_file
-from trivet.node.contracts import debian
 from trivet.node.health import formats
+from trivet.node.specs import debian
 from trivet.paths import labs_directory
 
 SUBNET_PREFIX = "10.86"

@@ -14,9 +14,9 @@ from trivet.desk.wire import Data
 from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes, observe
 from trivet.metrics.read import Reader
-from trivet.node.contracts import metrics
-from trivet.node.contracts.backup import ENABLED
-from trivet.node.verdict.assess import Verdict
+from trivet.node.specs import metrics
+from trivet.node.specs.backup import ENABLED
+from trivet.node.status.assess import Verdict
 from trivet.operations import backups, deploy
 from trivet.operations.variables import variables_of_inventory
 

@@ -12,7 +12,7 @@ from dataclasses import MISSING, asdict, dataclass, fields
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.node.contracts.metrics import INTERVAL_SECONDS
+from trivet.node.specs.metrics import INTERVAL_SECONDS
 
 VARIABLE = "trivet_autoscale"
 MOST_NODES = 100

@@ -15,8 +15,8 @@ from trivet.metrics import merge
 from trivet.metrics.flame import hot_spots
 from trivet.metrics.merge import Data
 from trivet.model import Environment, Node
-from trivet.node.contracts.metrics import ENABLED
 from trivet.node.services.metrics.transactions import REQUEST_ID, ROUTE
+from trivet.node.specs.metrics import ENABLED
 
 SHORTEST_SECONDS, LONGEST_SECONDS = 60, 1000 * 86400
 ANSWER_SECONDS = 60.0

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.node.contracts.gateway import BALANCER, MODE
+from trivet.node.specs.gateway import BALANCER, MODE
 from trivet.user_input import is_ipv4
 
 ADDRESSES = "trivet_balancer_addresses"

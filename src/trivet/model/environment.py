@@ -20,10 +20,10 @@ from trivet.model.package_sources import PackageSource
 from trivet.model.projects import VARIABLE as PROJECTS
 from trivet.model.projects import projects_of
 from trivet.model.size import size_named
-from trivet.node.contracts import backup
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.gateway import ARP, BALANCER, MODE, PLANNED_MODES
-from trivet.node.contracts.registry import lasting, settings_of, terms_of, terms_on
+from trivet.node.specs import backup
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.gateway import ARP, BALANCER, MODE, PLANNED_MODES
+from trivet.node.specs.registry import lasting, settings_of, terms_of, terms_on
 from trivet.user_input import host, is_host, is_ipv4
 
 SERVICE_GROUP = "trivet_nodes"

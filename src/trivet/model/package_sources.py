@@ -14,9 +14,9 @@ from urllib.parse import urlsplit
 
 from trivet.errors import InputError
 from trivet.model.signing_key import SigningKey, read_keys
-from trivet.node.contracts import debian
-from trivet.node.contracts.database import SERIES
-from trivet.node.contracts.host import DEBIAN_RELEASE, KEY_EXPIRY_COMMENT, KEY_WARNING_DAYS, SOURCES_DIRECTORY
+from trivet.node.specs import debian
+from trivet.node.specs.database import SERIES
+from trivet.node.specs.host import DEBIAN_RELEASE, KEY_EXPIRY_COMMENT, KEY_WARNING_DAYS, SOURCES_DIRECTORY
 from trivet.paths import cache_directory, made
 
 PHP_SOURCE, DATABASE_SOURCE = "php_source", "database_source"

@@ -13,7 +13,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible.secrets import write_vault
 from trivet.machines.ansible.written import Literal
 from trivet.model import Environment
-from trivet.node.contracts.backup import ENABLED
+from trivet.node.specs.backup import ENABLED
 from trivet.user_input import is_ipv4, trimmed
 
 SECRETS_FILE = Path("group_vars/all/backup_store.yml")

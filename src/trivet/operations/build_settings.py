@@ -7,7 +7,7 @@ from trivet.machines.ansible import has_inventory, load_environment
 from trivet.machines.ansible.variables import PLAIN, SENSITIVE, given
 from trivet.model import Environment
 from trivet.model.package_sources import php_source
-from trivet.node.contracts.database import SERIES
+from trivet.node.specs.database import SERIES
 from trivet.push.settings import FILE, read_settings
 from trivet.release.build import BuildSettings
 from trivet.release.project.variables import for_builds

@@ -11,9 +11,9 @@ from urllib.parse import SplitResult, quote, urlsplit
 from trivet.errors import InputError, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.node.contracts.cache import ENABLED
 from trivet.node.health.formats import known_keys
 from trivet.node.services.cache import keys
+from trivet.node.specs.cache import ENABLED
 from trivet.user_input import host_of, is_host, near, trimmed
 
 LARGEST_PURGE_BYTES = 24_000

@@ -17,13 +17,13 @@ from trivet.machines.ansible.tags import tags_of
 from trivet.machines.doctor import examine, refuse
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.node.contracts import application
-from trivet.node.contracts.gateway import MODE
-from trivet.node.contracts.host import AGENT_PROGRAM
-from trivet.node.contracts.registry import differences, secrets_of, terms_of
 from trivet.node.health import formats
 from trivet.node.health.config import NODE_FILE, given_terms
 from trivet.node.services.application.instance import CURRENT
+from trivet.node.specs import application
+from trivet.node.specs.gateway import MODE
+from trivet.node.specs.host import AGENT_PROGRAM
+from trivet.node.specs.registry import differences, secrets_of, terms_of
 
 SITE = "site.yml"
 

@@ -7,7 +7,7 @@ import re
 import shutil
 from pathlib import Path
 
-from trivet.node.contracts.debian import RELEASES
+from trivet.node.specs.debian import RELEASES
 from trivet.paths import shop_directory
 
 

@@ -11,8 +11,8 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.model import Environment
-from trivet.node.contracts.debian import RELEASES
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.specs.debian import RELEASES
+from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.paths import inventories_directory
 from trivet.release.project import Project, check
 from trivet.release.project.own import FILE as OWN_FILE

@@ -21,10 +21,10 @@ from trivet.model import Environment, Node
 from trivet.node.agent.repair import Decision, Memory, News, Policy, decide, owner, withheld
 from trivet.node.agent.symptoms import symptoms
 from trivet.node.common.symptom import Remedy, Symptom, View
-from trivet.node.contracts import former
 from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.facts import NodeFacts, Unreachable
 from trivet.node.services.database.election import MemberReport, elect
+from trivet.node.specs import deprecated
 
 SERVICES = ("database", "redis", "search", "files")
 """What can be named: the words of a verdict."""
@@ -136,7 +136,7 @@ def services(service: str | None) -> frozenset[str]:
     """
     if service is None:
         return frozenset({*SERVICES, "web", "gateway"})
-    service = former.WORDS.get(service, service)
+    service = deprecated.WORDS.get(service, service)
     if service not in SERVICES:
         raise InputError(f"{service!r} cannot be recovered by name: one of {', '.join(SERVICES)}, or none for all")
     return frozenset({service})

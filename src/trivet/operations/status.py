@@ -8,7 +8,7 @@ from collections.abc import Generator
 
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment
-from trivet.node.verdict.assess import Verdict
+from trivet.node.status.assess import Verdict
 
 
 def watch(environment: Environment, interval_seconds: float) -> Generator[Verdict, None, None]:

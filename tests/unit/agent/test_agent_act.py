@@ -16,12 +16,11 @@ from typing import Any
 
 import pytest
 
-from trivet.node.agent import act, pulse
+from trivet.node.agent import actions, liveness
 from trivet.node.common import command as node_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.repair import Question
 from trivet.node.common.symptom import KILL, START, Remedy
-from trivet.node.contracts.contract import Terms
 from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.health.facts import Flag
@@ -36,6 +35,7 @@ from trivet.node.services.rabbitmq.repair import GROW, JOIN, TAKE_PART
 from trivet.node.services.redis.repair import FOLLOW, FRESH_COPY
 from trivet.node.services.search import command as search
 from trivet.node.services.search.repair import ALLOW_ALLOCATION, RETRY_ALLOCATION
+from trivet.node.specs.contract import Terms
 
 MEMBERS = tuple(Member(f"n{n}", n, f"127.0.0.{n}") for n in (1, 2, 3))
 CONFIG = NodeConfig("test", "n1", 1, "127.0.0.1", "lo", MEMBERS)
@@ -53,20 +53,20 @@ def orders(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
 
     (tmp_path / "wants").mkdir()
     (tmp_path / "wants" / "php8.2-fpm.service").touch()
-    monkeypatch.setattr(act, "WANTED", tmp_path / "wants")
-    monkeypatch.setattr(act, "INSTALLED", tmp_path / "installed")
-    monkeypatch.setattr(act, "run_command", command)
+    monkeypatch.setattr(actions, "WANTED", tmp_path / "wants")
+    monkeypatch.setattr(actions, "INSTALLED", tmp_path / "installed")
+    monkeypatch.setattr(actions, "run_command", command)
     monkeypatch.setattr(node_command, "run_command", command)
     monkeypatch.setattr(files_repair, "gluster", lambda *words: made.append(f"gluster {' '.join(words)}"))
     return made
 
 
 def perform(kind: str, *arguments: str, config: NodeConfig = CONFIG, data: dict[str, Any] | None = None) -> str:
-    return act.perform(Remedy(kind, arguments), config, data or {})
+    return actions.perform(Remedy(kind, arguments), config, data or {})
 
 
 def test_every_remedy_can_be_done() -> None:
-    assert set(act.ACTS) == {
+    assert set(actions.ACTS) == {
         START,
         KILL,
         START_BRICK,
@@ -89,14 +89,14 @@ def test_a_start_is_ordered_and_not_waited_for(orders: list[str]) -> None:
 
 
 def test_a_unit_that_systemd_has_forgotten_is_started(orders: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    run = act.run_command  # type: ignore[attr-defined]
+    run = actions.run_command  # type: ignore[attr-defined]
 
     def forgotten(words: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
         if "reset-failed" in words:
             raise AgentError("Failed to reset failed state of unit nginx.service: Unit nginx.service not loaded.")
         return run(words, seconds)
 
-    monkeypatch.setattr(act, "run_command", forgotten)
+    monkeypatch.setattr(actions, "run_command", forgotten)
     perform(START, "nginx")
     assert orders == ["systemctl start --no-block nginx.service"]
 
@@ -104,13 +104,13 @@ def test_a_unit_that_systemd_has_forgotten_is_started(orders: list[str], monkeyp
 def test_php_fpm_is_the_one_that_starts_with_the_machine(orders: list[str]) -> None:
     perform(START, "php-fpm")
     assert orders[-1] == "systemctl start --no-block php8.2-fpm.service"
-    (act.WANTED / "php8.2-fpm.service").unlink()
-    act.INSTALLED.mkdir()
+    (actions.WANTED / "php8.2-fpm.service").unlink()
+    actions.INSTALLED.mkdir()
     for version in ("8.2", "8.10", "8.9"):
-        (act.INSTALLED / f"php{version}-fpm.service").touch()
+        (actions.INSTALLED / f"php{version}-fpm.service").touch()
     perform(START, "php-fpm")
     assert orders[-1] == "systemctl start --no-block php8.10-fpm.service", "disabled: the latest is meant"
-    for unit in act.INSTALLED.iterdir():
+    for unit in actions.INSTALLED.iterdir():
         unit.unlink()
     with pytest.raises(AgentError, match="PHP-FPM"):
         perform(START, "php-fpm")
@@ -132,16 +132,16 @@ def test_the_bricks_outlive_the_management_daemon(orders: list[str]) -> None:
 
 
 def test_a_unit_that_does_not_come_back_is_told(orders: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    plain = act.run_command  # type: ignore[attr-defined]
+    plain = actions.run_command  # type: ignore[attr-defined]
 
     def command(words: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
         if words[1] == "is-active":
             raise AgentError("inactive")
         return plain(words, seconds)
 
-    monkeypatch.setattr(act, "run_command", command)
-    monkeypatch.setattr(act, "SERVING_SECONDS", 0.1)
-    monkeypatch.setattr(act, "POLL_SECONDS", 0.02)
+    monkeypatch.setattr(actions, "run_command", command)
+    monkeypatch.setattr(actions, "SERVING_SECONDS", 0.1)
+    monkeypatch.setattr(actions, "POLL_SECONDS", 0.02)
     assert "not active yet" in perform(KILL, "mariadb")
     assert orders[-1] == "systemctl restart --no-block mariadb.service"
 
@@ -273,8 +273,8 @@ def seen(changed: Servers, weight: int = 1) -> list[Server]:
     ],
 )
 def test_the_proxy_says_what_this_node_serves(changed: Servers, found: tuple[str, ...]) -> None:
-    assert pulse.unserved(CONFIG, seen(changed)) == found
-    assert pulse.unserved(CONFIG, seen(changed, weight=0)) == found, "drained is no fault"
+    assert liveness.unserved(CONFIG, seen(changed)) == found
+    assert liveness.unserved(CONFIG, seen(changed, weight=0)) == found, "drained is no fault"
 
 
 def test_a_unit_without_a_process_is_named(tmp_path: Path) -> None:
@@ -282,22 +282,22 @@ def test_a_unit_without_a_process_is_named(tmp_path: Path) -> None:
         (tmp_path / f"{unit}.service").mkdir()
         (tmp_path / f"{unit}.service" / "cgroup.procs").write_text(processes)
     units = ("nginx", "haproxy", "php-fpm", "keepalived")
-    assert pulse.without_processes(units, (tmp_path / "none", tmp_path)) == ("haproxy", "keepalived")
+    assert liveness.without_processes(units, (tmp_path / "none", tmp_path)) == ("haproxy", "keepalived")
 
 
 def test_a_start_of_a_unit_is_seen_by_its_control_group(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     pid_file = tmp_path / "glusterd.pid"
     pid_file.write_text("7")
-    monkeypatch.setattr(pulse, "STARTED", (pid_file,))
+    monkeypatch.setattr(liveness, "STARTED", (pid_file,))
     for unit in ("nginx", "php8.2-fpm"):
         (tmp_path / f"{unit}.service").mkdir()
     units = ("nginx", "php-fpm", "mariadb")
-    first = pulse.runs(units, (tmp_path / "none", tmp_path))
+    first = liveness.runs(units, (tmp_path / "none", tmp_path))
     assert {Path(path).name for path in first} == {"glusterd.pid", "nginx.service", "php8.2-fpm.service"}
-    assert pulse.runs(units, (tmp_path,)) == first
+    assert liveness.runs(units, (tmp_path,)) == first
     (tmp_path / "nginx.service").rename(tmp_path / "old")
     (tmp_path / "nginx.service").mkdir()
-    changed = {path for path, number in pulse.runs(units, (tmp_path,)).items() if first[path] != number}
+    changed = {path for path, number in liveness.runs(units, (tmp_path,)).items() if first[path] != number}
     assert changed == {str(tmp_path / "nginx.service")}
 
 
@@ -334,16 +334,16 @@ def test_what_does_not_answer_is_named_in_time(monkeypatch: pytest.MonkeyPatch) 
         "fails": lambda: json.loads("no"),
         "says no": lambda: ("nginx", "brick"),
     }
-    monkeypatch.setattr(pulse, "questions", lambda *_unused: asked)
-    monkeypatch.setattr(pulse, "SECONDS", 0.3)
-    assert pulse.silent(CONFIG) == ("brick", "fails", "hangs", "nginx")
+    monkeypatch.setattr(liveness, "questions", lambda *_unused: asked)
+    monkeypatch.setattr(liveness, "SECONDS", 0.3)
+    assert liveness.silent(CONFIG) == ("brick", "fails", "hangs", "nginx")
     hanging.set()
 
 
 def test_the_sentinel_is_asked_on_its_port() -> None:
     sentinel = Redis("127.0.0.1", "master")
     config = replace(CONFIG, terms=Terms({"redis_sentinel_port": sentinel.port}))
-    assert pulse.questions(config, Deadline(2.0))["pulse of the Sentinel"]() == ()
+    assert liveness.questions(config, Deadline(2.0))["pulse of the Sentinel"]() == ()
     sentinel.close()
     alone = NodeConfig("test", "n1", 1, "127.0.0.1", "lo", MEMBERS[:1])
-    assert "pulse of the Sentinel" not in pulse.questions(alone, Deadline(2.0))
+    assert "pulse of the Sentinel" not in liveness.questions(alone, Deadline(2.0))

@@ -17,7 +17,7 @@ import pytest
 
 from tests.unit import agent_views as views
 from tests.unit.agent_views import NAMES, UUID, Cluster
-from trivet.node.agent import act, heal, pulse
+from trivet.node.agent import actions, heal, liveness
 from trivet.node.agent.alerts import Alerts
 from trivet.node.agent.events import EventJournal
 from trivet.node.agent.heal import Healer, Places, Settings
@@ -116,9 +116,9 @@ def agents(world: World, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
     monkeypatch.setattr(heal, "collect_node", world.collect)
     monkeypatch.setattr(galera, "report", world.report)
     monkeypatch.setattr(galera, "report_of", lambda node, _facts: views.reports(world.cluster)[node])
-    monkeypatch.setattr(act, "perform", world.perform)
-    monkeypatch.setattr(pulse, "silent", lambda _config: world.pulse)
-    monkeypatch.setattr(pulse, "runs", lambda _units: world.runs)
+    monkeypatch.setattr(actions, "perform", world.perform)
+    monkeypatch.setattr(liveness, "silent", lambda _config: world.pulse)
+    monkeypatch.setattr(liveness, "runs", lambda _units: world.runs)
     Recorder.sent = world.alerts
     with contextlib.ExitStack() as stack:
         port = free_port()

@@ -13,13 +13,13 @@ import pytest
 from trivet.node.agent import flags
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.contracts import redis as contract
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.services.redis import command as redis
 from trivet.node.services.redis import flags as redis_flags
 from trivet.node.services.redis.collect import RedisRefusal
 from trivet.node.services.redis.command import WITHHELD, Failover, RolesUnknown
+from trivet.node.specs import redis as contract
 
 ADDRESSES = ONE, TWO, THREE = ("10.0.0.1", "10.0.0.2", "10.0.0.3")
 NODE = {

@@ -13,8 +13,8 @@ import pytest
 
 from trivet.node.agent.commands import build_parser
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.files import BRICK_PORTS
 from trivet.node.services.search import command as search
+from trivet.node.specs.files import BRICK_PORTS
 
 CONFIG: dict[str, Any] = {
     "name": "node-1",

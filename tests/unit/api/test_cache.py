@@ -10,7 +10,7 @@ import pytest
 
 from tests.unit.deploy.test_compose import environment
 from trivet.errors import InputError
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.operations import cache
 
 NO_URLS = (" ", "ftp://a.example/", "https://[", "https://a@b.example/", "/a\r\nKeys: b", "/" + "a" * 4000)

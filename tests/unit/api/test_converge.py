@@ -21,7 +21,7 @@ from trivet.machines.ansible.playbook import PlaybookResult
 from trivet.machines.doctor import Examination, Problem
 from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 
 # The package's name "converge" is the function.
 converge_module = sys.modules["trivet.operations.converge"]

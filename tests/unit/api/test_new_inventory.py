@@ -18,8 +18,8 @@ from trivet.machines.ansible.settings import ansible_environment, program
 from trivet.machines.doctor import rules
 from trivet.machines.lab.lab import _shared_variables
 from trivet.machines.remote.observe import expectation_of
-from trivet.node.contracts.backup import NO_BACKUPS
-from trivet.node.verdict.assess import assess
+from trivet.node.specs.backup import NO_BACKUPS
+from trivet.node.status.assess import assess
 from trivet.operations.backup_store import BackupStore
 from trivet.operations.mail import keep_password, relay_variables
 from trivet.operations.new_inventory import Answers, Kind, Shop, new_inventory

@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from tests.unit.application.test_instance import GIVEN, RELEASE
-from trivet.node.contracts.application import OWN
-from trivet.node.services.application import coming
+from trivet.node.services.application import pending_release
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.releases import KEPT
+from trivet.node.specs.application import OWN
 
 
 class Volume:
@@ -54,18 +54,18 @@ def volume(tmp_path: Path) -> Volume:
 
 
 def test_the_last_instances_and_the_one_that_serves_keep_their_settings(volume: Volume) -> None:
-    coming.settled(number(0), volume)  # type: ignore[arg-type]
+    pending_release.settled(number(0), volume)  # type: ignore[arg-type]
     kept = [number(index).name for index in (0, *range(9 - KEPT - 1, 9))]
     assert volume.own() == kept
-    coming.settled(number(0), volume)  # type: ignore[arg-type]
+    pending_release.settled(number(0), volume)  # type: ignore[arg-type]
     assert volume.own() == kept
 
 
 def test_a_deploy_that_is_taken_back_leaves_those_of_others_alone(volume: Volume) -> None:
     (volume.mount / OWN / number(9).name).mkdir()
     before = volume.own()
-    coming.give_back(number(9), volume)  # type: ignore[arg-type]
+    pending_release.give_back(number(9), volume)  # type: ignore[arg-type]
     assert volume.own() == before[:-1]
     # One that served before keeps its own: it may come back.
-    coming.give_back(number(3), volume)  # type: ignore[arg-type]
+    pending_release.give_back(number(3), volume)  # type: ignore[arg-type]
     assert volume.own() == before[:-1]

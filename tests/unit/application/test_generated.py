@@ -11,10 +11,10 @@ from typing import cast
 
 import pytest
 
-from trivet.node.contracts.application import GENERATED
 from trivet.node.services.application import generated
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.releases import Store
+from trivet.node.specs.application import GENERATED
 
 NAME = "shop-0123456789ab-{}"
 TARGET = "/app/pub/static"

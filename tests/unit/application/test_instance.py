@@ -25,13 +25,13 @@ from pathlib import Path
 import pytest
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import INSTANCES, RELEASES, SOCKETS
-from trivet.node.contracts.contract import Terms
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance, releases, web
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.releases import Store
 from trivet.node.services.application.schedule import Cron
+from trivet.node.specs.application import INSTANCES, RELEASES, SOCKETS
+from trivet.node.specs.contract import Terms
 
 RELEASE = "shop-0123456789ab"
 GIVEN = Instance(

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from trivet.node.services.application.merge import Merge, Overlay
-from trivet.node.services.application.view import OPTIONS
+from trivet.node.services.application.mount_overlay import OPTIONS
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="mounts overlays")
 

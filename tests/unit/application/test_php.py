@@ -12,12 +12,12 @@ import pytest
 
 from tests.unit.application.test_instance import GIVEN
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import php as table
-from trivet.node.contracts.application import INSTANCES
-from trivet.node.contracts.php import Availability
 from trivet.node.services.application import instance, php, php_packages
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.php import InventoryPhp
+from trivet.node.specs import php as table
+from trivet.node.specs.application import INSTANCES
+from trivet.node.specs.php import Availability
 
 INVENTORY = InventoryPhp("8.4", ("apcu", "soap"))
 

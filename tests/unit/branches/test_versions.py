@@ -13,7 +13,7 @@ from trivet.branches import versions
 from trivet.branches.live import as_environment
 from trivet.branches.state import BranchEnvironment, Registry
 from trivet.errors import InputError
-from trivet.node.contracts.database import SERIES
+from trivet.node.specs.database import SERIES
 from trivet.release.build import BuildSettings
 
 SURY = {"php_source": "sury"}

@@ -14,8 +14,8 @@ from trivet.chaos.parts import Pace, Parts
 from trivet.chaos.record import Record
 from trivet.chaos.scenario import Aim, Ground
 from trivet.chaos.timeline import Look, Sighting
-from trivet.node.contracts.contract import Terms
 from trivet.node.health.facts import ClusterFacts
+from trivet.node.specs.contract import Terms
 from trivet.probe import ProbeReport
 from trivet.probe.contracts.demo import DEMO
 from trivet.probe.report import Figures, Gap, Latency, Mark, Orders

@@ -14,7 +14,7 @@ from trivet.cli.status import shown
 from trivet.errors import InputError
 from trivet.model import Environment, Node
 from trivet.node.health.findings import AS_IT_SHOULD_BE, Finding, State
-from trivet.node.verdict.assess import Verdict
+from trivet.node.status.assess import Verdict
 
 ENVIRONMENT = Environment(
     name="shop",

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import yaml
 
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.registry import settings_of, terms_of
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.registry import settings_of, terms_of
 from trivet.paths import collection_root
 
 OF_A_SECOND_MACHINE = {"backup_enabled"}

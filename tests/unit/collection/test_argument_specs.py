@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 import yaml
 
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.registry import SETTINGS, settings_of
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.registry import SETTINGS, settings_of
 
 ROOT = Path(__file__).resolve().parents[3]
 ROLES = sorted(path.parent.name for path in (ROOT / "roles").glob("*/defaults"))

@@ -9,8 +9,8 @@ from typing import Any
 import yaml
 
 from trivet.changes.rotation.turn import BEHIND
-from trivet.node.contracts import former
-from trivet.node.contracts.registry import SETTINGS
+from trivet.node.specs import deprecated
+from trivet.node.specs.registry import SETTINGS
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -30,7 +30,7 @@ def roles(task: dict[str, Any]) -> list[str]:
 
 def with_verb(verb: str) -> set[str]:
     """Roles of a node's service that have a verb."""
-    return {path.parents[1].name for path in (ROOT / "roles").glob(f"*/tasks/{verb}.yml")} - {*former.ROLES, "edge"}
+    return {path.parents[1].name for path in (ROOT / "roles").glob(f"*/tasks/{verb}.yml")} - {*deprecated.ROLES, "edge"}
 
 
 def test_a_rotation_configures_every_service() -> None:

@@ -15,7 +15,7 @@ import pytest
 from trivet.changes.deploy.compose import Composed, compose
 from trivet.errors import InputError
 from trivet.model import Environment, Node
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.release.build import Release
 from trivet.release.project import check
 

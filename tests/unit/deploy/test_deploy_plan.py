@@ -21,7 +21,7 @@ from trivet.changes.deploy.plan import (
     left_behind,
     other_change,
 )
-from trivet.node.contracts.application import STEPS
+from trivet.node.specs.application import STEPS
 
 PLAN = DeployPlan(
     kind=DEPLOY,

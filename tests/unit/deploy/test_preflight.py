@@ -15,7 +15,7 @@ from trivet.changes.deploy.preflight import check_for
 from trivet.changes.deploy.source import PROJECT, Source, keep_project
 from trivet.errors import InputError
 from trivet.model.application import Application
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.operations.build_settings import build_settings
 from trivet.release.build import tree_of_directory
 

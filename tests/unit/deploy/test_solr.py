@@ -14,7 +14,7 @@ from tests.unit.deploy.test_compose import environment, release
 from trivet.changes.deploy.compose import Composed, compose
 from trivet.changes.deploy.source import PROJECT, keep_project
 from trivet.errors import InputError
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.release.build import Tree
 from trivet.release.project import Project, check
 

@@ -22,7 +22,7 @@ from trivet.machines.doctor.gateway import judged
 from trivet.machines.doctor.look import relay_trouble
 from trivet.machines.doctor.rules import RULES, Problem, Site, problems_of
 from trivet.model import Balancer, Environment, Node
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 
 VARIABLES: dict[str, Any] = {
     "search_repository_local_directory": "/packages",

@@ -45,12 +45,11 @@ from trivet.node.agent.events import EventJournal
 from trivet.node.agent.lease import VoteFile
 from trivet.node.common.command import run_command
 from trivet.node.common.flag_files import Flag, FlagFiles
-from trivet.node.contracts import edge
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.services.acme import collect as acme_collect
 from trivet.node.services.acme import lego, renew
-from trivet.node.services.application import generated, releases, static, view
+from trivet.node.services.application import generated, mount_overlay, releases, static
 from trivet.node.services.application.cron.state import CronState
 from trivet.node.services.application.instance import Mount
 from trivet.node.services.application.upgrade import forecast, stamp
@@ -58,7 +57,7 @@ from trivet.node.services.backup import collect as backup_collect
 from trivet.node.services.backup import exchange, restore
 from trivet.node.services.backup import settings as backup_settings
 from trivet.node.services.backup import stored as catalogue
-from trivet.node.services.backup.notes import Notes
+from trivet.node.services.backup.shared_state import Notes
 from trivet.node.services.backup.store import Store as BackupStore
 from trivet.node.services.cache import settings as cache_settings
 from trivet.node.services.database import ages
@@ -73,7 +72,8 @@ from trivet.node.services.metrics import settings as metrics_settings
 from trivet.node.services.metrics.transactions import Routes, Transaction
 from trivet.node.services.rabbitmq import cluster as rabbitmq
 from trivet.node.services.solr import collect as solr_collect
-from trivet.node.services.solr import cores, turns
+from trivet.node.services.solr import cores, leader_lock
+from trivet.node.specs import edge
 from trivet.paths import collection_root
 from trivet.push import activity
 from trivet.push.settings import read_settings
@@ -303,13 +303,13 @@ def test_changes_of_a_deploy_hook_are_undone(stored, tmp_path, monkeypatch) -> N
     for name in ("changed.txt", "new.txt", "private/kept.txt"):
         (mount / name).write_text("after\n")
     monkeypatch.setattr("os.chown", MagicMock())
-    monkeypatch.setattr(view, "VIEWS", stored / "node/views")
-    monkeypatch.setattr(view, "_mount", MagicMock())
-    monkeypatch.setattr(view, "_merge", merge := MagicMock())
+    monkeypatch.setattr(mount_overlay, "VIEWS", stored / "node/views")
+    monkeypatch.setattr(mount_overlay, "_mount", MagicMock())
+    monkeypatch.setattr(mount_overlay, "_merge", merge := MagicMock())
     instance = Stub(name="shop", mounts=[Mount(str(mount), "/app/var", shared=True)])
-    view.take(instance, volume)
+    mount_overlay.take(instance, volume)
     assert merge.return_value.take.call_args.args[0].since == NOW
-    view.give_back(instance, volume)
+    mount_overlay.give_back(instance, volume)
     restored = {path.name: path.read_text() for path in mount.rglob("*.txt")}
     assert restored == {"changed.txt": "before\n", "kept.txt": "before\n"}
     assert (mount / "private").stat().st_mode & 0o777 == 0o755
@@ -444,5 +444,5 @@ def test_solr(stored, monkeypatch) -> None:
     monkeypatch.setattr(cores, "ask", lambda *_, **__: pytest.fail("the unchanged core was configured again"))
     core = {"files": {"schema.xml": "PHNjaGVtYS8+"}, "properties": {"schema": "schema.xml"}}
     assert cores.configure(stored / "volume/solr", "", Path(), {"main": core}) == []
-    monkeypatch.setattr(turns, "Turn", lambda folder, number, name: number)
-    assert [turns.Queue(stored / "volume/solr-turns", name).take() for name in ("shop-2", "shop-1")] == [None, 2]
+    monkeypatch.setattr(leader_lock, "Turn", lambda folder, number, name: number)
+    assert [leader_lock.Queue(stored / "volume/solr-turns", name).take() for name in ("shop-2", "shop-1")] == [None, 2]

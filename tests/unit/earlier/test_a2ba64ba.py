@@ -14,7 +14,6 @@ from tests.unit.earlier.fixtures import NOW, OWNER, SECRET, STORED, is_whole, op
 from trivet.changes.deploy.source import beside_of
 from trivet.changes.load import previous
 from trivet.machines.ansible import load_environment
-from trivet.node.contracts.registry import Terms
 from trivet.node.health.external import Deadline
 from trivet.node.magento import deploy, env_php
 from trivet.node.magento.database import ShopDatabase, State
@@ -22,6 +21,7 @@ from trivet.node.magento.inputs import Inputs
 from trivet.node.services.application import collect, php
 from trivet.node.services.application.cron.state import CronState, LastRun
 from trivet.node.services.application.facts import ApplicationFacts
+from trivet.node.specs.registry import Terms
 from trivet.release.project import check
 
 ENCRYPTION_KEY = "eb661493a4604b31d60f06ff9c6e617c"

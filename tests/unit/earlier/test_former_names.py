@@ -18,8 +18,8 @@ from trivet.chaos.scenarios import chosen
 from trivet.machines.ansible import load_environment, names, sources
 from trivet.machines.ansible.settings import ansible_environment, program
 from trivet.node.agent import commands
-from trivet.node.contracts import former
-from trivet.node.contracts.files import MOUNT
+from trivet.node.specs import deprecated
+from trivet.node.specs.files import MOUNT
 from trivet.paths import collection_root
 
 EARLIER = Path(__file__).parents[2] / "stored" / "7ef5897"
@@ -50,9 +50,9 @@ def inventory(tmp_path: Path) -> Path:
 def test_the_table_has_every_variable_that_roles_have_lost() -> None:
     today = {name for path in ROLES.glob("*/defaults/main.yml") for name in yaml.safe_load(path.read_text())}
     lost = set((EARLIER / "role-variables.txt").read_text().split()) - today
-    assert lost <= former.VARIABLES
-    assert not today & former.VARIABLES
-    successors = {name.partition(".")[0] for name in (former.RENAMED | former.MERGED).values()}
+    assert lost <= deprecated.VARIABLES
+    assert not today & deprecated.VARIABLES
+    successors = {name.partition(".")[0] for name in (deprecated.RENAMED | deprecated.MERGED).values()}
     assert successors <= today | names.TOPOLOGY
 
 
@@ -70,10 +70,10 @@ def test_an_inventory_keeps_its_values(inventory: Path, caplog: pytest.LogCaptur
 def test_every_former_name_is_told_and_none_is_refused_as_a_slip(
     tmp_path: Path, caplog: pytest.LogCaptureFixture, file: str, head: str, row: str
 ) -> None:
-    given = sorted(former.VARIABLES)
+    given = sorted(deprecated.VARIABLES)
     (tmp_path / file).write_text("\n".join([head, *map(row.format, given)]))
     sources.check(tmp_path, given)
-    told = [f"warning: {tmp_path / file}, line {line}: {former.fate(name)}" for line, name in enumerate(given, 2)]
+    told = [f"warning: {tmp_path / file}, line {line}: {deprecated.fate(name)}" for line, name in enumerate(given, 2)]
     assert caplog.messages == told
 
 
@@ -98,12 +98,12 @@ def test_a_play_has_its_roles_and_values(inventory: Path, tmp_path: Path) -> Non
     assert "failed=1" in said
 
 
-@pytest.mark.parametrize("role", former.ROLES)
+@pytest.mark.parametrize("role", deprecated.ROLES)
 def test_every_verb_of_a_former_role_leads_to_one_of_today(role: str) -> None:
     verbs = [yaml.safe_load(path.read_text())[0] for path in (ROLES / role / "tasks").iterdir()]
     for target in (verb["ansible.builtin.import_role"] for verb in verbs):
         name = target["name"].removeprefix("trivet.commerce.")
-        assert name in (former.ROLES[role], "former_names")
+        assert name in (deprecated.ROLES[role], "former_names")
         assert (ROLES / name / "tasks" / f"{target.get('tasks_from', 'main')}.yml").is_file()
 
 

@@ -40,7 +40,7 @@ from trivet.node.services.application import releases
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.backup import settings
 from trivet.node.services.backup.catalogue import backup_of, proof_of
-from trivet.node.services.backup.notes import Notes
+from trivet.node.services.backup.shared_state import Notes
 from trivet.paths import collection_root
 from trivet.push.activity import activities
 from trivet.push.settings import CONVERGE, read_settings

@@ -6,10 +6,7 @@ from __future__ import annotations
 from dataclasses import is_dataclass, replace
 from typing import Any
 
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.redis import INSTANCES
-from trivet.node.contracts.registry import lasting, settings_of
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import Disk, HostFacts, IdentityFacts, NodeFacts, Unreachable, by_name
 from trivet.node.services.application.facts import ApplicationFacts
 from trivet.node.services.database.facts import DatabaseFacts
@@ -19,7 +16,10 @@ from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, RedisReplica, SentinelView
 from trivet.node.services.search.facts import SearchFacts
 from trivet.node.services.web.facts import Page, WebFacts
-from trivet.node.verdict.facts import KINDS
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.redis import INSTANCES
+from trivet.node.specs.registry import lasting, settings_of
+from trivet.node.status.facts import KINDS
 
 Facts = dict[str, NodeFacts | Unreachable]
 

@@ -18,7 +18,6 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.contracts.files import BRICK
 from trivet.node.health import external, parallel
 from trivet.node.health.config import (
     FIREWALL_TABLE,
@@ -44,8 +43,9 @@ from trivet.node.services.redis import collect as redis
 from trivet.node.services.redis.facts import RedisFacts
 from trivet.node.services.search import collect as search
 from trivet.node.services.web import collect as web
-from trivet.node.verdict import collect
-from trivet.node.verdict.facts import facts_from_dict
+from trivet.node.specs.files import BRICK
+from trivet.node.status import collect
+from trivet.node.status.facts import facts_from_dict
 
 CONFIG = NodeConfig(
     environment="test",

@@ -9,14 +9,14 @@ from dataclasses import replace
 import pytest
 
 from tests.unit.health.clusters import NOW, change, expectation, healthy
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.registry import CONTRACTS
 from trivet.node.health.external import Deadline, NoAnswer, Output
 from trivet.node.health.facts import HostFacts
 from trivet.node.health.findings import State
 from trivet.node.health.flaps import flapping
-from trivet.node.services.host import falls
-from trivet.node.verdict.assess import assess
+from trivet.node.services.host import restarts
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.registry import CONTRACTS
+from trivet.node.status.assess import assess
 
 UNITS = [
     (contract.service, unit.name if isinstance(unit.name, str) else unit.name.default)
@@ -48,16 +48,16 @@ def host(state: str, *ages: float) -> HostFacts:
 
 
 def test_only_what_systemd_has_started_again_lately_is_looked_up_in_the_journal() -> None:
-    assert falls.fallen_lately(SHOWN, 1000.0) == ["redis-cache.service"]
+    assert restarts.fallen_lately(SHOWN, 1000.0) == ["redis-cache.service"]
 
 
 def test_the_moments_of_the_journal_are_those_of_the_units() -> None:
-    names = falls.full_names(["redis-cache", "php-fpm"], {"php8.2-fpm.service": "active", "cron.service": "active"})
+    names = restarts.full_names(["redis-cache", "php-fpm"], {"php8.2-fpm.service": "active", "cron.service": "active"})
     assert names == {"redis-cache.service": "redis-cache", "php8.2-fpm.service": "php-fpm"}
     lines = "\n".join(
         [entry("redis-cache.service", 20.5), "torn", entry("php8.2-fpm.service", 3), entry("redis-cache.service", 12)]
     )
-    assert falls.starts(names, lines) == {"redis-cache": (12.0, 20.5), "php-fpm": (3.0,)}
+    assert restarts.starts(names, lines) == {"redis-cache": (12.0, 20.5), "php-fpm": (3.0,)}
 
 
 def test_the_journal_is_asked_only_when_something_fell(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -67,11 +67,11 @@ def test_the_journal_is_asked_only_when_something_fell(monkeypatch: pytest.Monke
         asked.append(arguments[0])
         return Output(0, SHOWN if "redis-cache.service" in arguments else "", "")
 
-    monkeypatch.setattr(falls, "run", run)
-    monkeypatch.setattr(falls, "monotonic", lambda: 1000.0)
-    assert falls.collect(["nginx"], {}, 4.0) == {}
+    monkeypatch.setattr(restarts, "run", run)
+    monkeypatch.setattr(restarts, "monotonic", lambda: 1000.0)
+    assert restarts.collect(["nginx"], {}, 4.0) == {}
     assert asked == ["systemctl"]
-    falls.collect(["redis-cache"], {}, 4.0)
+    restarts.collect(["redis-cache"], {}, 4.0)
     assert asked == ["systemctl", "systemctl", "journalctl"]
 
 
@@ -79,12 +79,12 @@ def test_a_systemd_that_does_not_say_spoils_nothing(monkeypatch: pytest.MonkeyPa
     def run(_arguments: list[str], _deadline: Deadline) -> Output:
         raise NoAnswer("systemctl did not end in 3.0 s")
 
-    monkeypatch.setattr(falls, "run", run)
-    assert falls.collect(["nginx"], {}, 4.0) == {}
+    monkeypatch.setattr(restarts, "run", run)
+    assert restarts.collect(["nginx"], {}, 4.0) == {}
 
 
 def test_nobody_is_asked_when_no_time_is_left() -> None:
-    assert falls.collect(["nginx"], {}, 0.2) == {}
+    assert restarts.collect(["nginx"], {}, 0.2) == {}
 
 
 @pytest.mark.parametrize(

@@ -11,13 +11,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.health.clusters import Facts, change, expectation, healthy
-from trivet.node.contracts.registry import CONTRACTS
 from trivet.node.health.facts import NodeFacts, Unreachable
 from trivet.node.health.findings import State
 from trivet.node.services.redis.facts import RedisInstance, SentinelView
 from trivet.node.services.web.facts import Page
-from trivet.node.verdict.assess import assess
-from trivet.node.verdict.facts import KINDS, facts_from_dict
+from trivet.node.specs.registry import CONTRACTS
+from trivet.node.status.assess import assess
+from trivet.node.status.facts import KINDS, facts_from_dict
 
 NODES = ("node-1", "node-2", "node-3")
 OPTIONAL = {contract.service for contract in CONTRACTS if contract.enabled is not None}

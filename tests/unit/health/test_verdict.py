@@ -17,7 +17,7 @@ from trivet.node.services.files.facts import Peer
 from trivet.node.services.proxy.facts import Certificate, ProxiesFacts, ProxyServer
 from trivet.node.services.redis.facts import RedisInstance
 from trivet.node.services.web.facts import Page
-from trivet.node.verdict.assess import Verdict, assess
+from trivet.node.status.assess import Verdict, assess
 
 HEALTHY, BUSY, UNKNOWN, BROKEN = State.HEALTHY, State.BUSY, State.UNKNOWN, State.BROKEN
 DRAIN = Drain(owner="rotation", reason="upscale to 12", since=NOW, expires=NOW + 600)

@@ -10,7 +10,7 @@ import pytest
 
 from tests.unit.health import clusters
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.external import NoAnswer
 from trivet.node.health.facts import Drain, IdentityFacts, NodeFacts, Unreachable, by_name
 from trivet.node.health.findings import State
@@ -20,8 +20,8 @@ from trivet.node.services.files.facts import FilesFacts
 from trivet.node.services.gateway.facts import GatewayFacts
 from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
 from trivet.node.services.web.facts import Page, WebFacts
-from trivet.node.verdict.assess import Verdict, assess
-from trivet.node.verdict.collect import collect_node
+from trivet.node.status.assess import Verdict, assess
+from trivet.node.status.collect import collect_node
 
 WEB = "web-1"
 

@@ -13,10 +13,10 @@ from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.inventory import inventory_listing
 from trivet.machines.lab import Lab, LabState
 from trivet.machines.lab.lab import add_grid_machines, fitting_scale
-from trivet.node.contracts.debian import DEFAULT, TRIXIE
-from trivet.node.contracts.host import DEBIAN_RELEASE
-from trivet.node.contracts.registry import terms_of
-from trivet.node.contracts.web import PHP_VERSION
+from trivet.node.specs.debian import DEFAULT, TRIXIE
+from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.registry import terms_of
+from trivet.node.specs.web import PHP_VERSION
 
 
 def test_state_survives_a_save(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -19,8 +19,8 @@ from trivet.cli.main import app
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.metrics.read import Reader
 from trivet.model import Node
-from trivet.node.contracts.registry import terms_of
 from trivet.node.services.metrics import trace
+from trivet.node.specs.registry import terms_of
 from trivet.operations import autoscale
 from trivet.operations import metrics as api
 

@@ -10,8 +10,8 @@ import pytest
 from tests.unit.model.test_environment import environment, listing
 from trivet.errors import InputError
 from trivet.model import Balancer, Checks
-from trivet.node.contracts.contract import Peer
-from trivet.node.contracts.registry import for_roles, opened, terms_of
+from trivet.node.specs.contract import Peer
+from trivet.node.specs.registry import for_roles, opened, terms_of
 
 BEHIND = {
     "trivet_gateway_mode": "balancer",

@@ -11,8 +11,8 @@ import pytest
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.model.application import Application
-from trivet.node.contracts import database
-from trivet.node.contracts.contract import Terms
+from trivet.node.specs import database
+from trivet.node.specs.contract import Terms
 
 
 def listing(count: int = 3, **overrides: Any) -> dict[str, Any]:

@@ -26,9 +26,9 @@ from trivet.machines.scratch import image_of
 from trivet.model import Environment
 from trivet.model.package_sources import PHP_VERSIONS, PackageSource, apt_paths, php_source
 from trivet.model.signing_key import read_keys
-from trivet.node.contracts.debian import BOOKWORM, TRIXIE
-from trivet.node.contracts.registry import differences
 from trivet.node.services.host.collect import key_expiries
+from trivet.node.specs.debian import BOOKWORM, TRIXIE
+from trivet.node.specs.registry import differences
 
 OTHER = "AB" * 20
 

@@ -19,7 +19,7 @@ from tests.unit.deploy.test_compose import DOMAIN, environment, release
 from tests.unit.project.test_check import write
 from trivet.branches.live import disks_of
 from trivet.changes.deploy.compose import Composed, compose
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.release.build import BuildSettings, tree_of_directory
 from trivet.release.build.build import _configure, _run_hook
 from trivet.release.build.dependencies import install_dependencies, install_packages

@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.build.applications import application
-from trivet.node.contracts.debian import BOOKWORM, RELEASES, TRIXIE, Release
+from trivet.node.specs.debian import BOOKWORM, RELEASES, TRIXIE, Release
 from trivet.release.project.nodejs import ARCHIVES, Selection, select, uses_nodejs
 
 

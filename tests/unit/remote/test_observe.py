@@ -7,9 +7,9 @@ import pytest
 
 from trivet.machines.remote.observe import _facts
 from trivet.machines.remote.result import RemoteResult
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import Unreachable
-from trivet.node.verdict.assess import assess
+from trivet.node.status.assess import assess
 
 
 @pytest.mark.parametrize("output", ["", "1", "[]", '{"node": 1}', "Traceback"])

@@ -21,7 +21,7 @@ from trivet.model import Environment, Size
 from trivet.model.size import size_named
 from trivet.node.agent.journal import merge, summary
 from trivet.node.health.findings import Finding, State
-from trivet.node.verdict.assess import Verdict
+from trivet.node.status.assess import Verdict
 
 SERVICES = ("web", "database", "files")
 

@@ -18,7 +18,7 @@ from trivet.changes.rotation.rotations import Rotations
 from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Node
 from trivet.node.agent import archive
-from trivet.node.contracts.host import AGENT_ARCHIVE
+from trivet.node.specs.host import AGENT_ARCHIVE
 
 ROOT = Path(trivet.node.agent.__file__).parents[2]
 

@@ -16,7 +16,7 @@ from trivet.changes.rotation.steps import BROKEN_SECONDS, GATE_SECONDS, NodeStep
 from trivet.changes.rotation.turn import DRAIN_EXPIRES_SECONDS
 from trivet.errors import ChangeHalted
 from trivet.node.health.findings import Finding, State
-from trivet.node.verdict.assess import Verdict
+from trivet.node.status.assess import Verdict
 
 NODE = "node-2"
 DRAINED = Finding("web", NODE, State.BUSY, "drained by us", by_drain=True)

@@ -13,7 +13,7 @@ from trivet.changes.rotation import steps as steps_module
 from trivet.changes.rotation.change import Kind
 from trivet.changes.rotation.steps import SOAK_SECONDS, NodeSteps
 from trivet.node.health.findings import Finding, State
-from trivet.node.verdict.assess import Verdict
+from trivet.node.status.assess import Verdict
 
 BUSY = Finding("search", "node-1", State.BUSY, "is recovering shards")
 BEHIND = (

@@ -19,8 +19,8 @@ from trivet.changes.rotation.view import releases_of
 from trivet.changes.run.events import Event, Noted
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.model import Environment, Node
-from trivet.node.contracts.registry import terms_of
 from trivet.node.health.facts import IdentityFacts
+from trivet.node.specs.registry import terms_of
 
 UPGRADE = change_of(Kind.UPGRADE)
 BOOKWORM = dict.fromkeys(NAMES, "bookworm")

@@ -14,7 +14,7 @@ from trivet.changes.rotation.view import view_of
 from trivet.machines.remote import Observation
 from trivet.node.services.database.facts import Client
 from trivet.node.services.web.facts import Page
-from trivet.node.verdict.assess import assess
+from trivet.node.status.assess import assess
 
 CONSUMER = Client(number=7, user="shop", host=f"{address(3)}:4711", idle=True, lock="GET_LOCK 5d41", lock_seconds=3600)
 IMPORT = Client(number=9, user="shop", host=f"{address(3)}:4712", idle=True, transaction_seconds=90)

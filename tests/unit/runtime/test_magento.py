@@ -9,7 +9,7 @@ from xml.sax.saxutils import escape
 import pytest
 
 from trivet.errors import InputError
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.release.runtime.magento import check_built, databases_of
 
 TRIXIE = terms_of({})

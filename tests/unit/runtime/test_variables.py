@@ -12,7 +12,7 @@ import pytest
 
 from tests.unit.runtime.test_places import SETS
 from trivet.errors import InputError
-from trivet.node.contracts.contract import Terms
+from trivet.node.specs.contract import Terms
 from trivet.release.project import Project, check
 from trivet.release.project.variables import for_php
 from trivet.release.runtime.access import Login, ServiceAccess, accesses

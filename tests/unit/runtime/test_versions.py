@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 
 from trivet.errors import InputError
-from trivet.node.contracts.registry import terms_of
+from trivet.node.specs.registry import terms_of
 from trivet.release.project.services import Service
 from trivet.release.runtime.versions import check_versions
 

@@ -30,7 +30,7 @@ from trivet.model import Environment, Node, Size
 from trivet.model.size import size_named
 from trivet.node.agent.journal import merge, state_of, summary
 from trivet.node.health.findings import Finding, State
-from trivet.node.verdict.assess import Verdict
+from trivet.node.status.assess import Verdict
 
 OUT = ["create", "let_in", "configure", "gate", "enter", "verdict"]
 IN = ["drain", "tell_proxies", "remove", "tell_members", "verdict"]

@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.agent_views import CLOCK, healthy, view
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.services.acme.facts import AcmeFacts
 from trivet.node.services.acme.record import Record
 from trivet.node.services.acme.repair import symptoms

@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from trivet.node.services.backup.refusals import Unread, explained, lock_of, lock_refused, unread_of
+from trivet.node.services.backup.restic_errors import Unread, explained, lock_of, lock_refused, unread_of
 
 FULL = """write /store/locks/c90d-tmp-1: no space left on device
 github.com/restic/restic/internal/backend/local.(*Local).Save

@@ -13,19 +13,19 @@ from typing import Any
 
 import pytest
 
-from trivet.node.contracts.files import MOUNT
-from trivet.node.contracts.registry import terms_of
 from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import Drain, HostFacts, LeaseMode, Vote
 from trivet.node.services.backup import binary_logs, command
 from trivet.node.services.backup.collect import collect, parse
+from trivet.node.services.backup.eligibility import WRITER, judged
 from trivet.node.services.backup.facts import BackupFacts
-from trivet.node.services.backup.fitness import WRITER, judged
-from trivet.node.services.backup.notes import LAST, SHIPPED
 from trivet.node.services.backup.rules import troubles, under_way
+from trivet.node.services.backup.shared_state import LAST, SHIPPED
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts, ProxyServer
+from trivet.node.specs.files import MOUNT
+from trivet.node.specs.registry import terms_of
 
 NOW = 1_800_000_000.0
 HOUR = 3600.0

@@ -13,8 +13,8 @@ import pytest
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import make, stored
 from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Proof
-from trivet.node.services.backup.notes import PROVEN, UNPROVEN
 from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.shared_state import PROVEN, UNPROVEN
 from trivet.node.services.backup.store import Snapshot
 
 NOW = 1_800_000_000.0

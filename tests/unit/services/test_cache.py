@@ -9,9 +9,8 @@ import pytest
 
 from tests.unit.agent_views import healthy, stopped, view
 from trivet.node.common.symptom import Remedy
-from trivet.node.contracts.registry import terms_of
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import NodeFacts, ServiceFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.cache.facts import CacheFacts, edges_away
@@ -20,6 +19,7 @@ from trivet.node.services.cache.log import ENTRY_BYTES, Log, Purge
 from trivet.node.services.cache.repair import symptoms
 from trivet.node.services.cache.rules import findings
 from trivet.node.services.cache.warm import Page, most_wanted
+from trivet.node.specs.registry import terms_of
 
 
 @pytest.mark.parametrize(

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.contracts import database, files, redis, search, web
-from trivet.node.contracts.contract import Contract, Listen, Machines, Peer, Port, Switch, Terms, Unit
-from trivet.node.contracts.registry import BACKENDS, CONTRACTS, HOLDS, SERVICES, drainable, opened, terms_of
+from trivet.node.specs import database, files, redis, search, web
+from trivet.node.specs.contract import Contract, Listen, Machines, Peer, Port, Switch, Terms, Unit
+from trivet.node.specs.registry import BACKENDS, CONTRACTS, HOLDS, SERVICES, drainable, opened, terms_of
 
 FOLDER = Path(__file__).parents[3] / "src/trivet/node/services"
 ALL_TERMS = [term for contract in CONTRACTS for term in contract.terms]

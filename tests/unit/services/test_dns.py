@@ -16,20 +16,20 @@ import pytest
 from tests.unit.agent_views import healthy, view
 from trivet.node.common.errors import AgentError
 from trivet.node.common.symptom import Remedy, View
-from trivet.node.contracts.registry import terms_of
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import ServiceFacts
 from trivet.node.health.findings import State
 from trivet.node.services.dns import publish, wire
+from trivet.node.services.dns.address_selection import DEAD_SECONDS, Judge
 from trivet.node.services.dns.challenges import name_of
 from trivet.node.services.dns.facts import DnsFacts
-from trivet.node.services.dns.judge import DEAD_SECONDS, Judge
 from trivet.node.services.dns.probes import on_interface
 from trivet.node.services.dns.repair import symptoms
 from trivet.node.services.dns.rules import findings
 from trivet.node.services.dns.settings import Settings
+from trivet.node.specs.registry import terms_of
 
 NODES, GATEWAYS = ("n1", "n2", "n3"), ("g1", "g2", "g3")
 ALL = (*GATEWAYS, "far")

@@ -15,8 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.node.contracts.contract import Name, Place, Port, Term
-from trivet.node.contracts.registry import CONTRACTS, SERVICES
+from trivet.node.specs.contract import Name, Place, Port, Term
+from trivet.node.specs.registry import CONTRACTS, SERVICES
 
 ROOT = Path(__file__).resolve().parents[3]
 PORTS = [port for contract in CONTRACTS for port in contract.all_ports]
@@ -39,7 +39,7 @@ def files() -> Iterator[tuple[Path, str]]:
     for folder in SEARCHED:
         for path in sorted((ROOT / folder).rglob("*")):
             if path.is_file() and path.suffix != ".pyc" and path.name not in NOT_SEARCHED:
-                if path.match("node/contracts/*") and path.stem in ("debian", *SERVICES):
+                if path.match("node/specs/*") and path.stem in ("debian", *SERVICES):
                     continue
                 text = path.read_text(encoding="utf-8", errors="replace")
                 yield path, python_code(text) if path.suffix == ".py" else without_comments(text)

@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import NodeFacts, Unreachable, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.mesh.collect import unheard

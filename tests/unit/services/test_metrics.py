@@ -10,16 +10,16 @@ import pytest
 from tests.unit.agent_views import healthy, leased, unit, view
 from trivet.node.agent.repair import Policy, decide
 from trivet.node.common.symptom import Remedy, View
-from trivet.node.contracts.metrics import RECORDER_UNIT, STORE_UNIT
-from trivet.node.contracts.registry import terms_of
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import NodeFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.metrics.alert_rules import Match
 from trivet.node.services.metrics.facts import MetricsFacts
 from trivet.node.services.metrics.repair import symptoms
 from trivet.node.services.metrics.rules import findings
+from trivet.node.specs.metrics import RECORDER_UNIT, STORE_UNIT
+from trivet.node.specs.registry import terms_of
 
 FIRES = Match(rule="errors", reason="5% fail", since=0, last=0, fires=True)
 WAITS = replace(FIRES, rule="slow", fires=False)

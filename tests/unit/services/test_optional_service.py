@@ -11,8 +11,8 @@ import yaml
 from trivet.errors import InputError
 from trivet.machines.ansible import secrets
 from trivet.model import Environment, Node
-from trivet.node.contracts import registry
-from trivet.node.contracts.contract import Contract, Switch, Terms
+from trivet.node.specs import registry
+from trivet.node.specs.contract import Contract, Switch, Terms
 
 SWITCH = Switch(name="letters_enabled", default=False, what="whether there are letters", setting=True, changeable=True)
 LETTERS = Contract(service="letters", enabled=SWITCH, secrets=("letters_password",))

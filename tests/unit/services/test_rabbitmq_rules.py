@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import Drain, HostFacts, NodeFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer

@@ -10,19 +10,19 @@ from pathlib import Path
 import pytest
 
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import NodeFacts, by_name
 from trivet.node.health.findings import State
-from trivet.node.services.solr import turns
+from trivet.node.services.solr import leader_lock
 from trivet.node.services.solr.facts import SolrFacts
+from trivet.node.services.solr.leader_lock import Queue
 from trivet.node.services.solr.rules import findings
-from trivet.node.services.solr.turns import Queue
 
 
 @pytest.fixture(autouse=True)
 def _quick(monkeypatch: pytest.MonkeyPatch) -> None:
     for name, seconds in {"BEAT_SECONDS": 0.05, "FENCE_SECONDS": 2.0, "LOST_SECONDS": 2.5}.items():
-        monkeypatch.setattr(turns, name, seconds)
+        monkeypatch.setattr(leader_lock, name, seconds)
 
 
 def test_one_of_many_gets_the_turn_and_keeps_it_until_it_ends(tmp_path: Path) -> None:
@@ -42,7 +42,7 @@ def test_one_of_many_gets_the_turn_and_keeps_it_until_it_ends(tmp_path: Path) ->
 def test_a_node_whose_beat_hangs_gives_up_before_another_takes_over(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(turns, "BEAT_SECONDS", 60.0)
+    monkeypatch.setattr(leader_lock, "BEAT_SECONDS", 60.0)
     turn, other = Queue(tmp_path, "one").take(), Queue(tmp_path, "other")
     assert turn is not None
     while (following := other.take()) is None:

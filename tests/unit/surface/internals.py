@@ -24,7 +24,7 @@ from trivet.machines.remote.login import MARK
 from trivet.node.agent.commands import answer as agent
 
 try:
-    from trivet.node.contracts.php import PACKAGE_OF as PHP_EXTENSIONS
+    from trivet.node.specs.php import PACKAGE_OF as PHP_EXTENSIONS
 except ModuleNotFoundError:  # 260d6c55
     PHP_EXTENSIONS = {}
 

@@ -13,9 +13,9 @@ from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.node.common.command import transient
-from trivet.node.contracts.backup import ENABLED
 from trivet.node.health.facts import LeaseMode
 from trivet.node.services.backup.catalogue import Backup, backup_of
+from trivet.node.specs.backup import ENABLED
 
 MAKE_SECONDS = 24 * 3600.0
 ASK_SECONDS = 900.0

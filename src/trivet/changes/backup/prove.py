@@ -26,7 +26,7 @@ from trivet.machines.scratch import EXCHANGE, ScratchDatabase, scratch_database
 from trivet.model import Environment, Node
 from trivet.node.agent import archive
 from trivet.node.services.backup.catalogue import Backup, Proof, backup_of
-from trivet.node.services.backup.refusals import BUSY
+from trivet.node.services.backup.restic_errors import BUSY
 
 AGENT, MANIFEST = "agent.pyz", "manifest.json"
 EXAMINE = f"""

@@ -22,12 +22,12 @@ from trivet.errors import ChangeHalted, InputError, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.node.contracts import cache, solr
-from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.services.backup.catalogue import LATEST, Backup, before
+from trivet.node.services.backup.eligibility import WRITER
 from trivet.node.services.backup.files import CLOCKS_SECONDS
-from trivet.node.services.backup.fitness import WRITER
 from trivet.node.services.cache.keys import ALL
+from trivet.node.specs import cache, solr
+from trivet.node.specs.backup import DIRECTORY
 
 LONG_SECONDS = 24 * 3600.0
 JOIN_SECONDS = 6 * 3600.0

@@ -10,10 +10,10 @@ from trivet.errors import InputError
 from trivet.machines.scratch import image_of
 from trivet.model import Environment
 from trivet.model.package_sources import PHP_SOURCE, PRESETS, PackageSource, php_versions
-from trivet.node.contracts import debian
-from trivet.node.contracts.host import DEBIAN_RELEASE
-from trivet.node.contracts.php import loaded_extensions, packages_of
 from trivet.node.services.backup.catalogue import Backup
+from trivet.node.specs import debian
+from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.php import loaded_extensions, packages_of
 
 
 def verification_image(environment: Environment, backup: Backup) -> Recipe:

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.model.package_sources import PHP_SOURCE, PHP_VERSIONS, php_source, php_versions
-from trivet.node.contracts import php, rabbitmq, solr
-from trivet.node.contracts.debian import RELEASES, release_where
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.specs import php, rabbitmq, solr
+from trivet.node.specs.debian import RELEASES, release_where
+from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.release.project import Project
 from trivet.release.project.application import Application
 from trivet.release.project.own import FILE as OWN_FILE

@@ -19,13 +19,13 @@ from trivet.changes.deploy.database import Account, password, user_name
 from trivet.changes.deploy.plan import Data
 from trivet.errors import InputError
 from trivet.model import Environment
-from trivet.node.contracts import application as contract
-from trivet.node.contracts import rabbitmq
-from trivet.node.contracts.cache import ENABLED as CACHE_ENABLED
-from trivet.node.contracts.files import MOUNT
-from trivet.node.contracts.php import canonical
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.schedule import Cron
+from trivet.node.specs import application as contract
+from trivet.node.specs import rabbitmq
+from trivet.node.specs.cache import ENABLED as CACHE_ENABLED
+from trivet.node.specs.files import MOUNT
+from trivet.node.specs.php import canonical
 from trivet.release.build import Release
 from trivet.release.build.recipe import extensions_of
 from trivet.release.project import Project, cron

@@ -10,7 +10,7 @@ from typing import Any
 
 from trivet.changes.rotation.plan import Refusal
 from trivet.node.agent.journal import OPEN_STATES
-from trivet.node.contracts.application import STEPS
+from trivet.node.specs.application import STEPS
 
 DEPLOY = "deploy"
 ROLLBACK = "rollback"

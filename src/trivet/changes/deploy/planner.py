@@ -25,7 +25,7 @@ from trivet.changes.run.journal import changes
 from trivet.errors import ChangeHalted, InputError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.node.contracts.application import is_own
+from trivet.node.specs.application import is_own
 from trivet.release.build import Release
 
 

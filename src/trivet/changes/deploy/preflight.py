@@ -18,7 +18,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible.variables import variables_of
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
-from trivet.node.contracts import database, rabbitmq, search, web
+from trivet.node.specs import database, rabbitmq, search, web
 from trivet.release.build import Release
 from trivet.release.build.credentials import AUTH_VARIABLE
 from trivet.release.build.recipe import uses_composer

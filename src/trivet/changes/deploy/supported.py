@@ -8,8 +8,8 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.database import SERIES
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.database import SERIES
 from trivet.release.build import Release
 from trivet.release.runtime.magento import FILES, check_built
 

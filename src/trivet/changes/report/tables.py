@@ -21,8 +21,8 @@ from trivet.changes.report.wording import (
     latency,
     orders,
 )
-from trivet.node.contracts.registry import SERVICES
 from trivet.node.health.findings import State
+from trivet.node.specs.registry import SERVICES
 from trivet.probe.report import Figures
 
 # A step is marked as slow when it took this much longer than expected, and so many seconds at least.

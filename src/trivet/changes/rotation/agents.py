@@ -8,7 +8,7 @@ from pathlib import Path
 import trivet
 from trivet.machines.remote import Nodes
 from trivet.node.agent import archive
-from trivet.node.contracts.host import AGENT_ARCHIVE
+from trivet.node.specs.host import AGENT_ARCHIVE
 
 READ = f"import zipfile; print(zipfile.ZipFile('{AGENT_ARCHIVE.default}').read('__main__.py').decode())"
 """What the archive starts with names its sources; its bytes depend on the zlib of the machine that packed it."""

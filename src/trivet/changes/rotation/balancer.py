@@ -19,7 +19,7 @@ from trivet.changes.rotation.turns.gateway import CONNECTIONS_SECONDS, reload_pr
 from trivet.errors import ChangeHalted
 from trivet.machines.remote import Nodes
 from trivet.model import Balancer, Node
-from trivet.node.contracts.gateway import BALANCER_HEALTH_PAGE, BALANCER_HEALTH_PORT, BALANCER_PORTS
+from trivet.node.specs.gateway import BALANCER_HEALTH_PAGE, BALANCER_HEALTH_PORT, BALANCER_PORTS
 
 LOOK_SECONDS = 2.0
 KNOCKS = 3

@@ -14,7 +14,7 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.model import Environment
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.specs.host import DEBIAN_RELEASE
 
 
 class Step(StrEnum):

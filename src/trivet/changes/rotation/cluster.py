@@ -26,7 +26,7 @@ from trivet.machines.doctor import examine, packages, refuse
 from trivet.machines.providers import provider_for
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Size
-from trivet.node.contracts.debian import RELEASES
+from trivet.node.specs.debian import RELEASES
 
 Tell = Callable[[str], None]
 

@@ -31,7 +31,7 @@ from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, Tr
 from trivet.model import Environment
 from trivet.model.size import SIZES, SMALLEST_NODE_MIB, is_of_size, session_memory_mib, size_named
 from trivet.node.agent.journal import OPEN_STATES
-from trivet.node.contracts.debian import RELEASES
+from trivet.node.specs.debian import RELEASES
 
 # A busy machine may keep a collector from its answer for a moment.
 SETTLE_SECONDS = 90.0

@@ -39,11 +39,11 @@ from trivet.machines.providers.reachable import wait_for_ssh
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.model.size import is_of_size
-from trivet.node.contracts.debian import RELEASES
-from trivet.node.contracts.registry import SERVICES, drainable, present
 from trivet.node.health.findings import State
 from trivet.node.services.parts import parts
-from trivet.node.verdict.assess import Verdict
+from trivet.node.specs.debian import RELEASES
+from trivet.node.specs.registry import SERVICES, drainable, present
+from trivet.node.status.assess import Verdict
 
 SETTLE_SECONDS = 60.0
 # Requests end within it; what does not is looked at.

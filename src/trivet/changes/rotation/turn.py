@@ -17,7 +17,7 @@ from trivet.changes.rotation.priorities import CorePriorities
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
-from trivet.node.contracts.debian import Release
+from trivet.node.specs.debian import Release
 
 HAND_OVER = ("database", "redis")
 """Roles leave the node: the writer first, then the primaries."""

@@ -12,8 +12,8 @@ from trivet.changes.rotation.plan import Refusal
 from trivet.changes.rotation.steps import TURNS
 from trivet.changes.rotation.turn import Upgrade
 from trivet.model import Environment
-from trivet.node.contracts.debian import RELEASES
-from trivet.node.contracts.registry import SERVICES, present
+from trivet.node.specs.debian import RELEASES
+from trivet.node.specs.registry import SERVICES, present
 
 
 def judge_upgrade(

@@ -10,10 +10,6 @@ from typing import Any
 from trivet.changes.rotation.plan import Roles
 from trivet.machines.remote import Observation
 from trivet.model import Environment
-from trivet.node.contracts.debian import BOOKWORM
-from trivet.node.contracts.gateway import MODE
-from trivet.node.contracts.host import DEBIAN_RELEASE
-from trivet.node.contracts.registry import differences
 from trivet.node.health.facts import RESTART, NodeFacts, Unreachable
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.application.facts import ApplicationFacts
@@ -27,7 +23,11 @@ from trivet.node.services.redis.facts import RedisFacts
 from trivet.node.services.redis.roles import SESSIONS_FIRST, redis_primary
 from trivet.node.services.search.facts import SearchFacts
 from trivet.node.services.web.facts import WebFacts
-from trivet.node.verdict.assess import Verdict
+from trivet.node.specs.debian import BOOKWORM
+from trivet.node.specs.gateway import MODE
+from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.registry import differences
+from trivet.node.status.assess import Verdict
 
 DATABASE_IN_SERVICE = ("Synced", "Donor/Desynced")
 

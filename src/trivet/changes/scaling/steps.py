@@ -15,9 +15,9 @@ from trivet.machines.providers import Provider, provider_for
 from trivet.machines.providers.reachable import given_node
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment, Node
-from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.health.findings import Finding, State
-from trivet.node.verdict.assess import Verdict
+from trivet.node.specs.web import NGINX_PORT
+from trivet.node.status.assess import Verdict
 
 DRAIN_EXPIRES_SECONDS = 3600
 DRAINED_SECONDS = 60.0

@@ -29,10 +29,10 @@ from trivet.machines.remote import Nodes, observe
 from trivet.machines.scratch import ScratchDatabase, image_of, scratch_database
 from trivet.model import Node
 from trivet.node.common.row_counts import count_differences, row_counts
-from trivet.node.contracts.host import DEBIAN_RELEASE
 from trivet.node.health.facts import LeaseMode
 from trivet.node.services.backup.catalogue import Backup
 from trivet.node.services.database.roles import writer
+from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.signals import shielded
 
 MIB = 1024 * 1024

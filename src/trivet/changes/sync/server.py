@@ -15,8 +15,8 @@ from trivet.containers.shell import started
 from trivet.errors import RemoteError
 from trivet.machines.remote import Nodes, node_command
 from trivet.model import Node
-from trivet.node.contracts.database import SOCKET
 from trivet.node.health.external import silent_end
+from trivet.node.specs.database import SOCKET
 
 ROOT = ("--defaults-file=/dev/null", "--user=root", f"--socket={SOCKET.default}", "--default-character-set=utf8mb4")
 CLIENT = ("mariadb", *ROOT, "--batch", "--skip-column-names", "--binary-mode", "--max-allowed-packet=1G")

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.chaos.faults.kinds import NO_FAILURE, Daemon, Faults
-from trivet.node.contracts.cache import RELAY_UNIT, VARNISH_UNIT
+from trivet.node.specs.cache import RELAY_UNIT, VARNISH_UNIT
 
 FAULTS = Faults(
     daemons=(

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from trivet.chaos.faults.kinds import DATA, NO_FAILURE, Daemon, Faults, script
 from trivet.chaos.scenario import Aim, Goal, Ground, Scenario, Where
-from trivet.node.contracts.database import DATA_DIRECTORY
+from trivet.node.specs.database import DATA_DIRECTORY
 
 REJOIN_SECONDS = 300.0
 DATABASE = DATA_DIRECTORY.default

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.chaos.faults.kinds import NO_FAILURE, Daemon, Faults
-from trivet.node.contracts.dns import SERVER_UNIT, WATCHER_UNIT
+from trivet.node.specs.dns import SERVER_UNIT, WATCHER_UNIT
 
 FAULTS = Faults(
     daemons=(

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from trivet.chaos.faults.kinds import DATA, FROZEN_SECONDS, SERVICES, STOPPED_SECONDS, Daemon, Faults
 from trivet.chaos.scenario import Act, Aim, Ground, Scenario, Where, possible
-from trivet.node.contracts.files import BRICK, MOUNT, VOLUME
 from trivet.node.services.files.collect import RUN_DIRECTORY
+from trivet.node.specs.files import BRICK, MOUNT, VOLUME
 
 SPLIT_FILE = "var/trivet-chaos-split-brain"
 SPLIT_SECONDS = 30.0

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from trivet.chaos.faults.kinds import DATA, Daemon, Faults, script
 from trivet.chaos.scenario import Act, Aim, Goal, Ground, Scenario, Where
-from trivet.node.contracts.host import NODE_FILE
-from trivet.node.contracts.redis import DATA_DIRECTORY, ENGINE, INSTANCES
+from trivet.node.specs.host import NODE_FILE
+from trivet.node.specs.redis import DATA_DIRECTORY, ENGINE, INSTANCES
 
 # systemd waits for some seconds before it starts it again.
 SESSION_LOG = DATA_DIRECTORY.default / "session/appendonlydir"

@@ -9,7 +9,7 @@ from fnmatch import fnmatchcase
 from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenarios import data, network, outage, power, resources, services
 from trivet.errors import InputError
-from trivet.node.contracts import former
+from trivet.node.specs import deprecated
 
 GROUPS = (services, power, outage, network, resources, data)
 
@@ -29,7 +29,7 @@ def chosen(words: Sequence[str]) -> tuple[Scenario, ...]:
     if not words:
         return every
     names: set[str] = set()
-    for word in (former.SCENARIOS.get(given, given) for given in words):
+    for word in (deprecated.SCENARIOS.get(given, given) for given in words):
         found = {item.name for item in every if word == item.group or fnmatchcase(item.name, word)}
         if not found:
             raise InputError(f"there is no scenario {word!r}", "trivet chaos LAB --list")

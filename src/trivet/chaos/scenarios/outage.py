@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.chaos.scenario import Aim, Goal, Ground, Scenario, Where
-from trivet.node.contracts.database import DATA_DIRECTORY
+from trivet.node.specs.database import DATA_DIRECTORY
 
 GROUP = "outage"
 STOP_SECONDS = 120.0

@@ -11,8 +11,8 @@ from pathlib import Path
 import yaml
 
 from trivet.model import balancer, package_sources
-from trivet.node.contracts import former
-from trivet.node.contracts.registry import SETTINGS
+from trivet.node.specs import deprecated
+from trivet.node.specs.registry import SETTINGS
 from trivet.paths import collection_root
 
 TOPOLOGY = frozenset(
@@ -60,7 +60,7 @@ def unread(names: Iterable[str]) -> dict[str, str]:
         names: of an inventory's variables.
     """
     candidates = sorted(
-        {name for name in names if name.startswith(_prefixes())} - TOPOLOGY - set(SETTINGS) - former.VARIABLES
+        {name for name in names if name.startswith(_prefixes())} - TOPOLOGY - set(SETTINGS) - deprecated.VARIABLES
     )
     if not candidates:
         return {}

@@ -17,7 +17,7 @@ from trivet.machines.ansible.settings import QUIET, ansible_environment, program
 from trivet.machines.ansible.written import Loader, yaml_of
 from trivet.model.environment import Environment
 from trivet.node.common.atomic import PRIVATE, replace_file
-from trivet.node.contracts.registry import secrets_of
+from trivet.node.specs.registry import secrets_of
 
 PLATFORM_SECRETS = ("redis_password", "agent_channel_secret")
 """What every environment needs; an application names its own."""

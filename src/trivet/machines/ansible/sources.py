@@ -17,7 +17,7 @@ from pathlib import Path
 
 from trivet.errors import InputError
 from trivet.machines.ansible.names import unread
-from trivet.node.contracts import former
+from trivet.node.specs import deprecated
 from trivet.release.project.findings import Report
 from trivet.release.project.reader import TWICE, Leaf, Listing, Pair, Table, Value, read_any
 from trivet.user_input import LARGEST_BYTES, NoTextError, decoded, too_large
@@ -180,9 +180,9 @@ def _check_names(sources: Sequence[Source], variables: Set[str], inventory: Path
     # A template of the operator's own may read one.
     templates = (template for source in sources for template in _TEMPLATE.findall(source.text))
     others = variables - {word for template in templates for word in re.findall(r"\w+", template)}
-    for name in sorted((variables & former.RENAMED.keys()) | (others & former.VARIABLES)):
-        wins = "; that one is set too, and wins" if former.RENAMED.get(name) in places else ""
-        _warn(f"{_place(*places.get(name, (inventory, 0)))}: {former.fate(name)}{wins}")
+    for name in sorted((variables & deprecated.RENAMED.keys()) | (others & deprecated.VARIABLES)):
+        wins = "; that one is set too, and wins" if deprecated.RENAMED.get(name) in places else ""
+        _warn(f"{_place(*places.get(name, (inventory, 0)))}: {deprecated.fate(name)}{wins}")
     for name, meant in unread(others).items():
         path, line = places.get(name, (inventory, 0))
         if meant:

@@ -16,9 +16,9 @@ from trivet.machines.doctor.gateway import Fit, try_gateway
 from trivet.machines.doctor.rules import RULES, Problem, Rule, Site, problems_of
 from trivet.machines.remote import Nodes
 from trivet.model.environment import Node
-from trivet.node.contracts.files import BRICK
-from trivet.node.contracts.host import NODE_FILE
 from trivet.node.health.external import silent_end
+from trivet.node.specs.files import BRICK
+from trivet.node.specs.host import NODE_FILE
 from trivet.release.runtime.mail import relay_of
 
 LOOK = Path(__file__).with_name("look.py")

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, fields
 from typing import Any
 
-from trivet.node.contracts.debian import DEFAULT
+from trivet.node.specs.debian import DEFAULT
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,7 +19,7 @@ from trivet.machines.doctor import lend
 from trivet.machines.doctor.rules import Problem, Site, to_balancer
 from trivet.machines.remote import Nodes
 from trivet.model import Node
-from trivet.node.contracts.gateway import ARP, BALANCER, HTTP_PORT
+from trivet.node.specs.gateway import ARP, BALANCER, HTTP_PORT
 
 PORT = HTTP_PORT.default
 PART_SECONDS = 30.0

@@ -12,14 +12,14 @@ from trivet.machines.doctor.facts import Machine
 from trivet.machines.remote.login import login_by_hand
 from trivet.model.environment import Environment, Node
 from trivet.model.size import SMALLEST_NODE_MIB
-from trivet.node.contracts import mesh
-from trivet.node.contracts.backup import NO_BACKUPS, NO_BACKUPS_REMEDY
-from trivet.node.contracts.contract import Machines
-from trivet.node.contracts.debian import RELEASES
-from trivet.node.contracts.files import BRICK
-from trivet.node.contracts.gateway import BALANCER, MODE
-from trivet.node.contracts.host import DEBIAN_RELEASE, DEBIAN_VERSION
-from trivet.node.contracts.registry import CONTRACTS
+from trivet.node.specs import mesh
+from trivet.node.specs.backup import NO_BACKUPS, NO_BACKUPS_REMEDY
+from trivet.node.specs.contract import Machines
+from trivet.node.specs.debian import RELEASES
+from trivet.node.specs.files import BRICK
+from trivet.node.specs.gateway import BALANCER, MODE
+from trivet.node.specs.host import DEBIAN_RELEASE, DEBIAN_VERSION
+from trivet.node.specs.registry import CONTRACTS
 from trivet.release.runtime.mail import RELAY, blocked_port
 
 HOST_NAME = re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?")

@@ -11,7 +11,7 @@ from trivet.containers.state import GridState
 from trivet.errors import GridError
 from trivet.machines.lab import package_cache
 from trivet.model import Checks, Size
-from trivet.node.contracts import debian, gateway
+from trivet.node.specs import debian, gateway
 
 HOST = 5
 """Last octet of its address."""

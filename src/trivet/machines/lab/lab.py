@@ -34,10 +34,10 @@ from trivet.model.balancer import ADDRESSES, NETWORKS, Checks
 from trivet.model.environment import Environment
 from trivet.model.package_sources import key_files, missing_series, with_key_files
 from trivet.model.size import SIZES, SMALLEST_NODE_MIB, Size, size_named
-from trivet.node.contracts import debian, search
-from trivet.node.contracts.gateway import MODE
-from trivet.node.contracts.host import DEBIAN_RELEASE
-from trivet.node.contracts.registry import terms_on
+from trivet.node.specs import debian, search
+from trivet.node.specs.gateway import MODE
+from trivet.node.specs.host import DEBIAN_RELEASE
+from trivet.node.specs.registry import terms_on
 from trivet.paths import inventories_directory, labs_directory
 
 Progress = Callable[[str], None]

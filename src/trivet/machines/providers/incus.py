@@ -8,7 +8,7 @@ from trivet.errors import InputError
 from trivet.machines.lab import LabState, grid_of, priorities
 from trivet.model.environment import Environment, Node
 from trivet.model.size import Size
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.specs.host import DEBIAN_RELEASE
 
 RECORDED = {"trivet_size": "size", DEBIAN_RELEASE.name: "release"}
 """Variables of the inventory, and what a lab's state calls them."""

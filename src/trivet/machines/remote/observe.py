@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from trivet.machines.remote.result import RemoteResult
 from trivet.machines.remote.ssh import Nodes
 from trivet.model.environment import Environment, Node
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import NodeFacts, Unreachable
-from trivet.node.verdict.assess import Verdict, assess
-from trivet.node.verdict.facts import facts_from_dict
+from trivet.node.status.assess import Verdict, assess
+from trivet.node.status.facts import facts_from_dict
 
 # The collectors bound themselves to five seconds; SSH and a busy node come on top.
 COLLECT_SECONDS = 20.0

@@ -12,7 +12,7 @@ from types import TracebackType
 from trivet.errors import RemoteError
 from trivet.machines.remote.login import ssh_command
 from trivet.model.environment import Environment
-from trivet.node.contracts.web import NGINX_PORT
+from trivet.node.specs.web import NGINX_PORT
 
 OPEN_SECONDS = 15
 

@@ -17,8 +17,8 @@ from trivet.containers.image import Recipe
 from trivet.containers.shell import started
 from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
-from trivet.node.contracts import debian
-from trivet.node.contracts.database import DATA_DIRECTORY, SOCKET
+from trivet.node.specs import debian
+from trivet.node.specs.database import DATA_DIRECTORY, SOCKET
 
 SERVERS = throwaway.Kind("trivet-scratch", "user.trivet.scratch", 31, "scratch databases")
 PACKAGES = (

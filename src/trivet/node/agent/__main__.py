@@ -9,7 +9,7 @@ import sys
 from collections.abc import Sequence
 
 from trivet.node.agent.commands import answer
-from trivet.node.contracts import magento
+from trivet.node.specs import magento
 
 DONE_WITHOUT = {"serve": ("ssl",), "heal": ("_hashlib",)}
 """Parts of OpenSSL that a command which runs all the time does not need, and that the standard library loads when they

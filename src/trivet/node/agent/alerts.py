@@ -14,7 +14,7 @@ from typing import Any
 from trivet.node.agent.receivers import FAILURES, Alert, Receiver
 from trivet.node.agent.repair import News, Notice, Policy
 from trivet.node.common.symptom import Symptom
-from trivet.node.contracts.host import HEAL_FILE
+from trivet.node.specs.host import HEAL_FILE
 
 PAUSES_SECONDS = (5.0, 30.0)
 """Between the attempts to reach a receiver of the list."""

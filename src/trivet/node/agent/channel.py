@@ -21,8 +21,8 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import host
 from trivet.node.health.config import Member, NodeConfig
+from trivet.node.specs import host
 
 PORT = host.AGENT_CHANNEL_PORT.default
 CONNECT_SECONDS = 1.0

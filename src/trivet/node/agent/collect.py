@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.agent.priority import unhurried
-from trivet.node.verdict.collect import COLLECTORS, OFTEN, collect_node
+from trivet.node.status.collect import COLLECTORS, OFTEN, collect_node
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:

@@ -9,8 +9,8 @@ import json
 from collections.abc import Sequence
 from typing import Any
 
-from trivet.node.contracts import former
 from trivet.node.health.config import NODE_FILE
+from trivet.node.specs import deprecated
 
 MODULES = {
     "serve": "agent.serve",
@@ -58,7 +58,7 @@ MODULES = {
 
 def named(command: str) -> str:
     """What a command is called today."""
-    return former.WORDS.get(command, command)
+    return deprecated.WORDS.get(command, command)
 
 
 def build_parser(command: str | None = None) -> argparse.ArgumentParser:

@@ -15,9 +15,9 @@ from typing import Any
 from trivet.node.common.drain import Drain
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.contracts.registry import DRAINABLE, drainable, terms_of
 from trivet.node.health.config import DRAIN_DIRECTORY, NodeConfig, given_terms
 from trivet.node.services.parts import parts
+from trivet.node.specs.registry import DRAINABLE, drainable, terms_of
 
 SERVICES = DRAINABLE
 

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, TextIO
 
-from trivet.node.contracts import host
+from trivet.node.specs import host
 
 EVENTS_DIRECTORY = host.EVENTS_DIRECTORY.default
 NEWEST = "events.jsonl"

@@ -4,7 +4,7 @@
 A process of its own beside ``serve``: that one has no rights and must answer within milliseconds, while this one
 restarts units and waits for programs. When it dies or is stopped, nothing is repaired, and nothing else changes.
 
-A node that is well is looked at cheaply every few seconds (:mod:`trivet.node.agent.pulse`) and thoroughly now and then;
+A node that is well is looked at cheaply every few seconds (:mod:`trivet.node.agent.liveness`) and thoroughly now and then;
 what GlusterFS has to heal, four fifths of the price of a thorough look, is then asked for less often still. When
 something changes, it is looked at thoroughly every time for a while; what then stays as it is, is looked at now and
 then again: a node that is down for days must not cost the others anything.
@@ -26,7 +26,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from trivet.node.agent import act, pulse
+from trivet.node.agent import actions, liveness
 from trivet.node.agent.alerts import Alerts, alert_of, alerts_from
 from trivet.node.agent.channel import PORT, Channel, Untrusted, listening
 from trivet.node.agent.events import EVENTS_DIRECTORY, EventJournal
@@ -48,7 +48,6 @@ from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
 from trivet.node.common.symptom import View
-from trivet.node.contracts import host
 from trivet.node.health import formats
 from trivet.node.health.config import LEASE_FILE, PAUSE_DIRECTORY, PAUSE_FLAG, Member, NodeConfig
 from trivet.node.health.external import NoAnswer
@@ -58,8 +57,9 @@ from trivet.node.services.database import command as galera
 from trivet.node.services.database.election import MemberReport, elect
 from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.database.repair import BOOTSTRAP
-from trivet.node.verdict.collect import PARTS, Collectors, collect_node
-from trivet.node.verdict.facts import facts_from_dict
+from trivet.node.specs import host
+from trivet.node.status.collect import PARTS, Collectors, collect_node
+from trivet.node.status.facts import facts_from_dict
 
 SETTINGS_FILE = host.HEAL_FILE.default
 LEASE_SECONDS = 180.0
@@ -242,11 +242,11 @@ class Healer:
 
         What stays wrong as it is, is not looked at so often for ever.
         """
-        silent = pulse.silent(self._config)
+        silent = liveness.silent(self._config)
         if silent != self._silent:
             self._silent = silent
             self._stir()
-        before, self._runs = self._runs, pulse.runs(self._config.units)
+        before, self._runs = self._runs, liveness.runs(self._config.units)
         # systemd brings back what falls before the pulse misses it.
         anew = any(self._runs[path] != number for path, number in before.items() if path in self._runs)
         wrong = bool(silent or self._present)
@@ -365,12 +365,12 @@ class Healer:
         self._refuse_when_paused()
         self._refuse_while_leased()
         if not action.needs_lease:
-            return act.perform(remedy, self._config, self._data)
+            return actions.perform(remedy, self._config, self._data)
         seconds = LONG_LEASE_SECONDS if remedy.kind == BOOTSTRAP else LEASE_SECONDS
         with self._lease(f"repair of {action.symptom.subject}: {action.symptom.problem}", seconds):
             if remedy.kind == BOOTSTRAP:
                 self._elect_again(remedy.arguments[0])
-            return act.perform(remedy, self._config, self._data)
+            return actions.perform(remedy, self._config, self._data)
 
     def _refuse_while_leased(self) -> None:
         """Make sure that no member that answers gave its vote to somebody who keeps healers off.

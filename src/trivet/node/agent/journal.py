@@ -19,8 +19,8 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import host
 from trivet.node.health import formats
+from trivet.node.specs import host
 
 JOURNAL_DIRECTORY = host.JOURNAL_DIRECTORY.default
 KEPT_JOURNALS = 50

@@ -16,9 +16,9 @@ from typing import Any
 
 from trivet.node.agent.symptoms import symptoms
 from trivet.node.common.symptom import Symptom, View
-from trivet.node.contracts.registry import SERVICES, drainable, present
 from trivet.node.health.decode import decode
 from trivet.node.health.facts import LeaseMode, NodeFacts
+from trivet.node.specs.registry import SERVICES, drainable, present
 
 AGENT_OWNER = "agent@"
 """How the owner of a lease begins that an agent took for a repair."""

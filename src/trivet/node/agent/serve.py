@@ -31,7 +31,6 @@ from trivet.node.agent.lease import is_given
 from trivet.node.agent.systemd import notify, watchdog_seconds
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.contracts.registry import CONTRACTS
 from trivet.node.health.config import DRAIN_DIRECTORY, LEASE_FILE, NodeConfig
 from trivet.node.services.proxy.former_sessions import end_lost
 from trivet.node.services.proxy.haproxy import (
@@ -49,6 +48,7 @@ from trivet.node.services.proxy.haproxy import (
     stat_command,
 )
 from trivet.node.services.proxy.hold import AsyncRuntime, HoldPort
+from trivet.node.specs.registry import CONTRACTS
 
 KEEP_SECONDS = 2.0
 """How often overdue flags and holds are looked for; a hold lasts so much longer than its limit at most."""

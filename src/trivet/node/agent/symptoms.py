@@ -8,9 +8,9 @@ from dataclasses import replace
 
 from trivet.node.common.repair import Repair
 from trivet.node.common.symptom import Symptom, View
-from trivet.node.contracts.registry import service_of_unit
 from trivet.node.health.flaps import flapping, journal_of
 from trivet.node.services.parts import parts
+from trivet.node.specs.registry import service_of_unit
 
 ORDER = (
     "gateway",

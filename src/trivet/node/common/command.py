@@ -7,8 +7,8 @@ import subprocess
 from collections.abc import Sequence
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.host import AGENT_PROGRAM
 from trivet.node.health.external import silent_end
+from trivet.node.specs.host import AGENT_PROGRAM
 
 PROGRAM = str(AGENT_PROGRAM.default)
 LONGEST_ARGUMENT = 128 * 1024 - 1

@@ -7,10 +7,10 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
-from trivet.node.contracts.contract import Terms
-from trivet.node.health.expectation import Expectation, NodeExpectation
+from trivet.node.health.desired_state import Expectation, NodeExpectation
 from trivet.node.health.facts import ClusterFacts, Drain, Flag, LeaseMode, NodeFacts, ServiceFacts, Unreachable, Vote
 from trivet.node.health.findings import Finding, State
+from trivet.node.specs.contract import Terms
 
 COMING_OR_GOING = ("activating", "reloading", "deactivating")
 """States of a systemd unit that end by themselves."""

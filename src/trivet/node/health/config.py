@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from trivet.node.contracts import database, files, gateway, host, redis, search
-from trivet.node.contracts.contract import Machines, Terms
-from trivet.node.contracts.registry import CONTRACTS, terms_of
 from trivet.node.health import formats
+from trivet.node.specs import database, files, gateway, host, redis, search
+from trivet.node.specs.contract import Machines, Terms
+from trivet.node.specs.registry import CONTRACTS, terms_of
 
 NODE_FILE = host.NODE_FILE.default
 HAPROXY_SOCKET = gateway.HAPROXY_SOCKET.default

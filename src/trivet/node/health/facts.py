@@ -191,7 +191,7 @@ class NodeFacts:
         return replace(self, services={**self.services, **by_name(*facts)})
 
     def to_dict(self) -> dict[str, Any]:
-        """The facts as JSON-able plain data; ``trivet.node.verdict.facts.facts_from_dict`` reads them back."""
+        """The facts as JSON-able plain data; ``trivet.node.status.facts.facts_from_dict`` reads them back."""
         own = asdict(replace(self, services={}))
         del own["services"]
         return {**own, **{name: asdict(facts) for name, facts in self.services.items()}}

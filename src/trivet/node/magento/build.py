@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import magento as contract
-from trivet.node.contracts.application import BUILT
 from trivet.node.magento.commands import STATIC_FOLDER, clear, generate_static_content, log, magento, remove, run
 from trivet.node.magento.inputs import Inputs
+from trivet.node.specs import magento as contract
+from trivet.node.specs.application import BUILT
 
 COMPOSER = ("composer", "--no-ansi", "--no-interaction")
 BASE_FILES = ("bin/magento", "app/bootstrap.php", "app/etc/di.xml", "pub/index.php", "setup/src", "lib/web")

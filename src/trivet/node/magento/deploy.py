@@ -12,8 +12,6 @@ from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import magento as contract
-from trivet.node.contracts.application import BUILT
 from trivet.node.magento import env_php
 from trivet.node.magento.build import copy_missing
 from trivet.node.magento.commands import (
@@ -31,6 +29,8 @@ from trivet.node.magento.inputs import Inputs
 from trivet.node.services.application.magento import CLOSED, SETTINGS, SETTINGS_FOLDER
 from trivet.node.services.application.shell import client_options
 from trivet.node.services.application.sql import Database
+from trivet.node.specs import magento as contract
+from trivet.node.specs.application import BUILT
 
 SEARCH_SECONDS = 30.0
 KEY_LENGTH = 32

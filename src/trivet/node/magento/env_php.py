@@ -12,9 +12,9 @@ from typing import Any
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.database import CLIENT_DEFAULT_PORT
-from trivet.node.contracts.magento import ENV_FILE
 from trivet.node.magento.inputs import Endpoint, Inputs
+from trivet.node.specs.database import CLIENT_DEFAULT_PORT
+from trivet.node.specs.magento import ENV_FILE
 
 Values = dict[str, Any]
 

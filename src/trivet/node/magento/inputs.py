@@ -13,7 +13,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import magento
+from trivet.node.specs import magento
 
 PREFIX = "MAGENTO_CLOUD_"
 Endpoint = Mapping[str, Any]

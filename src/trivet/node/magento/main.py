@@ -9,9 +9,9 @@ import sys
 from collections.abc import Sequence
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import magento as contract
 from trivet.node.magento import build, deploy
 from trivet.node.magento.inputs import Inputs
+from trivet.node.specs import magento as contract
 
 COMMANDS = {
     contract.BUILD: build.build,

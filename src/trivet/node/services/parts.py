@@ -11,7 +11,7 @@ import importlib
 import importlib.util
 from typing import TypeVar
 
-from trivet.node.contracts.registry import SERVICES
+from trivet.node.specs.registry import SERVICES
 
 FOLDERS = ("proxy", *SERVICES)
 """What others rest on comes first."""

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import BuildError, TrivetError
-from trivet.node.contracts.php import loaded_extensions
+from trivet.node.specs.php import loaded_extensions
 from trivet.release.build import magento, verbatim
 from trivet.release.build.archive import Packed, Rules, pack, sha256_of
 from trivet.release.build.builder import INSIDE, builder

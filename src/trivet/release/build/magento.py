@@ -11,7 +11,7 @@ from pathlib import Path
 import trivet
 from trivet.errors import BuildError
 from trivet.node.agent import archive
-from trivet.node.contracts import magento
+from trivet.node.specs import magento
 from trivet.release.build.settings import BuildSettings
 from trivet.release.build.work import Work
 from trivet.release.project.application import Application
@@ -20,7 +20,7 @@ from trivet.release.project.shop.files import Files
 from trivet.release.project.shop.packages import read_packages
 
 PACKAGE = Path(trivet.__file__).parent
-BUILD_SOURCES = ("node/magento/build.py", "node/magento/commands.py", "node/contracts/magento.py")
+BUILD_SOURCES = ("node/magento/build.py", "node/magento/commands.py", "node/specs/magento.py")
 """The files that decide what ``trivet-magento build`` produces."""
 AGENT = "/usr/local/lib/trivet-agent.pyz"
 DATABASE_FILE = "/app/app/etc/trivet_database_di.xml"

@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from trivet.containers.image import Recipe
 from trivet.errors import BuildError
 from trivet.model.package_sources import php_versions
-from trivet.node.contracts import debian, magento
-from trivet.node.contracts import php as table
-from trivet.node.contracts.php import BY_KEY as BY_KEY
-from trivet.node.contracts.php import MAGENTO_EXTENSIONS as MAGENTO_EXTENSIONS
-from trivet.node.contracts.php import Availability
+from trivet.node.specs import debian, magento
+from trivet.node.specs import php as table
+from trivet.node.specs.php import BY_KEY as BY_KEY
+from trivet.node.specs.php import MAGENTO_EXTENSIONS as MAGENTO_EXTENSIONS
+from trivet.node.specs.php import Availability
 from trivet.release.build.settings import BuildSettings, PackageSource
 from trivet.release.project import nodejs
 from trivet.release.project.application import Application

@@ -18,10 +18,10 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from trivet.errors import BuildError
-from trivet.node.contracts.application import BUILT
-from trivet.node.contracts.magento import STATIC_BY_BUILD
 from trivet.node.health.formats import BUILD_SOURCES
 from trivet.node.services.application import ece_tools, recipes
+from trivet.node.specs.application import BUILT
+from trivet.node.specs.magento import STATIC_BY_BUILD
 from trivet.release.build.store import Release, Store
 from trivet.release.build.tree import LINK, Contents
 from trivet.release.project.application import Application

@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from trivet.node.contracts import debian
+from trivet.node.specs import debian
 from trivet.release.project.application import Application
 
 Version = tuple[int, ...]

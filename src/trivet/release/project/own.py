@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from trivet.node.contracts.magento import STATIC_AUTO, STATIC_ON_DEPLOY
+from trivet.node.specs.magento import STATIC_AUTO, STATIC_ON_DEPLOY
 from trivet.release.project.composer import CONSTANT_TAG
 from trivet.release.project.findings import Report, near
 from trivet.release.project.keys import OWN, OWN_APPLICATION

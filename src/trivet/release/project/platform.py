@@ -7,8 +7,8 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.model.package_sources import DATABASE_SOURCE, PHP_SOURCE, PHP_VERSIONS, preset_has_series
-from trivet.node.contracts import database, debian, php, rabbitmq, search, solr
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.specs import database, debian, php, rabbitmq, search, solr
+from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.release.project.application import Application
 from trivet.release.project.check import Project
 from trivet.release.project.shop.packages import Packages

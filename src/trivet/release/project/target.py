@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from trivet.node.contracts import debian
+from trivet.node.specs import debian
 
 
 @dataclass(frozen=True)

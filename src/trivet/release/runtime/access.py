@@ -9,9 +9,9 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.node.contracts import rabbitmq, web
-from trivet.node.contracts.contract import Port, Terms
-from trivet.node.contracts.registry import BACKENDS
+from trivet.node.specs import rabbitmq, web
+from trivet.node.specs.contract import Port, Terms
+from trivet.node.specs.registry import BACKENDS
 from trivet.release.project.application import Application, Relationship
 from trivet.release.project.check import Project
 from trivet.release.project.services import DATABASES, DEFAULT_SCHEMA, Service

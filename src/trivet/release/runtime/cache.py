@@ -7,7 +7,7 @@ import json
 from collections.abc import Mapping
 
 from trivet.errors import InputError
-from trivet.node.contracts.cache import INSTANCE_HEADER, PURGE_PORT
+from trivet.node.specs.cache import INSTANCE_HEADER, PURGE_PORT
 
 KIND, VARNISH = "CONFIG__DEFAULT__SYSTEM__FULL_PAGE_CACHE__CACHING_APPLICATION", "2"
 """Wins over the database, where a shop from Magento Cloud has Fastly."""

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from trivet.node.contracts.application import BUILT
+from trivet.node.specs.application import BUILT
 from trivet.release.project.application import Application
 from trivet.release.project.patterns import Pattern, filled, pattern
 from trivet.release.runtime.places import Places, mount_of

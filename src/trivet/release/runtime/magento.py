@@ -16,10 +16,10 @@ from xml.etree import ElementTree
 
 from trivet.errors import InputError
 from trivet.model.package_sources import DATABASE_SOURCE, preset_has_series
-from trivet.node.contracts.application import BUILT
-from trivet.node.contracts.contract import Switch, Terms
-from trivet.node.contracts.database import SERIES
-from trivet.node.contracts.debian import RELEASES
+from trivet.node.specs.application import BUILT
+from trivet.node.specs.contract import Switch, Terms
+from trivet.node.specs.database import SERIES
+from trivet.node.specs.debian import RELEASES
 from trivet.release.project.shop.versions import ALLOW_UNLISTED
 
 PROVIDER = r"Magento\Framework\DB\Adapter\SqlVersionProvider"

@@ -16,7 +16,7 @@ from __future__ import annotations
 import re
 from functools import cache, partial
 
-from trivet.node.contracts.web import HEADER_BUFFER_KIB
+from trivet.node.specs.web import HEADER_BUFFER_KIB
 from trivet.release.project.application import Application
 from trivet.release.runtime import private
 from trivet.release.runtime.directives import block, literal, word

@@ -19,7 +19,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 
-from trivet.node.contracts.web import HEADER_BUFFER_KIB
+from trivet.node.specs.web import HEADER_BUFFER_KIB
 from trivet.release.project.routes import Cache, Route
 from trivet.release.runtime.directives import block, literal, word
 from trivet.release.runtime.routes import parts

@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from trivet.errors import InputError
-from trivet.node.contracts import database, redis, search, solr
-from trivet.node.contracts.contract import Terms
-from trivet.node.contracts.debian import RELEASES, Release, release_where
-from trivet.node.contracts.host import DEBIAN_RELEASE
+from trivet.node.specs import database, redis, search, solr
+from trivet.node.specs.contract import Terms
+from trivet.node.specs.debian import RELEASES, Release, release_where
+from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.release.project.services import DATABASES, Service
 
 SUFFIX = "-persistent"

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.changes.rotation.turn import Turn
-from trivet.node.contracts.cache import BACKEND
+from trivet.node.specs.cache import BACKEND
 
 # No `used_in`: the verdict after a turn waits for the cache.
 TURN = Turn(drained_in=(BACKEND.name,))

@@ -10,8 +10,8 @@ from trivet.changes.rotation.plan import Refusal
 from trivet.changes.rotation.turn import ClientCommands, OnTurn, Turn, Upgrade
 from trivet.errors import ChangeHalted
 from trivet.model.package_sources import DATABASE_SOURCE, missing_series
-from trivet.node.contracts.database import SERIES
 from trivet.node.services.proxy.facts import WRITER_BACKEND
+from trivet.node.specs.database import SERIES
 
 # With the time that the proxies wait for what is in flight below the limit of a hold.
 APPLIED_SECONDS = 3.0

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from trivet.changes.rotation.plan import Refusal
 from trivet.changes.rotation.turn import DRAIN_EXPIRES_SECONDS, OnTurn, Turn, Upgrade
 from trivet.errors import ChangeHalted, RemoteError
-from trivet.node.contracts.search import ENGINE, VERSION
 from trivet.node.services.search.command import SPREAD_SECONDS
+from trivet.node.specs.search import ENGINE, VERSION
 
 PLACED_SECONDS = 6.0
 

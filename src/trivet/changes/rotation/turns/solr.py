@@ -4,6 +4,6 @@
 from __future__ import annotations
 
 from trivet.changes.rotation.turn import Turn
-from trivet.node.contracts.solr import BACKEND
+from trivet.node.specs.solr import BACKEND
 
 TURN = Turn(drained_in=(BACKEND.name,))

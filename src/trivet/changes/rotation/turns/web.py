@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from trivet.changes.rotation.plan import Refusal
 from trivet.changes.rotation.turn import Turn, Upgrade
 from trivet.model.package_sources import PHP_SOURCE, PRESETS
-from trivet.node.contracts.php import NOT_IN_DEBIAN
-from trivet.node.contracts.web import PHP_VERSION
+from trivet.node.specs.php import NOT_IN_DEBIAN
+from trivet.node.specs.web import PHP_VERSION
 
 
 def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:

@@ -23,7 +23,7 @@ from trivet.machines.providers.hetzner.settings import BALANCER_HOST
 from trivet.machines.providers.hetzner.things import Kind, Things
 from trivet.model.balancer import FAILURES, INTERVAL, TIMEOUT, Checks
 from trivet.model.environment import Environment
-from trivet.node.contracts.gateway import BALANCER, BALANCER_HEALTH_PAGE, BALANCER_HEALTH_PORT, BALANCER_PORTS, MODE
+from trivet.node.specs.gateway import BALANCER, BALANCER_HEALTH_PAGE, BALANCER_HEALTH_PORT, BALANCER_PORTS, MODE
 
 
 class LoadBalancer:

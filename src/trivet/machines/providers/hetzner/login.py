@@ -14,7 +14,7 @@ from trivet.machines.providers.reachable import given_node, wait_for_ssh
 from trivet.machines.remote import Nodes
 from trivet.machines.remote.login import login_by_hand
 from trivet.model.environment import Environment, Node
-from trivet.node.contracts.files import BRICK
+from trivet.node.specs.files import BRICK
 
 MOUNT = BRICK.default.parents[1]
 TIMEOUT_SECONDS = 900

@@ -25,7 +25,7 @@ from trivet.machines.providers.hetzner.things import RESIZE_SECONDS, Kind, Thing
 from trivet.machines.providers.progress import Tell, silent
 from trivet.model.environment import Environment, Node
 from trivet.model.size import Size
-from trivet.node.contracts.host import DEBIAN_VERSION
+from trivet.node.specs.host import DEBIAN_VERSION
 
 USER_DATA = "#cloud-config\nmanage_etc_hosts: false\n"
 """Where an image has it true, cloud-init writes /etc/hosts anew at each start, without the other nodes."""

@@ -5,13 +5,13 @@ from __future__ import annotations
 
 import json
 
-from trivet.node.contracts.acme import SETTINGS_FILE, STATE_FILE
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.decode import decode
 from trivet.node.health.external import Deadline
 from trivet.node.health.formats import ACME_STATE
 from trivet.node.services.acme.facts import AcmeFacts
+from trivet.node.specs.acme import SETTINGS_FILE, STATE_FILE
 
 
 def collect(_config: NodeConfig, _deadline: Deadline) -> AcmeFacts:

@@ -11,11 +11,11 @@ from typing import Any
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.acme import STATE_FILE
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.acme.lego import Order
 from trivet.node.services.acme.renew import renew, show
 from trivet.node.services.application.releases import Store
+from trivet.node.specs.acme import STATE_FILE
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:

@@ -11,8 +11,8 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.acme import SETTINGS_FILE
 from trivet.node.health.formats import NODE_SETTINGS, known_keys
+from trivet.node.specs.acme import SETTINGS_FILE
 
 ORDER_SECONDS = 600
 TOLD_CHARACTERS = 500

@@ -16,11 +16,11 @@ from pathlib import Path
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.gateway import CERTIFICATE_FILE, TRUSTED_FILE
 from trivet.node.health.formats import known_keys
 from trivet.node.services.acme.lego import Order, obtain
 from trivet.node.services.acme.record import Record
 from trivet.node.services.proxy.haproxy import Runtime
+from trivet.node.specs.gateway import CERTIFICATE_FILE, TRUSTED_FILE
 
 
 def renew(path: Path, order: Order, *, retry: bool, force: bool = False) -> Record:

@@ -9,8 +9,6 @@ import time
 from dataclasses import replace
 from pathlib import Path
 
-from trivet.node.contracts.application import STORE, UNIT
-from trivet.node.contracts.files import MOUNT
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.decode import decode
@@ -22,6 +20,8 @@ from trivet.node.services.application.facts import ApplicationFacts, CronStatus
 from trivet.node.services.application.instance import current
 from trivet.node.services.application.php import packages_in_use
 from trivet.node.services.application.releases import RECORD
+from trivet.node.specs.application import STORE, UNIT
+from trivet.node.specs.files import MOUNT
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> ApplicationFacts:

@@ -14,18 +14,16 @@ from typing import Any
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import HOOKS, STEPS
-from trivet.node.contracts.web import PHP_VERSION
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import (
-    ahead,
-    coming,
     consumers,
     generated,
     hooks,
     instance,
+    pending_release,
     php,
     php_packages,
+    pre_deploy,
     releases,
     web,
     workers,
@@ -35,6 +33,8 @@ from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.php import InventoryPhp
 from trivet.node.services.application.releases import Store
 from trivet.node.services.web.reload import reload_php
+from trivet.node.specs.application import HOOKS, STEPS
+from trivet.node.specs.web import PHP_VERSION
 
 START_SECONDS = 90.0
 POLL_SECONDS = 0.2
@@ -79,7 +79,7 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     take.add_argument("instance")
     take.add_argument("--return", dest="is_return", action="store_true", help="it served before, and ran no hook now")
     take.set_defaults(run=run_take)
-    ahead.add_commands(commands)
+    pre_deploy.add_commands(commands)
     run = commands.add_parser("run", help="run a command as the instance does; what it says goes to standard error")
     run.add_argument("instance", help="its name, or `current`")
     run.add_argument("words", nargs="+")
@@ -162,7 +162,7 @@ def run_mounts(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
     store.ready()
     found = Instance.from_dict(json.load(sys.stdin))
     made = [path for one in found.together for path in instance.make_mounts(one, hooks.account_of(one), shared=True)]
-    coming.begin(found, store)
+    pending_release.begin(found, store)
     return {"made": made}
 
 
@@ -250,8 +250,8 @@ def run_hook(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     """Run a hook."""
     found = instance.load(args.instance)
     began = time.monotonic()
-    if args.hook == coming.DEPLOY:
-        coming.run_deploy_hook(found, Store(NodeConfig.from_mapping(config)), args.timeout)
+    if args.hook == pending_release.DEPLOY:
+        pending_release.run_deploy_hook(found, Store(NodeConfig.from_mapping(config)), args.timeout)
     else:
         for one in found.together:
             hooks.run_hook(one, args.hook, args.timeout)
@@ -264,7 +264,7 @@ def run_take(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
     store = Store(NodeConfig.from_mapping(config))
     return {
         "instance": args.instance,
-        "changed": coming.take(instance.load(args.instance), store, is_return=args.is_return),
+        "changed": pending_release.take(instance.load(args.instance), store, is_return=args.is_return),
     }
 
 
@@ -308,14 +308,14 @@ def run_retire(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
         workers.stop(instance.load(name))
         instance.stop(name)
     gone = releases.prune({one.release for one in staying})
-    surplus = coming.surplus(ended)
+    surplus = pending_release.surplus(ended)
     for name in ended:
         if name in surplus or instance.load(name).release in gone:
             instance.remove(name)
             generated.remove(name)
     store = Store(NodeConfig.from_mapping(config))
     store.prune()
-    coming.settled(instance.load(args.instance), store)
+    pending_release.settled(instance.load(args.instance), store)
     return {"ended": ended, "removed": gone}
 
 
@@ -328,7 +328,7 @@ def run_discard(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
         found = instance.load(args.instance)
         for one in found.together:
             hooks.stop_hooks(one)
-        coming.give_back(found, Store(NodeConfig.from_mapping(config)))
+        pending_release.give_back(found, Store(NodeConfig.from_mapping(config)))
         for one in found.together:
             if one.name not in staying:
                 instance.remove(one.name)

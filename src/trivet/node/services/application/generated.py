@@ -12,10 +12,10 @@ import shutil
 from pathlib import Path
 
 from trivet.node.common.command import run_command
-from trivet.node.contracts.application import GENERATED, HOME, OWN
 from trivet.node.services.application import magento
 from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.releases import Store
+from trivet.node.specs.application import GENERATED, HOME, OWN
 
 FOLDER = "generated"
 """Of the shared volume: an archive for each instance."""

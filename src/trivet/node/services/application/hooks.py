@@ -17,8 +17,8 @@ from typing import Any
 
 from trivet.node.common.command import run_command, transient
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import HOME
 from trivet.node.services.application.instance import Instance, command_line, is_active, namespace
+from trivet.node.specs.application import HOME
 
 SHELL = "/bin/bash"
 """As on the platform's clusters (ece-tools, pull request 789)."""

@@ -14,11 +14,11 @@ from typing import Any
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import BUILT, HOME, INSTANCES, RELEASES, SHARED_MEMORY_MIB, UNIT
-from trivet.node.contracts.host import AGENT_PROGRAM
-from trivet.node.contracts.magento import PROGRAM as MAGENTO_PROGRAM
 from trivet.node.health import formats
 from trivet.node.services.application.schedule import Cron
+from trivet.node.specs.application import BUILT, HOME, INSTANCES, RELEASES, SHARED_MEMORY_MIB, UNIT
+from trivet.node.specs.host import AGENT_PROGRAM
+from trivet.node.specs.magento import PROGRAM as MAGENTO_PROGRAM
 
 NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,63}-[0-9a-f]{12}-[0-9a-f]{8}")
 """Application, release, and what it runs with."""

@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import UNIT
 from trivet.node.services.application import instance
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.shell import become
 from trivet.node.services.application.workers import WORKER
+from trivet.node.specs.application import UNIT
 
 FILES: Mapping[str, Path] = {"access": Path("/var/log/nginx/access.log"), "error": Path("/var/log/nginx/error.log")}
 JOURNAL: Mapping[str, Sequence[str]] = {

@@ -11,11 +11,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import php as table
-from trivet.node.contracts.application import INSTANCES
-from trivet.node.contracts.web import PHP_VERSION
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application.instance import BIN, SCAN_FOLDERS, Instance
+from trivet.node.specs import php as table
+from trivet.node.specs.application import INSTANCES
+from trivet.node.specs.web import PHP_VERSION
 
 ETC = Path("/etc/php")
 INVENTORY_FILE = Path("/etc/trivet/php-fpm/inventory.json")

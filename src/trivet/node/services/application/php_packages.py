@@ -12,10 +12,10 @@ from pathlib import Path
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import php as table
 from trivet.node.services.application import php
 from trivet.node.services.application.instance import PROGRAMS, UNITS, Instance
 from trivet.node.services.application.php import InventoryPhp
+from trivet.node.specs import php as table
 
 LOCK = Path("/run/trivet-php-packages.lock")
 INTERFACES = ("cli", "fpm")

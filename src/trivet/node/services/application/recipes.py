@@ -10,10 +10,10 @@ from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from trivet.node.contracts import magento
-from trivet.node.contracts.application import HOME
 from trivet.node.services.application import ece_tools, hook_text
 from trivet.node.services.application.instance import Instance
+from trivet.node.specs import magento
+from trivet.node.specs.application import HOME
 
 
 @dataclass(frozen=True)

@@ -20,13 +20,13 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
-from trivet.node.contracts.application import HOME, RELEASES, STORE
-from trivet.node.contracts.files import MOUNT
 from trivet.node.health import formats
 from trivet.node.health.config import NodeConfig
+from trivet.node.services.application.disk_space import room
 from trivet.node.services.application.instance import NAME as INSTANCE_NAME
 from trivet.node.services.application.instance import Instance
-from trivet.node.services.application.room import room
+from trivet.node.specs.application import HOME, RELEASES, STORE
+from trivet.node.specs.files import MOUNT
 
 NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,63}-[0-9a-f]{12}")
 KEPT = 5

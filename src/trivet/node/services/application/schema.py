@@ -14,7 +14,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
-from trivet.node.contracts.application import BUILT
+from trivet.node.specs.application import BUILT
 
 FOLDERS = ("app/code", "app/design", "vendor")
 DECLARED = ("db_schema.xml", "db_schema_whitelist.json")

@@ -10,9 +10,9 @@ import time
 from pathlib import Path
 
 from trivet.node.common.command import run_command
-from trivet.node.contracts.application import HOME, is_own
 from trivet.node.services.application import hooks, magento
 from trivet.node.services.application.instance import Instance
+from trivet.node.specs.application import HOME, is_own
 
 SECONDS = 120.0
 

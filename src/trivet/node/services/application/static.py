@@ -17,11 +17,11 @@ from pathlib import Path
 
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import BUILT
-from trivet.node.contracts.magento import STATIC_BY_BUILD
 from trivet.node.health.formats import STATIC_SOURCES
 from trivet.node.services.application import generated, hooks, magento, recipes, settings, sql
 from trivet.node.services.application.instance import Instance
+from trivet.node.specs.application import BUILT
+from trivet.node.specs.magento import STATIC_BY_BUILD
 
 NOTE = ".made-of"
 OF_EACH_BUILD = frozenset({"generated", "var", f"{BUILT}/var", "vendor/composer", "vendor/autoload.php"})

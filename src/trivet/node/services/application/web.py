@@ -18,12 +18,12 @@ from urllib.parse import urljoin, urlsplit, urlunsplit
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import INSTANCES, SOCKETS
-from trivet.node.contracts.web import NGINX_PORT, PHP_VERSION
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, http_get
 from trivet.node.health.http import Response, exchange
 from trivet.node.services.application.instance import CURRENT, Instance, is_active
+from trivet.node.specs.application import INSTANCES, SOCKETS
+from trivet.node.specs.web import NGINX_PORT, PHP_VERSION
 
 SERVERS = Path("/etc/nginx/trivet")
 SERVING = SERVERS / "serving.conf"

@@ -7,9 +7,9 @@ import shutil
 from pathlib import Path
 
 from trivet.node.common.command import run_command
-from trivet.node.contracts.application import HOME
 from trivet.node.services.application.hooks import SHELL
 from trivet.node.services.application.instance import UNITS, Instance, command_line, is_active, namespace, unit_lines
+from trivet.node.specs.application import HOME
 
 WORKER = "trivet-worker@"
 SCRIPTS = Path("/etc/trivet/workers")

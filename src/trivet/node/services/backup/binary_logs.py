@@ -12,15 +12,15 @@ import time
 from pathlib import Path
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.backup import BINARY_LOG
 from trivet.node.health.config import MARIADB_DIRECTORY
 from trivet.node.health.external import Deadline, NoAnswer
+from trivet.node.services.backup.binlog_check import NEWEST, counts_anew, lead_on
 from trivet.node.services.backup.database import cluster_uuid
-from trivet.node.services.backup.intact import NEWEST, counts_anew, lead_on
-from trivet.node.services.backup.notes import GAP, LAST, SHIPPED, Notes
 from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.shared_state import GAP, LAST, SHIPPED, Notes
 from trivet.node.services.backup.store import Store
 from trivet.node.services.database.server import ask
+from trivet.node.specs.backup import BINARY_LOG
 
 PART = "log"
 UNTIL = "until"

@@ -8,16 +8,16 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import STORE
-from trivet.node.contracts.backup import FOLDER
-from trivet.node.contracts.files import MOUNT
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, run
 from trivet.node.services.backup.database import FLAG, flags
 from trivet.node.services.backup.facts import BackupFacts
-from trivet.node.services.backup.notes import FAILED, LAST, PROVEN, RUNNING, SHIPPED, UNPROVEN
 from trivet.node.services.backup.settings import load
+from trivet.node.services.backup.shared_state import FAILED, LAST, PROVEN, RUNNING, SHIPPED, UNPROVEN
+from trivet.node.specs.application import STORE
+from trivet.node.specs.backup import FOLDER
+from trivet.node.specs.files import MOUNT
 
 NOTES = (LAST, FAILED, PROVEN, UNPROVEN, SHIPPED, RUNNING)
 READ = f"""

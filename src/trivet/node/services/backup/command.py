@@ -21,11 +21,21 @@ from trivet.node.services.backup import binary_logs, exchange, make, restore, st
 from trivet.node.services.backup.catalogue import due, proof_of, to_prove
 from trivet.node.services.backup.collect import collect
 from trivet.node.services.backup.database import FLAG, STREAM, flags, take_part
-from trivet.node.services.backup.fitness import LOOK_SECONDS, WRITER, has_writer, why_not
-from trivet.node.services.backup.notes import BACKUP, FAILED, LAST, LOG, PROVEN, RUNNING, SHIPPED, UNPROVEN, Notes
+from trivet.node.services.backup.eligibility import LOOK_SECONDS, WRITER, has_writer, why_not
 from trivet.node.services.backup.restored import Restored
 from trivet.node.services.backup.rules import troubles, under_way
 from trivet.node.services.backup.settings import load
+from trivet.node.services.backup.shared_state import (
+    BACKUP,
+    FAILED,
+    LAST,
+    LOG,
+    PROVEN,
+    RUNNING,
+    SHIPPED,
+    UNPROVEN,
+    Notes,
+)
 from trivet.node.services.backup.store import Store
 
 UNITS = ("trivet-backup.service", "trivet-backup-by-hand.service")

@@ -20,7 +20,6 @@ from typing import IO
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.contracts.backup import DIRECTORY, FLAGS_DIRECTORY
 from trivet.node.health.config import MARIADB_SOCKET, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.backup.catalogue import Database
@@ -28,6 +27,7 @@ from trivet.node.services.backup.rows import Rows
 from trivet.node.services.backup.settings import Settings
 from trivet.node.services.backup.store import Store
 from trivet.node.services.database.server import ask
+from trivet.node.specs.backup import DIRECTORY, FLAGS_DIRECTORY
 
 STREAM = "database.mbstream"
 """Name of the copy in the store, in the format of mariadb-backup."""

@@ -19,11 +19,11 @@ from trivet.node.common.definitions import as_text, in_base64
 from trivet.node.common.errors import AgentError
 from trivet.node.common.row_counts import count_differences, row_counts
 from trivet.node.common.sql import identifier, literal
-from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.health.config import MARIADB_SOCKET
 from trivet.node.health.external import silent_end
 from trivet.node.services.backup.rows import LARGEST_PACKET_BYTES, client, lines
 from trivet.node.services.database.tables import ALL
+from trivet.node.specs.backup import DIRECTORY
 
 DUMP = (
     *("mariadb-dump", "--no-defaults", "--user=root", "--single-transaction", "--quick", "--hex-blob"),

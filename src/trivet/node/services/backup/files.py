@@ -13,17 +13,17 @@ from pathlib import Path
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
-from trivet.node.contracts import solr
-from trivet.node.contracts.application import STORE
-from trivet.node.contracts.backup import FOLDER
-from trivet.node.contracts.files import MOUNT
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application.cron.state import CLAIMS, DONE, HOLDER, LOCK, PAUSED
 from trivet.node.services.backup.catalogue import Files
-from trivet.node.services.backup.refusals import Unread
+from trivet.node.services.backup.restic_errors import Unread
 from trivet.node.services.backup.settings import Settings
 from trivet.node.services.backup.store import Store
 from trivet.node.services.solr.volume import copied
+from trivet.node.specs import solr
+from trivet.node.specs.application import STORE
+from trivet.node.specs.backup import FOLDER
+from trivet.node.specs.files import MOUNT
 
 PASSING = (FOLDER, CLAIMS, DONE, HOLDER, LOCK, PAUSED, "*/*.part")
 """What the nodes tell one another on the volume: it says nothing later."""

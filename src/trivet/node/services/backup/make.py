@@ -10,18 +10,18 @@ from collections.abc import Callable
 from dataclasses import asdict
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.web import PHP_VERSION
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.services.backup import binary_logs
 from trivet.node.services.backup.catalogue import Backup, Proof, backup_of, last_proven, superfluous
 from trivet.node.services.backup.database import copy_database, unreplicated
 from trivet.node.services.backup.files import copy_files
-from trivet.node.services.backup.notes import FAILED, LAST, PROVEN, UNPROVEN, Notes
-from trivet.node.services.backup.refusals import Unread
+from trivet.node.services.backup.restic_errors import Unread
 from trivet.node.services.backup.settings import Settings
+from trivet.node.services.backup.shared_state import FAILED, LAST, PROVEN, UNPROVEN, Notes
 from trivet.node.services.backup.store import Store
 from trivet.node.services.backup.stored import DATABASE, FILES, MANIFEST, PROOF, Stored, found, read_all
+from trivet.node.specs.web import PHP_VERSION
 
 SHOWN = 5
 """Of files that could not be read, so many are named."""

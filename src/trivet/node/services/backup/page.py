@@ -20,10 +20,10 @@ from typing import Any
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import HOME, STORE
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.backup.catalogue import Backup
 from trivet.node.services.backup.restored import Restored
+from trivet.node.specs.application import HOME, STORE
 
 VARIABLE = "MAGENTO_CLOUD_"
 PORT = 8899

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
 from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View
-from trivet.node.contracts.backup import ENABLED
 from trivet.node.services.backup.facts import BackupFacts
 from trivet.node.services.backup.rules import SERVICE, troubles
+from trivet.node.specs.backup import ENABLED
 
 QUIET = ("none", "new")
 """Those of a new environment: they are in `status`, and pass by themselves."""

@@ -15,21 +15,21 @@ from pathlib import Path
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import solr
-from trivet.node.contracts.backup import BINARY_LOG, DIRECTORY
-from trivet.node.contracts.files import MOUNT
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.services.backup import binary_logs
+from trivet.node.services.backup.binlog_check import counts_anew, intact
 from trivet.node.services.backup.catalogue import LATEST, Backup, before
 from trivet.node.services.backup.database import STREAM
 from trivet.node.services.backup.files import CLOCKS_SECONDS
-from trivet.node.services.backup.intact import counts_anew, intact
-from trivet.node.services.backup.notes import FAILED, LAST, NEVER, SHIPPED, Notes
 from trivet.node.services.backup.restored import ACCOUNT, GALERA_FILES, Restored
+from trivet.node.services.backup.shared_state import FAILED, LAST, NEVER, SHIPPED, Notes
 from trivet.node.services.backup.store import Snapshot, Store
 from trivet.node.services.backup.stored import found, read_all
 from trivet.node.services.database.command import START_SECONDS, STOP_SECONDS
 from trivet.node.services.solr.volume import take_restored
+from trivet.node.specs import solr
+from trivet.node.specs.backup import BINARY_LOG, DIRECTORY
+from trivet.node.specs.files import MOUNT
 
 FOLDER = DIRECTORY.default / "restored"
 LOGS = DIRECTORY.default / "logs"

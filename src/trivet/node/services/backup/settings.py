@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.backup import SETTINGS_FILE
+from trivet.node.specs.backup import SETTINGS_FILE
 
 
 @dataclass(frozen=True)

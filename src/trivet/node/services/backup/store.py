@@ -20,9 +20,9 @@ from dataclasses import dataclass, field, replace
 from typing import IO, Any, NoReturn
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.backup import DIRECTORY
-from trivet.node.services.backup.refusals import Unread, explained, lock_of, lock_refused, unread_of
+from trivet.node.services.backup.restic_errors import Unread, explained, lock_of, lock_refused, unread_of
 from trivet.node.services.backup.settings import Settings
+from trivet.node.specs.backup import DIRECTORY
 
 CACHE = DIRECTORY.default / "cache"
 CHECK_SECONDS = 60.0

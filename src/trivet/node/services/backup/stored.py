@@ -14,10 +14,10 @@ from dataclasses import dataclass
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.backup import DIRECTORY
 from trivet.node.health import formats
 from trivet.node.services.backup.catalogue import Backup, Proof, backup_of, proof_of, with_proofs
 from trivet.node.services.backup.store import Snapshot, Store
+from trivet.node.specs.backup import DIRECTORY
 
 DATABASE, FILES, MANIFEST, PROOF = "database", "files", "manifest", "proof"
 KNOWN = DIRECTORY.default / "known"

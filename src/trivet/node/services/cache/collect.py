@@ -6,13 +6,13 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 
-from trivet.node.contracts.cache import CHECK_PAGE, PORT, RELAY_PORT
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.decode import decode
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, http_get
 from trivet.node.health.facts import ServiceFacts
 from trivet.node.services.cache.facts import CacheFacts
+from trivet.node.specs.cache import CHECK_PAGE, PORT, RELAY_PORT
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> CacheFacts:

@@ -15,7 +15,6 @@ from urllib.parse import urlsplit, urlunsplit
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.cache import PORT, PURGE_PORT
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.health.http import OK, Response, exchange
@@ -24,6 +23,7 @@ from trivet.node.services.cache.collect import collect
 from trivet.node.services.cache.relay import Relay
 from trivet.node.services.cache.settings import Settings
 from trivet.node.services.cache.warm import Page
+from trivet.node.specs.cache import PORT, PURGE_PORT
 
 PAGE_SECONDS = 60.0
 LOOK_SECONDS = 5.0

@@ -7,8 +7,8 @@ import hashlib
 import hmac
 import time
 
-from trivet.node.contracts.edge import LINK_FILE
-from trivet.node.contracts.gateway import CERTIFICATE_FILE
+from trivet.node.specs.edge import LINK_FILE
+from trivet.node.specs.gateway import CERTIFICATE_FILE
 
 PERMIT_SECONDS = 10.0
 """Of an edge. Its HAProxy must find the nodes gone sooner: from then on it shows what it has."""

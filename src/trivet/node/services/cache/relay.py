@@ -17,16 +17,16 @@ import time
 from collections.abc import Callable, Coroutine, Mapping
 from typing import Any
 
-from trivet.node.contracts.cache import INSTANCE_HEADER, RELAY_PORT
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.services.cache import edges, keys, wire
 from trivet.node.services.cache.cdn import Cdn
-from trivet.node.services.cache.following import Following, Peer
 from trivet.node.services.cache.log import Log, Purge
+from trivet.node.services.cache.purge_follower import Following, Peer
 from trivet.node.services.cache.settings import Settings
 from trivet.node.services.cache.varnish import Varnish
 from trivet.node.services.cache.warm import warm
+from trivet.node.specs.cache import INSTANCE_HEADER, RELAY_PORT
 
 REPEAT_SECONDS = (3.0, 30.0)
 """Magento purges before it commits, and a page that is in the making is stored after the purge. A purge of all pages

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair, Up
 from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View, hung, stopped
-from trivet.node.contracts.cache import BACKEND, ENABLED, RELAY_UNIT, VARNISH_UNIT
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.cache.facts import CacheFacts, edges_away
+from trivet.node.specs.cache import BACKEND, ENABLED, RELAY_UNIT, VARNISH_UNIT
 
 
 def symptoms(view: View) -> Iterator[Symptom]:

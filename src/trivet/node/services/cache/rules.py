@@ -5,12 +5,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.contracts.cache import BACKEND, RELAY_UNIT, VARNISH_UNIT
 from trivet.node.health.cluster import Cluster, Rules, listed
 from trivet.node.health.facts import NodeFacts
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.cache.facts import CacheFacts
 from trivet.node.services.proxy.findings import server_findings
+from trivet.node.specs.cache import BACKEND, RELAY_UNIT, VARNISH_UNIT
 
 SERVICE = "cache"
 

@@ -6,8 +6,8 @@ from __future__ import annotations
 import json
 from dataclasses import dataclass, field
 
-from trivet.node.contracts.cache import SETTINGS_FILE
 from trivet.node.health import formats
+from trivet.node.specs.cache import SETTINGS_FILE
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -6,9 +6,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 
-from trivet.node.contracts.cache import PORT
 from trivet.node.services.cache import wire
 from trivet.node.services.cache.keys import ALL
+from trivet.node.specs.cache import PORT
 
 MOST_OWED = 50_000
 """Keys that wait for a Varnish that does not answer. Beyond them all its pages are purged."""

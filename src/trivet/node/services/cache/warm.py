@@ -15,9 +15,9 @@ from typing import NamedTuple
 
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.cache import PORT
-from trivet.node.contracts.gateway import HTTP_PORT, HTTPS_PORT
 from trivet.node.services.cache import wire
+from trivet.node.specs.cache import PORT
+from trivet.node.specs.gateway import HTTP_PORT, HTTPS_PORT
 
 AGENT = "trivet-agent"
 PAGE_SECONDS = 60.0

@@ -9,8 +9,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from trivet.node.common.atomic import PRIVATE, replace_file
-from trivet.node.contracts import database as contract
 from trivet.node.services.database.facts import Client
+from trivet.node.specs import database as contract
 
 CLIENTS_FILE = contract.CLIENTS_FILE.default
 

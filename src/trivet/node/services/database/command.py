@@ -23,13 +23,13 @@ from trivet.node.common import clients as client_loops
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import database as contract
 from trivet.node.health.config import MARIADB_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.database import clients
 from trivet.node.services.database import collect as database
 from trivet.node.services.database.election import MemberReport, elect, formation, known
 from trivet.node.services.database.facts import DatabaseFacts
+from trivet.node.specs import database as contract
 
 SECONDS = 5.0
 REPORT_ATTEMPTS = 5

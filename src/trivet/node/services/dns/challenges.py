@@ -10,7 +10,7 @@ import time
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.command import run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.dns import CHALLENGES_DIRECTORY
+from trivet.node.specs.dns import CHALLENGES_DIRECTORY
 
 PREFIX = "_acme-challenge."
 LIFE_SECONDS = 600

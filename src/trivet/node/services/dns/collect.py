@@ -6,7 +6,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.dns import GDNSD
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning
@@ -14,6 +13,7 @@ from trivet.node.health.facts import ServiceFacts
 from trivet.node.services.dns.facts import DnsFacts
 from trivet.node.services.dns.settings import Settings
 from trivet.node.services.dns.wire import ask_server, ask_watcher
+from trivet.node.specs.dns import GDNSD
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> DnsFacts:

@@ -11,7 +11,6 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.dns import GDNSD, SERVER_UNIT, WATCHER_UNIT
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.dns import challenges
@@ -19,6 +18,7 @@ from trivet.node.services.dns.collect import collect
 from trivet.node.services.dns.settings import Settings
 from trivet.node.services.dns.watch import Watcher
 from trivet.node.services.dns.wire import ask_watcher
+from trivet.node.specs.dns import GDNSD, SERVER_UNIT, WATCHER_UNIT
 
 LOOK_SECONDS = 4.0
 SPREAD_SECONDS = 15.0

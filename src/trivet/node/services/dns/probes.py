@@ -7,10 +7,10 @@ import socket
 import ssl
 import struct
 
-from trivet.node.contracts.cache import CHECK_PAGE
-from trivet.node.contracts.gateway import HAPROXY_SOCKET, HTTP_PORT, HTTPS_PORT
 from trivet.node.health.external import Deadline, NoAnswer, tcp_connection, unix_dialogue
 from trivet.node.health.http import OK, exchange
+from trivet.node.specs.cache import CHECK_PAGE
+from trivet.node.specs.gateway import HAPROXY_SOCKET, HTTP_PORT, HTTPS_PORT
 
 _MESSAGE = struct.Struct("=IHHII")
 """``struct nlmsghdr``: length, type, flags, sequence, port."""

@@ -15,9 +15,9 @@ from pathlib import Path
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.dns import ADDRESSES_FILE, GDNSD, RFC2136
 from trivet.node.health.external import silent_end
 from trivet.node.services.dns.settings import Settings
+from trivet.node.specs.dns import ADDRESSES_FILE, GDNSD, RFC2136
 
 UPDATE_SECONDS = 5
 COMMAND_SECONDS = 30

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping
 
 from trivet.node.common.repair import Question, Repair
 from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View, hung, stopped
-from trivet.node.contracts.dns import ENABLED, GDNSD, PUBLISHER, SERVER_UNIT, WATCHER_UNIT
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.services.dns.collect import collect
 from trivet.node.services.dns.facts import STATUS, DnsFacts
+from trivet.node.specs.dns import ENABLED, GDNSD, PUBLISHER, SERVER_UNIT, WATCHER_UNIT
 
 
 def symptoms(view: View) -> Iterator[Symptom]:

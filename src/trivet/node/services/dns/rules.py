@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.contracts.dns import SERVER_UNIT, WATCHER_UNIT
 from trivet.node.health.cluster import Cluster, Rules, listed
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.dns.facts import STATUS, DnsFacts
+from trivet.node.specs.dns import SERVER_UNIT, WATCHER_UNIT
 
 SERVICE = "dns"
 

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.dns import SETTINGS_FILE
 from trivet.node.health import formats
+from trivet.node.specs.dns import SETTINGS_FILE
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -14,13 +14,13 @@ from dataclasses import replace
 from functools import partial
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.dns import GDNSD, WATCHER_PORT
 from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.dns import challenges, probes, publish, wire
+from trivet.node.services.dns.address_selection import Judge
 from trivet.node.services.dns.facts import DnsFacts
-from trivet.node.services.dns.judge import Judge
 from trivet.node.services.dns.settings import Settings
+from trivet.node.specs.dns import GDNSD, WATCHER_PORT
 
 WRITE_SECONDS = 0.2
 LOOK_SECONDS = 0.5

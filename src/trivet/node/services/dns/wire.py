@@ -14,10 +14,10 @@ import socket
 import struct
 from dataclasses import asdict
 
-from trivet.node.contracts.dns import PORT, WATCHER_PORT
 from trivet.node.health.decode import decode
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, tcp_connection
 from trivet.node.services.dns.facts import DnsFacts
+from trivet.node.specs.dns import PORT, WATCHER_PORT
 
 QUESTION_BYTES = 33
 LARGEST_REPORT = 256 * 1024

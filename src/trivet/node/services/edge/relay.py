@@ -14,12 +14,12 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from trivet.node.contracts.cache import ORIGIN_PORT, RELAY_PORT
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.cache import edges, keys, wire
-from trivet.node.services.cache.following import Following, Peer
+from trivet.node.services.cache.purge_follower import Following, Peer
 from trivet.node.services.cache.relay import BEHIND_SECONDS, PULL_SECONDS, RENEW_SECONDS, repeat
 from trivet.node.services.cache.varnish import Varnish
+from trivet.node.specs.cache import ORIGIN_PORT, RELAY_PORT
 
 ANSWER_SECONDS = edges.WAIT_SECONDS + 3.0
 """A new connection around the world takes a second."""

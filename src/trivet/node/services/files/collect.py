@@ -15,12 +15,12 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from trivet.node.contracts.files import MOUNT, VOLUME
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, run, unit_state
 from trivet.node.health.parallel import ASSEMBLY_SECONDS, together
 from trivet.node.services.files.facts import BrickHeal, FilesFacts, Peer
+from trivet.node.specs.files import MOUNT, VOLUME
 
 UNIT = "glusterd.service"
 GLUSTER = "gluster"

@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.files import VOLUME
 from trivet.node.health.config import NodeConfig
+from trivet.node.specs.files import VOLUME
 
 COMMAND_SECONDS = 60.0
 HEAL_SECONDS = 600.0

@@ -8,10 +8,10 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from trivet.node.common.repair import Question
-from trivet.node.contracts.files import BRICK, MOUNT, VOLUME
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.services.files.collect import RUN_DIRECTORY, brick_pids, bricks_unheard, process_alive
+from trivet.node.specs.files import BRICK, MOUNT, VOLUME
 
 GLUSTERD_PID = Path("/run/glusterd.pid")
 """Its control group says nothing of it: the bricks live there too."""

@@ -12,12 +12,12 @@ from typing import Any
 
 from trivet.node.common.repair import Repair
 from trivet.node.common.symptom import DOWN_LOOKS, HUNG_LOOKS, OUTAGE_LOOKS, Remedy, Symptom, View, hung, stopped
-from trivet.node.contracts.files import VOLUME
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.files.collect import brick_pids
 from trivet.node.services.files.command import gluster
 from trivet.node.services.files.facts import FilesFacts
 from trivet.node.services.files.pulse import GLUSTERD_PID, pulse
+from trivet.node.specs.files import VOLUME
 
 START_BRICK = "start brick"
 RESTART_BRICK = "restart brick"

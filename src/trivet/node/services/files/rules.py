@@ -5,10 +5,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.contracts.files import MOUNT, VOLUME
 from trivet.node.health.cluster import Cluster, Rules, listed, times
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.files.facts import FilesFacts
+from trivet.node.specs.files import MOUNT, VOLUME
 
 SERVICE = "files"
 

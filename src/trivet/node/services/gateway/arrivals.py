@@ -7,10 +7,10 @@ import csv
 import io
 from typing import Any
 
-from trivet.node.contracts.gateway import BALANCER_PORTS
 from trivet.node.health.config import HAPROXY_SOCKET, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, unix_dialogue
 from trivet.node.services.proxy.collect import collect
+from trivet.node.specs.gateway import BALANCER_PORTS
 
 SECONDS = 5.0
 

@@ -60,10 +60,10 @@ from typing import Any
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.gateway import BALANCER, BALANCER_PORTS, MODE
 from trivet.node.health.config import GATEWAY_DIRECTORY, NodeConfig
 from trivet.node.health.external import NoAnswer
 from trivet.node.services.gateway.arrivals import arrivals
+from trivet.node.specs.gateway import BALANCER, BALANCER_PORTS, MODE
 
 DIRECTORY = GATEWAY_DIRECTORY
 SYSCTLS = Path("/proc/sys/net/ipv4")

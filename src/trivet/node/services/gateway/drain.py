@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from trivet.node.common.drain import Drain
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.gateway import BALANCER, MODE
 from trivet.node.health.config import NodeConfig
+from trivet.node.specs.gateway import BALANCER, MODE
 
 
 def refuse_addresses(node: NodeConfig) -> None:

@@ -8,8 +8,6 @@ from pathlib import Path
 
 from trivet.node.common.repair import Question, Repair
 from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View, hung, stopped
-from trivet.node.contracts import acme
-from trivet.node.contracts.gateway import CERTIFICATE_RENEWAL_DAYS
 from trivet.node.health.config import KEEPALIVED_ALIVE, NodeConfig
 from trivet.node.health.external import Deadline
 from trivet.node.health.facts import NodeFacts
@@ -17,6 +15,8 @@ from trivet.node.services.gateway.certificate import ending
 from trivet.node.services.gateway.collect import age
 from trivet.node.services.gateway.facts import KEEPALIVED_SILENCE_SECONDS, GatewayFacts
 from trivet.node.services.proxy.facts import ProxiesFacts
+from trivet.node.specs import acme
+from trivet.node.specs.gateway import CERTIFICATE_RENEWAL_DAYS
 
 PROXY_HUNG_LOOKS = 2
 """One loop of HAProxy serves its admin socket and its clients: while it is silent everybody who asks its gateway

@@ -5,13 +5,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.contracts import acme
-from trivet.node.contracts.gateway import (
-    BALANCER_HEALTH_PAGE,
-    BALANCER_HEALTH_PORT,
-    CERTIFICATE_RENEWAL_DAYS,
-    HAPROXY_FILE,
-)
 from trivet.node.health.cluster import Cluster, Rules, listed
 from trivet.node.health.facts import NodeFacts
 from trivet.node.health.findings import Finding, State
@@ -19,6 +12,13 @@ from trivet.node.services.gateway.certificate import Ending, ending
 from trivet.node.services.gateway.facts import GatewayFacts
 from trivet.node.services.gateway.roles import gateway_holders
 from trivet.node.services.proxy.facts import ProxiesFacts
+from trivet.node.specs import acme
+from trivet.node.specs.gateway import (
+    BALANCER_HEALTH_PAGE,
+    BALANCER_HEALTH_PORT,
+    CERTIFICATE_RENEWAL_DAYS,
+    HAPROXY_FILE,
+)
 
 SERVICE = "gateway"
 

@@ -17,7 +17,6 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from trivet.node.contracts.host import KEY_EXPIRY_COMMENT, SOURCES_DIRECTORY
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import (
     ANNOUNCED_DIRECTORY,
@@ -33,8 +32,9 @@ from trivet.node.health.config import (
 from trivet.node.health.external import Deadline, run, unit_state
 from trivet.node.health.facts import Disk, Drain, Flag, HostFacts, LeaseMode, Pending, Vote
 from trivet.node.health.flags import flag_of
-from trivet.node.services.host import falls, mail_queue
+from trivet.node.services.host import mail_queue, restarts
 from trivet.node.services.web.collect import php_fpm_state
+from trivet.node.specs.host import KEY_EXPIRY_COMMENT, SOURCES_DIRECTORY
 
 PACKAGE_LOCKS = (
     Path("/var/lib/dpkg/lock-frontend"),
@@ -79,7 +79,7 @@ def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
         key_expiries=key_expiries(SOURCES_DIRECTORY),
         clock=now,
         # Last, since it takes no more than what is left.
-        falls=falls.collect(config.units, deadline.units(), deadline.left()),
+        falls=restarts.collect(config.units, deadline.units(), deadline.left()),
     )
 
 

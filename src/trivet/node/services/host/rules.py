@@ -7,14 +7,14 @@ import time
 from collections.abc import Iterator
 from itertools import combinations
 
-from trivet.node.contracts.backup import NO_BACKUPS, NO_BACKUPS_REMEDY
-from trivet.node.contracts.host import KEY_WARNING_DAYS, NODE_FILE
-from trivet.node.contracts.registry import service_of_unit
 from trivet.node.health.cluster import Cluster, Rules, listed, utc
 from trivet.node.health.facts import RESTART, HostFacts, IdentityFacts, NodeFacts, Pending
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.gateway.facts import GatewayFacts
 from trivet.node.services.host.mail_problems import mail_problems
+from trivet.node.specs.backup import NO_BACKUPS, NO_BACKUPS_REMEDY
+from trivet.node.specs.host import KEY_WARNING_DAYS, NODE_FILE
+from trivet.node.specs.registry import service_of_unit
 
 SERVICE = "host"
 OWN_UNITS = ("trivet-agent", "trivet-heal")

@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import time
 
-from trivet.node.contracts.mesh import INTERFACE, UNIT
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NotRunning, run, unit_state
 from trivet.node.services.mesh.facts import MeshFacts
+from trivet.node.specs.mesh import INTERFACE, UNIT
 
 REJECT_SECONDS = 180
 """After which WireGuard refuses the keys of a handshake (REJECT_AFTER_TIME of its paper, section 6.2)."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.contracts.mesh import UNIT
 from trivet.node.health.cluster import Cluster, Rules, listed
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.mesh.facts import MeshFacts
+from trivet.node.specs.mesh import UNIT
 
 SERVICE = "mesh"
 

@@ -7,12 +7,12 @@ import json
 import time
 from dataclasses import replace
 
-from trivet.node.contracts.metrics import STATE_FILE
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.decode import decode
 from trivet.node.health.external import Deadline
 from trivet.node.services.metrics.facts import MetricsFacts
+from trivet.node.specs.metrics import STATE_FILE
 
 SILENT_SECONDS = 120
 

@@ -11,8 +11,6 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import INSTANCES
-from trivet.node.contracts.metrics import DETAILS_FILE
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.metrics import trace
 from trivet.node.services.metrics.details import opened
@@ -20,6 +18,8 @@ from trivet.node.services.metrics.figures import figures
 from trivet.node.services.metrics.settings import Settings
 from trivet.node.services.metrics.store import Store
 from trivet.node.services.metrics.transactions import REQUEST_ID
+from trivet.node.specs.application import INSTANCES
+from trivet.node.specs.metrics import DETAILS_FILE
 
 Config = Mapping[str, Any]
 

@@ -7,10 +7,10 @@ from collections import defaultdict
 from collections.abc import Iterable
 from typing import Any
 
-from trivet.node.contracts.metrics import INTERVAL_SECONDS
 from trivet.node.services.metrics.charts import CHARTS, Chart, times
 from trivet.node.services.metrics.samples import quoted
 from trivet.node.services.metrics.store import Store
+from trivet.node.specs.metrics import INTERVAL_SECONDS
 
 POINTS = 120
 LONGEST_FOR_ROUTES = 7 * 86400

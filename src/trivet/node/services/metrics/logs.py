@@ -10,8 +10,6 @@ from itertools import islice
 from typing import NoReturn
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.files import MOUNT
-from trivet.node.contracts.metrics import DETAILS_FILE, INTERVAL_SECONDS, SLOW_LOG
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.services.application.logs import own_folders
@@ -19,6 +17,8 @@ from trivet.node.services.metrics.details import opened
 from trivet.node.services.metrics.errors import errors_in
 from trivet.node.services.metrics.statements import statements_in
 from trivet.node.services.metrics.tail import Tail
+from trivet.node.specs.files import MOUNT
+from trivet.node.specs.metrics import DETAILS_FILE, INTERVAL_SECONDS, SLOW_LOG
 
 EXCEPTIONS = "exception.log"
 SLOW_LOG_BYTES = 1024 * 1024

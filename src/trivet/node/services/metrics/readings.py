@@ -13,7 +13,6 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
-from trivet.node.contracts import redis
 from trivet.node.health.config import HAPROXY_SOCKET, LEASE_FILE, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, unix_dialogue
 from trivet.node.health.facts import LeaseMode
@@ -21,6 +20,7 @@ from trivet.node.services.database.server import ask
 from trivet.node.services.host.collect import disks, memory_mib, vote
 from trivet.node.services.metrics.samples import Sample, labelled
 from trivet.node.services.redis.collect import RedisClient, RedisRefusal
+from trivet.node.specs import redis
 
 SECONDS = 2.0
 MIB = 1024 * 1024

@@ -11,11 +11,11 @@ import time
 from typing import NoReturn
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.metrics import DETAILS_FILE, SOCKET, WANTED_DIRECTORY
 from trivet.node.services.metrics.details import opened
 from trivet.node.services.metrics.errors import fatal_error
 from trivet.node.services.metrics.samples import Sample
 from trivet.node.services.metrics.transactions import FAILED, Routes, Transaction, transaction_of
+from trivet.node.specs.metrics import DETAILS_FILE, SOCKET, WANTED_DIRECTORY
 
 LARGEST_DATAGRAM = 256 * 1024
 KEPT_A_ROUND = 60

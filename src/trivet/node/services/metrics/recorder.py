@@ -19,7 +19,6 @@ from typing import NoReturn
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.metrics import DETAILS_FILE, INTERVAL_SECONDS, STATE_FILE
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.metrics import logs
 from trivet.node.services.metrics.alert_rules import ALERT_RULES, CHANGING, advanced, reason_of
@@ -32,6 +31,7 @@ from trivet.node.services.metrics.samples import Sample, text_of
 from trivet.node.services.metrics.settings import Settings
 from trivet.node.services.metrics.spans import Exporter
 from trivet.node.services.metrics.store import Store
+from trivet.node.specs.metrics import DETAILS_FILE, INTERVAL_SECONDS, STATE_FILE
 
 LOOK_SECONDS = 1.5
 """Between two looks at the requests in flight; a part of a round."""

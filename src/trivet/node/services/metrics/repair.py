@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
 from trivet.node.common.symptom import DISTURBED_LOOKS, Symptom, View, hung, stopped
-from trivet.node.contracts.metrics import ENABLED, RECORDER_UNIT, STORE_UNIT
 from trivet.node.services.metrics.facts import MetricsFacts
+from trivet.node.specs.metrics import ENABLED, RECORDER_UNIT, STORE_UNIT
 
 SERVICE = "metrics"
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.contracts.metrics import RECORDER_UNIT, STORE_UNIT
 from trivet.node.health.cluster import NOT_RUNNING, Cluster, Rules
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.metrics.facts import MetricsFacts
+from trivet.node.specs.metrics import RECORDER_UNIT, STORE_UNIT
 
 SERVICE = "metrics"
 

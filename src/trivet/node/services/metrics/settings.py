@@ -7,8 +7,8 @@ import json
 from dataclasses import dataclass, field
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.metrics import SETTINGS_FILE
 from trivet.node.health import formats
+from trivet.node.specs.metrics import SETTINGS_FILE
 
 
 @dataclass(frozen=True, kw_only=True)

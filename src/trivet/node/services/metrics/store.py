@@ -13,8 +13,8 @@ from typing import Any
 from urllib.parse import urlencode
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.metrics import PORT, USER
 from trivet.node.health.http import exchange
+from trivet.node.specs.metrics import PORT, USER
 
 CONNECT_SECONDS = 1.0
 SEND_SECONDS = 3.0

@@ -12,12 +12,12 @@ from urllib.parse import urlsplit
 
 from trivet.node.common.command import ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.metrics import DETAILS_FILE, WANTED_DIRECTORY
-from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.http import exchange
 from trivet.node.services.application.logs import FILES
 from trivet.node.services.metrics.details import opened
+from trivet.node.specs.metrics import DETAILS_FILE, WANTED_DIRECTORY
+from trivet.node.specs.web import NGINX_PORT
 
 PAGE_SECONDS = 120.0
 KEPT_SECONDS = 8.0

@@ -11,11 +11,11 @@ import time
 from collections.abc import Mapping
 from pathlib import Path
 
-from trivet.node.contracts.gateway import BALANCER_CHECKS_BACKEND, CERTIFICATE_FILE, HAPROXY_FILE
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import HAPROXY_SOCKET, NodeConfig
 from trivet.node.health.external import Deadline, unix_dialogue
 from trivet.node.services.proxy.facts import WRITER_BACKEND, Certificate, ProxiesFacts, ProxyServer
+from trivet.node.specs.gateway import BALANCER_CHECKS_BACKEND, CERTIFICATE_FILE, HAPROXY_FILE
 
 OLDER_TOLERANCE_SECONDS = 2.0
 _STAT_OF_SERVERS = "show stat -1 4 -1"

@@ -20,8 +20,6 @@ from typing import Any
 
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import gateway
-from trivet.node.contracts.registry import BACKENDS
 from trivet.node.services.proxy.half_closed import end_half_closed
 from trivet.node.services.proxy.haproxy import (
     ANSWER_SECONDS,
@@ -41,6 +39,8 @@ from trivet.node.services.proxy.haproxy import (
     real_servers,
     stat_command,
 )
+from trivet.node.specs import gateway
+from trivet.node.specs.registry import BACKENDS
 
 CONFIGURATION = gateway.HAPROXY_FILE.default
 STATE_FILE = gateway.HAPROXY_STATE_FILE.default

@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts import database, gateway, host
-from trivet.node.contracts.registry import BACKENDS, HOLDS
 from trivet.node.health.config import HAPROXY_SOCKET
 from trivet.node.services.proxy.collect import sticky_server
+from trivet.node.specs import database, gateway, host
+from trivet.node.specs.registry import BACKENDS, HOLDS
 
 CHECK_PORT = host.AGENT_PORT.default
 """Where every agent answers the agent checks of all HAProxies."""

@@ -19,7 +19,6 @@ from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.registry import BACKENDS
 from trivet.node.health.config import HAPROXY_SOCKET
 from trivet.node.services.proxy.haproxy import (
     ANSWER_SECONDS,
@@ -34,6 +33,7 @@ from trivet.node.services.proxy.haproxy import (
     refused,
     stat_command,
 )
+from trivet.node.specs.registry import BACKENDS
 
 HOLD_SECONDS = 20.0
 """The longest that a connection is held, unless its backend may be held for longer."""

@@ -15,8 +15,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.node.contracts.rabbitmq import HOME
 from trivet.node.health.external import NoAnswer, NotRunning, silent_end
+from trivet.node.specs.rabbitmq import HOME
 
 PROGRAM = "erl_call"
 """It finds the cookie in its home, so only root and the broker itself may ask."""

@@ -17,10 +17,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from trivet.node.contracts.rabbitmq import HOME
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run
 from trivet.node.services.rabbitmq import questions
 from trivet.node.services.rabbitmq.broker import Broker, Refused, atom
+from trivet.node.specs.rabbitmq import HOME
 
 UNIT = "rabbitmq-server"
 DATA = HOME.default / "mnesia"

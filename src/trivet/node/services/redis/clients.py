@@ -7,10 +7,10 @@ import contextlib
 from collections.abc import Collection, Iterator, Mapping
 
 from trivet.node.common.clients import Seen
-from trivet.node.contracts.redis import INSTANCES
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.redis.collect import RedisClient, RedisRefusal
+from trivet.node.specs.redis import INSTANCES
 
 SECONDS = 2.0
 IDLE_SECONDS = 1

@@ -8,12 +8,12 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Self
 
-from trivet.node.contracts.redis import INSTANCES, SENTINEL_PORT
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, tcp_connection
 from trivet.node.health.parallel import ASSEMBLY_SECONDS, together
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, RedisReplica, SentinelView
+from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
 Reply = str | int | list["Reply"] | None
 

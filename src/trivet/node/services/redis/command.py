@@ -23,13 +23,13 @@ from typing import Any, TypeVar
 from trivet.node.common import clients as client_loops
 from trivet.node.common.errors import AgentError
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.contracts.redis import INSTANCES, SENTINEL_PORT
 from trivet.node.health.config import NOMINATION_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.redis import collect as facts
 from trivet.node.services.redis.clients import InstanceClients
 from trivet.node.services.redis.collect import RedisClient, RedisRefusal
 from trivet.node.services.redis.facts import RedisInstance
+from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
 STATUS_SECONDS = 5.0
 CALL_SECONDS = 2.0

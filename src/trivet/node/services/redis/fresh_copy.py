@@ -16,11 +16,11 @@ from pathlib import Path
 
 from trivet.node.common.command import ProgramFailed, run_command
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.redis import ENGINE, INSTANCES
 from trivet.node.health.config import REDIS_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.redis.collect import RedisClient, RedisRefusal, parse_instance
 from trivet.node.services.redis.facts import RedisInstance
+from trivet.node.specs.redis import ENGINE, INSTANCES
 
 HELPER = "/usr/local/lib/trivet/redis-node"
 """Role redis: corrects the role that the instance has saved, as before each of its starts."""

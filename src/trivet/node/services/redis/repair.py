@@ -10,13 +10,13 @@ from typing import Any
 from trivet.node.common.errors import AgentError
 from trivet.node.common.repair import Question, Repair, Up
 from trivet.node.common.symptom import OUTAGE_LOOKS, Remedy, Symptom, View, hung, stopped
-from trivet.node.contracts.redis import INSTANCES, SENTINEL_PORT
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import NodeFacts
 from trivet.node.services.redis import fresh_copy
 from trivet.node.services.redis.collect import RedisClient, RedisRefusal, parse_instance
 from trivet.node.services.redis.facts import RedisFacts, RedisInstance, SentinelView
+from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 
 FOLLOW = "follow"
 """Make an instance a replica."""

@@ -8,13 +8,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from trivet.node.contracts.search import ENGINE, HTTP_PORT
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, http_get, unit_state
 from trivet.node.health.facts import Flag
 from trivet.node.health.flags import flag_of
 from trivet.node.services.search.facts import SearchFacts
+from trivet.node.specs.search import ENGINE, HTTP_PORT
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> SearchFacts:

@@ -11,11 +11,11 @@ from collections.abc import Mapping
 from typing import Any
 
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.search import HTTP_PORT
 from trivet.node.health.config import SEARCH_ALLOCATION, SEARCH_ALLOCATION_FLAG, NodeConfig
 from trivet.node.health.facts import Flag
 from trivet.node.health.http import OK, Response, exchange
 from trivet.node.services.search.collect import allocation_of
+from trivet.node.specs.search import HTTP_PORT
 
 ANSWER_SECONDS = 30.0
 INDEX_ALLOCATION = "index.routing.allocation.enable"

@@ -9,10 +9,10 @@ from typing import Any
 from trivet.node.common.errors import AgentError
 from trivet.node.common.repair import Repair, Up
 from trivet.node.common.symptom import DISTURBED_LOOKS, Remedy, Symptom, View, hung, stopped
-from trivet.node.contracts.search import ENGINE
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.search import command
 from trivet.node.services.search.facts import SearchFacts
+from trivet.node.specs.search import ENGINE
 
 ALLOW_ALLOCATION = "allow allocation"
 RETRY_ALLOCATION = "retry allocation"

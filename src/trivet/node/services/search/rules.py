@@ -5,11 +5,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.contracts.search import ENGINE, HTTP_PORT
 from trivet.node.health.cluster import COMING_OR_GOING, Cluster, Rules, listed, times
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.proxy.findings import server_findings
 from trivet.node.services.search.facts import SearchFacts
+from trivet.node.specs.search import ENGINE, HTTP_PORT
 
 SERVICE = "search"
 

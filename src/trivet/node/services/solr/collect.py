@@ -5,12 +5,12 @@ from __future__ import annotations
 
 import json
 
-from trivet.node.contracts.solr import STATE_FILE
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.decode import decode
 from trivet.node.health.external import Deadline
 from trivet.node.services.solr.facts import SolrFacts
+from trivet.node.specs.solr import STATE_FILE
 
 
 def collect(_config: NodeConfig, _deadline: Deadline) -> SolrFacts:

@@ -10,11 +10,11 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from trivet.node.contracts.solr import PROGRAMS, VERSION
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.solr import cores
-from trivet.node.services.solr.keeper import Keeper
+from trivet.node.services.solr.supervisor import Keeper
 from trivet.node.services.solr.volume import URL, Volume, as_solr
+from trivet.node.specs.solr import PROGRAMS, VERSION
 
 SETTLE_SECONDS = 2.5
 """For so long the active node may remember a file of the shared volume as it was."""

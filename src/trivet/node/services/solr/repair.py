@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from trivet.node.common.repair import Repair
 from trivet.node.common.symptom import Symptom, View, stopped
-from trivet.node.contracts.solr import ENABLED, UNIT
+from trivet.node.specs.solr import ENABLED, UNIT
 
 
 def symptoms(view: View) -> Iterator[Symptom]:

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.node.contracts.solr import UNIT
 from trivet.node.health.cluster import Cluster, Rules, listed
 from trivet.node.health.findings import Finding, State
 from trivet.node.services.solr.facts import ACTIVE, LEAVING, STARTING, SolrFacts
+from trivet.node.specs.solr import UNIT
 
 SERVICE = "solr"
 

@@ -15,10 +15,10 @@ from typing import Any, TypeVar
 
 from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
-from trivet.node.contracts.files import MOUNT
-from trivet.node.contracts.solr import COPY, LIVE, LOCAL_PORT, UID, UNIT
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.solr import cores
+from trivet.node.specs.files import MOUNT
+from trivet.node.specs.solr import COPY, LIVE, LOCAL_PORT, UID, UNIT
 
 URL = f"http://127.0.0.1:{LOCAL_PORT.default}"
 COMMIT = "segments_"

@@ -7,13 +7,13 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from trivet.node.contracts.gateway import HTTP_PORT, HTTPS_PORT
-from trivet.node.contracts.web import NGINX_PORT, PHP_FPM_UNIT
 from trivet.node.health.collector import Collect
 from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline, Late, NoAnswer, http_get, unit_state
 from trivet.node.health.http import Response
 from trivet.node.services.web.facts import Page, WebFacts
+from trivet.node.specs.gateway import HTTP_PORT, HTTPS_PORT
+from trivet.node.specs.web import NGINX_PORT, PHP_FPM_UNIT
 
 _REDIRECTS = (301, 302, 307, 308)
 

@@ -15,11 +15,11 @@ from pathlib import Path
 
 from trivet.node.common.command import run_command
 from trivet.node.common.flag_files import FlagFiles
-from trivet.node.contracts.web import NGINX_PORT
 from trivet.node.health.config import DRAIN_DIRECTORY, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer, http_get, unit_state
 from trivet.node.services.proxy.command import agent_answer
 from trivet.node.services.proxy.haproxy import TAKING_ANSWER
+from trivet.node.specs.web import NGINX_PORT
 
 SERVICE = "web"
 OWNER = "reload"

@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 
-from trivet.node.contracts import debian, magento, php
+from trivet.node.specs import debian, magento, php
 from trivet.release.project import nodejs
 from trivet.release.project.application import Application
 from trivet.release.project.findings import Report, near

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from trivet.model.package_sources import PHP_SOURCE, PHP_VERSIONS
-from trivet.node.contracts import debian
+from trivet.node.specs import debian
 from trivet.release.project.application import Application
 from trivet.release.project.shop.packages import Packages
 

@@ -9,7 +9,6 @@ from dataclasses import asdict, dataclass
 
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.common.errors import AgentError
-from trivet.node.contracts.application import LOCAL
 from trivet.node.health.formats import ADDITIONS, LaterFormat, known_keys
 from trivet.node.services.application import hooks, schema, sql
 from trivet.node.services.application.instance import Instance
@@ -17,6 +16,7 @@ from trivet.node.services.application.shell import relationships
 from trivet.node.services.application.upgrade import pending, stamp
 from trivet.node.services.application.upgrade.pending import Pending, Statement
 from trivet.node.services.application.upgrade.rehearsal import Rehearsed, rehearse
+from trivet.node.specs.application import LOCAL
 
 QUICK_SECONDS = 10.0
 """Additions that take longer are left to the hook. Requests wait for them either way, and the hook has no limit."""

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The contract of the page cache: Varnish, and the relay that brings each purge to every node."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from trivet.node.specs.contract import Backend, Contract, Listen, Name, Peer, Place, Port, Switch, Unit
+
+ENABLED = Switch(
+    name="cache_enabled",
+    default=False,
+    what="whether the environment has a page cache",
+    setting=True,
+    changeable=True,
+)
+PORT = Port(
+    name="cache_port",
+    default=6081,
+    what="Varnish; it takes its relay's orders on 127.0.0.1 alone",
+    listens=(Listen.NODE, Listen.LOCAL),
+    peers=(Peer.NODE,),
+)
+ADMIN_PORT = Port(name="cache_admin_port", default=6082, what="Varnish: `varnishadm`", listens=(Listen.LOCAL,))
+ORIGIN_PORT = Port(
+    name="cache_origin_port", default=8079, what="HAProxy → web servers, for Varnish", listens=(Listen.LOCAL,)
+)
+PURGE_PORT = Port(
+    name="cache_purge_port", default=9703, what="HAProxy → a purge relay, for the application", listens=(Listen.LOCAL,)
+)
+RELAY_PORT = Port(
+    name="cache_relay_port", default=9704, what="purge relay", listens=(Listen.NODE,), peers=(Peer.NODE, Peer.CLIENT)
+)
+CHECK_PAGE = Name(
+    name="cache_check_page",
+    default="trivet-cache",
+    what="what Varnish and HAProxy ask one another for",
+)
+INSTANCE_HEADER = Name(
+    name="cache_instance_header",
+    default="X-Trivet-Instance",
+    what="by which nginx says which instance made a page",
+)
+SETTINGS_FILE = Place(
+    name="cache_settings_file",
+    default=Path("/etc/trivet/cache.json"),
+    what="0600, written by role `cache`: how many pages are warmed, and the token of a CDN",
+)
+VARNISH_UNIT, RELAY_UNIT = "varnish", "trivet-purge"
+BACKEND = Backend(name="cache", servers=PORT, asks="cache", chooses="by a hash of the path")
+
+CONTRACT = Contract(
+    service="cache",
+    units=(Unit(name=VARNISH_UNIT), Unit(name=RELAY_UNIT)),
+    ports=(PORT, ADMIN_PORT, ORIGIN_PORT, PURGE_PORT, RELAY_PORT),
+    places=(SETTINGS_FILE,),
+    names=(CHECK_PAGE, INSTANCE_HEADER),
+    backends=(BACKEND,),
+    drainable=True,
+    enabled=ENABLED,
+)

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The contract of the shop's names: a watcher on each node, and gdnsd or a provider's zone that says what it finds."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from trivet.node.specs.contract import Contract, Listen, Name, Peer, Place, Port, Switch, Unit
+
+GDNSD, RFC2136, COMMAND = "gdnsd", "rfc2136", "command"
+ENABLED = Switch(
+    name="dns_enabled",
+    default=False,
+    what="whether the nodes keep the addresses that answer in the DNS",
+    setting=True,
+    changeable=True,
+)
+PUBLISHER = Name(
+    name="dns_publisher",
+    default=GDNSD,
+    what="how: by a name server on each node, or in a provider's zone by `nsupdate` or by your command",
+    setting=True,
+    changeable=True,
+    pattern=f"{GDNSD}|{RFC2136}|{COMMAND}",
+    takes=f"{GDNSD}, {RFC2136} or {COMMAND}",
+)
+PORT = Port(
+    name="dns_port",
+    default=53,
+    what="gdnsd, on the gateway addresses too",
+    listens=(Listen.NODE,),
+    peers=(Peer.PUBLIC,),
+    protocols=("tcp", "udp"),
+    only=(PUBLISHER, GDNSD),
+)
+WATCHER_PORT = Port(
+    name="dns_watcher_port",
+    default=9705,
+    what="watcher of the addresses: its signed report",
+    listens=(Listen.NODE,),
+    peers=(Peer.NODE,),
+)
+SETTINGS_FILE = Place(
+    name="dns_settings_file",
+    default=Path("/etc/trivet/dns.json"),
+    what="0600, written by role `dns`: zone, names, addresses, and the key of the provider",
+)
+ADDRESSES_FILE = Place(
+    name="dns_addresses_file",
+    default=Path("/run/trivet-dns/addresses"),
+    what="the A records of every name, written by the watcher and included in the zone of gdnsd",
+)
+CHALLENGES_DIRECTORY = Place(
+    name="dns_challenges_directory",
+    default=ADDRESSES_FILE.default.with_name("challenges"),
+    what="a file for each challenge of ACME that this node wants every gdnsd to answer",
+)
+CHALLENGE_PROGRAM = Place(
+    name="dns_challenge_program",
+    default=Path("/usr/local/lib/trivet/dns-challenge"),
+    what="by which lego asks for that",
+)
+SERVER_UNIT, WATCHER_UNIT = "gdnsd", "trivet-dns"
+
+CONTRACT = Contract(
+    service="dns",
+    units=(Unit(name=WATCHER_UNIT), Unit(name=SERVER_UNIT, only=(PUBLISHER, GDNSD))),
+    ports=(PORT, WATCHER_PORT),
+    places=(SETTINGS_FILE, ADDRESSES_FILE, CHALLENGES_DIRECTORY, CHALLENGE_PROGRAM),
+    names=(PUBLISHER,),
+    enabled=ENABLED,
+    secrets=("dns_secret",),
+)

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The contract of the edges: machines in other places that keep pages and files, with the nodes' caches behind them."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from trivet.node.specs.contract import Contract, Name, Place, Switch
+
+ENABLED = Switch(
+    name="edge_enabled",
+    default=False,
+    what="whether the nodes let the machines of the group `trivet_edge` in",
+    setting=True,
+    changeable=True,
+)
+LINK_FILE = Place(
+    name="edge_link_file",
+    default=Path("/etc/haproxy/edge.pem"),
+    what="0600, on nodes and edges: key and certificate by which they know one another",
+)
+LINK_NAME = Name(name="edge_link_name", default="trivet-edge.invalid", what="what an edge asks for in its handshake")
+ADDRESS = Name(name="edge_local_address", default="127.0.0.81", what="where Varnish and the relay of an edge listen")
+
+CONTRACT = Contract(
+    service="edge", places=(LINK_FILE,), names=(LINK_NAME, ADDRESS), enabled=ENABLED, secrets=("edge_secret",)
+)

@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The contract of the search engine."""
+
+from __future__ import annotations
+
+from trivet.node.specs.contract import Backend, Contract, Listen, Name, NameBy, Peer, Port, Unit
+from trivet.node.specs.debian import DEFAULT, by_release
+from trivet.node.specs.host import DEBIAN_RELEASE
+
+HTTP_PORT = Port(
+    name="search_http_port",
+    default=9200,
+    what="search: HTTP",
+    setting=True,
+    listens=(Listen.NODE,),
+    peers=(Peer.NODE, Peer.CLIENT),
+)
+TRANSPORT_PORT = Port(
+    name="search_transport_port",
+    default=9300,
+    what="search: transport between the members",
+    setting=True,
+    listens=(Listen.NODE,),
+    peers=(Peer.NODE,),
+)
+ENGINE = Name(
+    name="search_engine",
+    default="opensearch",
+    what="the engine; its package, unit, user and directories have the same name",
+    setting=True,
+    pattern="opensearch|elasticsearch",
+    takes="opensearch or elasticsearch",
+)
+OPENSEARCH_VERSION = NameBy(
+    name="opensearch_version",
+    default=DEFAULT.opensearch,
+    what="version of OpenSearch that a release of Debian goes with",
+    other=DEBIAN_RELEASE,
+    defaults=by_release(lambda release: release.opensearch),
+)
+VERSION = NameBy(
+    name="search_version",
+    default=DEFAULT.opensearch,
+    what="version of the engine",
+    setting=True,
+    changeable=True,
+    pattern=r"\d+\.\d+\.\d+",
+    takes="a version such as 2.19.4",
+    other=ENGINE,
+    defaults={"opensearch": OPENSEARCH_VERSION, "elasticsearch": "7.10.2"},
+)
+JAVA_VERSION = NameBy(
+    name="search_java_version",
+    default=DEFAULT.java,
+    what="version of Debian's Java that the engine runs on, where its package has none of its own",
+    other=DEBIAN_RELEASE,
+    defaults=by_release(lambda release: release.java),
+)
+ALLOCATION = "cluster.routing.allocation.enable"
+ALLOCATION_FLAG = "cluster.metadata.trivet_allocation"
+"""A setting that the engine only stores: who limited the allocation and until when, as JSON. It is kept where the
+limit itself is, so that it is known whichever node is lost."""
+
+CONTRACT = Contract(
+    service="search",
+    units=(Unit(name=ENGINE),),
+    ports=(HTTP_PORT, TRANSPORT_PORT),
+    names=(ENGINE, VERSION, JAVA_VERSION),
+    backends=(
+        Backend(
+            name="search",
+            servers=HTTP_PORT,
+            asks="search",
+            chooses="least connections",
+            local=Port(name="search_local_port", default=9200, what="HAProxy → search", listens=(Listen.LOCAL,)),
+        ),
+    ),
+    drainable=True,
+)

@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The contract of the web tier: nginx and PHP-FPM."""
+
+from __future__ import annotations
+
+import re
+
+from trivet.node.specs.contract import Backend, Contract, Limit, Listen, Machines, NameBy, Peer, Port, Unit
+from trivet.node.specs.debian import DEFAULT, by_release
+from trivet.node.specs.host import DEBIAN_RELEASE
+
+NGINX_PORT = Port(
+    name="nginx_port",
+    default=8080,
+    what="nginx",
+    setting=True,
+    listens=(Listen.NODE, Listen.LOCAL),
+    peers=(Peer.NODE, Peer.WEB),
+)
+PHP_VERSION = NameBy(
+    name="php_fpm_version",
+    default=DEFAULT.php,
+    what="version of PHP, which is part of package, unit and program names",
+    setting=True,
+    changeable=True,
+    pattern=r"\d+\.\d+",
+    takes='a version such as "8.2"',
+    other=DEBIAN_RELEASE,
+    defaults=by_release(lambda release: release.php),
+)
+
+# HTTP limits. Edges, HAProxy, Varnish, nginx, PHP and the grid's router are all configured from these.
+MAX_BODY_MIB = Limit(
+    name="trivet_http_max_body_mib", default=64, what="largest request body and upload", setting=True, changeable=True
+)
+TIMEOUT_SECONDS = Limit(
+    name="trivet_http_timeout_seconds",
+    default=120,
+    what="how long the shop may take to respond",
+    setting=True,
+    changeable=True,
+)
+ADMIN_TIMEOUT_SECONDS = Limit(
+    name="trivet_http_admin_timeout_seconds",
+    default=600,
+    what="the same for the admin panel and for requests with `Authorization`",
+    setting=True,
+    changeable=True,
+)
+MAX_HEADER_KIB = Limit(name="http_max_header_kib", default=32, what="largest URL and request headers together")
+# nginx passes the URL twice, and all parameters must fit into one FastCGI record of 64 KiB.
+MAX_URL_KIB = Limit(name="http_max_url_kib", default=16, what="longest URL")
+# X-Magento-Tags of a large category has tens of KiB.
+HEADER_BUFFER_KIB = Limit(name="http_header_buffer_kib", default=64, what="buffer for headers in every layer")
+ATTEMPTS = Limit(name="http_attempts", default=3, what="how often a request is sent to a web server at most")
+HOLD_SECONDS = Limit(name="http_hold_seconds", default=300, what="how long a request can wait during a deploy")
+
+PHP_FPM_UNIT = re.compile(r"(php[\d.]*-fpm|trivet-app@[^/]+)\.service")
+"""The units that ``php-fpm`` stands for: the inventory's pool in some version, or an instance of a release."""
+CONTRACT = Contract(
+    service="web",
+    units=(Unit(name="nginx", machines=Machines.ALL), Unit(name="php-fpm", machines=Machines.ALL)),
+    ports=(NGINX_PORT,),
+    names=(PHP_VERSION,),
+    limits=(
+        *(MAX_BODY_MIB, TIMEOUT_SECONDS, ADMIN_TIMEOUT_SECONDS),
+        *(MAX_HEADER_KIB, MAX_URL_KIB, HEADER_BUFFER_KIB, ATTEMPTS, HOLD_SECONDS),
+    ),
+    backends=(
+        Backend(
+            name="web",
+            servers=NGINX_PORT,
+            asks="web",
+            chooses="least connections; the health page answers 200",
+            hold=Port(
+                name="web_hold_port", default=9702, what="agent: hold port of the web servers", listens=(Listen.LOCAL,)
+            ),
+            # A deploy that changes the schema holds for as long as its hook needs.
+            hold_limit_seconds=float(HOLD_SECONDS.default),
+            held_by_run=True,
+            any_server=True,
+        ),
+    ),
+    drainable=True,
+)
