@@ -64,7 +64,7 @@ class LookupModule(LookupBase):
                     }
                     for name, project in found.items()
                 },
-                "roles": list(module("trivet.model.people").ROLES),
+                "roles": list(module("trivet.model.roles").ROLES),
                 "keys": [
                     {"name": name, "key": key}
                     for name, key in dict.fromkeys(pair for project in found.values() for pair in project.keys)

@@ -15,7 +15,7 @@ from tests.console.stage import PROJECTS, Stage
 from trivet.desk import wire
 from trivet.desk.credentials import LINK, Credential, hashed
 from trivet.desk.questions import CHANGES_A_MINUTE
-from trivet.model.people import Administrator, to_variable
+from trivet.model.roles import Administrator, to_variable
 
 TOKEN = {"name": "nightly", "project": "shop", "role": "contributor", "days": "30"}
 

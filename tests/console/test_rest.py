@@ -14,7 +14,7 @@ import pytest
 
 from tests.console.stage import HOSTILE, PLAN, RUN, Stage
 from trivet.desk.orders import MOST_RUNNING
-from trivet.model.verbs import FORMS
+from trivet.model.action_table import FORMS
 from trivet.push.activity import find, names
 
 SLUGS = sorted({form.slug for form in FORMS.values()})

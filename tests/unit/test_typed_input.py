@@ -16,7 +16,7 @@ from trivet.errors import InputError
 from trivet.machines.ansible.variables import check_name
 from trivet.machines.inside.application import _within
 from trivet.machines.providers.hetzner.folder import checked_token
-from trivet.model.verbs import VERBS
+from trivet.model.action_table import VERBS
 from trivet.node.specs.registry import terms_of
 from trivet.operations import cache
 from trivet.operations.backup_store import BackupStore

@@ -13,7 +13,7 @@ from starlette.routing import Route
 from trivet.console.rendering import page
 from trivet.console.visit import ask, fields
 from trivet.desk.wire import Data, Refused
-from trivet.model.verbs import FORMS
+from trivet.model.action_table import FORMS
 
 
 async def _form(request: Request, values: Data | None = None, refused: Refused | None = None) -> Response:

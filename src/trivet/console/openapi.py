@@ -9,8 +9,8 @@ from dataclasses import dataclass
 
 from trivet.console.visit import API
 from trivet.desk.wire import PERIODS, Data
-from trivet.model.verb import Argument
-from trivet.model.verbs import FORMS, VERBS
+from trivet.model.action import Argument
+from trivet.model.action_table import FORMS, VERBS
 from trivet.version import trivet_version
 
 LONGEST_WAIT_SECONDS = 500

@@ -25,8 +25,8 @@ from trivet.desk.wire import TAIL_LINES
 from trivet.metrics import plot
 from trivet.metrics import wording as figures
 from trivet.metrics.flame import flame_graph
-from trivet.model.people import ROLES
-from trivet.model.verbs import FORMS
+from trivet.model.action_table import FORMS
+from trivet.model.roles import ROLES
 
 _TYPES = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 

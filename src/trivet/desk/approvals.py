@@ -15,8 +15,8 @@ from trivet.desk.audit import Audit
 from trivet.desk.caller import Caller
 from trivet.desk.order import Order
 from trivet.desk.wire import Data, Refused
-from trivet.model.people import OPERATOR
-from trivet.model.verbs import VERBS
+from trivet.model.action_table import VERBS
+from trivet.model.roles import OPERATOR
 
 WAIT_SECONDS = 3600
 

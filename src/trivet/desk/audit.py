@@ -10,7 +10,7 @@ from pathlib import Path
 
 from trivet.desk.caller import Caller
 from trivet.desk.wire import Data
-from trivet.model.people import ADMIN
+from trivet.model.roles import ADMIN
 
 SHOWN = 100
 READ_BYTES = 2**19

@@ -9,7 +9,7 @@ from http import HTTPStatus
 
 from trivet.desk.credentials import TOKEN, Credential
 from trivet.desk.wire import Refused
-from trivet.model.people import EVERY_BRANCH, OPERATOR, ROLES, Administrator, from_variable, role_of, suffices
+from trivet.model.roles import EVERY_BRANCH, OPERATOR, ROLES, Administrator, from_variable, role_of, suffices
 from trivet.push.settings import Project, Settings
 
 

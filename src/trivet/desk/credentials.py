@@ -10,7 +10,7 @@ import time
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
-from trivet.model.people import OPERATOR
+from trivet.model.roles import OPERATOR
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.health import formats
 
@@ -29,7 +29,7 @@ class Credential:
     """What a secret stands for.
 
     Attributes:
-        person: as :func:`trivet.model.people.to_variable` gives one.
+        person: as :func:`trivet.model.roles.to_variable` gives one.
         keys: hashes of the SSH keys that the person had. It ends when one of them goes: that one may have made it.
         project: the only one that a token is for.
         role: the most that it may do, whatever its owner may.

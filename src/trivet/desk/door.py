@@ -23,7 +23,7 @@ from trivet.desk.credentials import (
 from trivet.desk.site import Site
 from trivet.desk.wire import Data, Refused
 from trivet.errors import InputError
-from trivet.model.people import ADMIN, EVERY_BRANCH, ROLES, from_variable, role_of, to_variable
+from trivet.model.roles import ADMIN, EVERY_BRANCH, ROLES, from_variable, role_of, to_variable
 
 LONGEST_DAYS = 366
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9 ._-]{0,39}")

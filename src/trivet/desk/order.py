@@ -6,8 +6,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from trivet.desk.places import Place
-from trivet.model.verb import Form, Values
-from trivet.model.verbs import BRANCH, FORMS, MERGE, VERBS
+from trivet.model.action import Form, Values
+from trivet.model.action_table import BRANCH, FORMS, MERGE, VERBS
 
 
 @dataclass(frozen=True, slots=True)

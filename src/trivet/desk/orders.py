@@ -21,8 +21,8 @@ from trivet.desk.plans import plan_of
 from trivet.desk.site import Site
 from trivet.desk.wire import Data, Refused
 from trivet.errors import InputError
-from trivet.model.people import Administrator
-from trivet.model.verbs import BRANCH, FORMS, VERBS
+from trivet.model.action_table import BRANCH, FORMS, VERBS
+from trivet.model.roles import Administrator
 from trivet.push.activity import RUNNING, Record, new_name
 
 MOST_RUNNING = 10

@@ -9,7 +9,7 @@ from trivet.desk.caller import Caller
 from trivet.desk.places import Place, Places
 from trivet.desk.wire import PERIODS, Data, Refused
 from trivet.errors import InputError
-from trivet.model.verbs import VERBS
+from trivet.model.action_table import VERBS
 
 PRIVATE = ("statements", "errors", "requests")
 

@@ -17,8 +17,8 @@ from trivet.desk.sight import shown
 from trivet.desk.site import Site
 from trivet.desk.watch import Watch, Watches
 from trivet.desk.wire import Data, Refused
-from trivet.model.verb import Trait
-from trivet.model.verbs import FORMS, MERGE, VERBS
+from trivet.model.action import Trait
+from trivet.model.action_table import FORMS, MERGE, VERBS
 
 STALE_SECONDS = 180.0
 """A verdict that is older says nothing."""

@@ -13,8 +13,8 @@ from trivet.desk.credentials import hashed
 from trivet.desk.order import Order
 from trivet.desk.runner import complaint
 from trivet.desk.wire import Data, Refused
-from trivet.model.verb import Trait
-from trivet.model.verbs import MERGE, RECOVER, ROLLBACK
+from trivet.model.action import Trait
+from trivet.model.action_table import MERGE, RECOVER, ROLLBACK
 from trivet.push.merge import Branches
 
 PLAN_SECONDS = 240.0

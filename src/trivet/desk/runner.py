@@ -20,7 +20,7 @@ from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
-from trivet.model.people import PERSON_VARIABLE, to_variable
+from trivet.model.roles import PERSON_VARIABLE, to_variable
 from trivet.push.activity import DONE, FAILED, KEPT_VARIABLE, Record, save
 from trivet.text import lines_of
 

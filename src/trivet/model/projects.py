@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.model.people import Roles, roles_of
+from trivet.model.roles import Roles, roles_of
 
 VARIABLE = "trivet_projects"
 KEYS = ("branches", "keys", "roles", "integration", "origin")

@@ -26,7 +26,7 @@ from trivet.errors import InputError, RemoteError, TrivetError
 from trivet.machines.ansible import has_inventory, load_environment
 from trivet.machines.remote import NodeCommand, Nodes, node_command
 from trivet.model import Door, Environment, Node
-from trivet.model.people import PERSON_VARIABLE, Administrator, from_variable, to_variable
+from trivet.model.roles import PERSON_VARIABLE, Administrator, from_variable, to_variable
 from trivet.operations.build_settings import first_environment, project_settings
 from trivet.paths import environments_directory
 from trivet.push import activity

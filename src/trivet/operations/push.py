@@ -16,7 +16,7 @@ from trivet.changes.run.stop import StopRequest
 from trivet.errors import BuildError, InputError, LeaseHeld, TrivetError
 from trivet.machines.ansible import load_environment
 from trivet.model import Environment
-from trivet.model.people import CONTRIBUTOR, PERSON_VARIABLE, from_variable
+from trivet.model.roles import CONTRIBUTOR, PERSON_VARIABLE, from_variable
 from trivet.operations.build_settings import build_settings
 from trivet.operations.deploy import planned
 from trivet.operations.integration import here

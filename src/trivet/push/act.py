@@ -16,9 +16,9 @@ from collections.abc import Mapping
 
 from trivet.branches.state import Registry
 from trivet.errors import InputError
-from trivet.model import verbs
-from trivet.model.people import PERSON_VARIABLE, VIEWER, to_variable
-from trivet.model.verb import Verb
+from trivet.model import action_table
+from trivet.model.action import Verb
+from trivet.model.roles import PERSON_VARIABLE, VIEWER, to_variable
 from trivet.paths import environments_directory
 from trivet.push.settings import Project, Settings, read_settings
 
@@ -27,7 +27,7 @@ FIRST = "main"
 """The parent of a branch that names none, as ``trivet branch`` has it."""
 CONSOLE = "console"
 VERBS: Mapping[str, Verb] = {
-    **{name: verb for name, verb in verbs.VERBS.items() if not verb.cluster},
+    **{name: verb for name, verb in action_table.VERBS.items() if not verb.cluster},
     CONSOLE: Verb(VIEWER, {}, branch=False),
 }
 """Those of the table that SSH offers, and the way into the console."""
@@ -77,7 +77,7 @@ def granted(settings: Settings, registry: Registry, person: str, asked: str) -> 
 
 def _copied(name: str, words: list[str], registry: Registry, project: str, branch: str) -> tuple[str, ...]:
     """The branch whose data come into another one by this."""
-    if name == verbs.BRANCH:
+    if name == action_table.BRANCH:
         return (words[1] if len(words) > 1 else FIRST,)
     if not VERBS[name].from_parent:
         return ()

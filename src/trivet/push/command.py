@@ -14,7 +14,7 @@ import sys
 from collections.abc import Mapping
 
 from trivet.errors import InputError
-from trivet.model.people import PERSON_VARIABLE, to_variable
+from trivet.model.roles import PERSON_VARIABLE, to_variable
 from trivet.push.act import VERBS, is_asked, told
 from trivet.push.settings import Project, Settings, read_settings
 

@@ -14,7 +14,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from trivet.errors import ChangeHalted, InputError
-from trivet.model.people import PERSON_VARIABLE, to_variable
+from trivet.model.roles import PERSON_VARIABLE, to_variable
 from trivet.push.refs import BRANCH
 
 GIT_SECONDS = 120.0

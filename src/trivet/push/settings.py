@@ -11,7 +11,7 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.model.grid import ALONE, Machines
-from trivet.model.people import Administrator, Roles, role_of, suffices
+from trivet.model.roles import Administrator, Roles, role_of, suffices
 from trivet.node.health import formats
 
 FILE = Path("/etc/trivet/projects.json")

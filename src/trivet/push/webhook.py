@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import ClassVar
 
 from trivet.errors import InputError, TrivetError
-from trivet.model.people import Administrator
+from trivet.model.roles import Administrator
 from trivet.push.merge import Branches
 from trivet.push.refs import BRANCH
 from trivet.push.settings import Project, read_settings

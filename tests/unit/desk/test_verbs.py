@@ -10,8 +10,8 @@ from trivet.cli.main import app
 from trivet.desk.openid import scopes
 from trivet.desk.order import Order
 from trivet.desk.places import Place
-from trivet.model.verb import Trait
-from trivet.model.verbs import FORMS, MERGE, ROLLBACK, VERBS
+from trivet.model.action import Trait
+from trivet.model.action_table import FORMS, MERGE, ROLLBACK, VERBS
 
 COMMAND = get_command(app)
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from trivet.errors import InputError
-from trivet.model.people import ADMIN, CONTRIBUTOR, PERSON_VARIABLE, Administrator, from_variable, to_variable
+from trivet.model.roles import ADMIN, CONTRIBUTOR, PERSON_VARIABLE, Administrator, from_variable, to_variable
 from trivet.operations.integration import acting_person
 from trivet.push.merge import Branches
 from trivet.push.settings import Project

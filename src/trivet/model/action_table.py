@@ -5,9 +5,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from trivet.model.people import ADMIN, CONTRIBUTOR, OPERATOR, VIEWER
+from trivet.model.action import FLAG, SHOWN, VALUE, Argument, Form, Trait, Verb
+from trivet.model.roles import ADMIN, CONTRIBUTOR, OPERATOR, VIEWER
 from trivet.model.size import SIZES
-from trivet.model.verb import FLAG, SHOWN, VALUE, Argument, Form, Trait, Verb
 from trivet.user_input import VARIABLE_NAME
 
 BRANCH, MERGE, ROLLBACK, RECOVER = "branch", "environment merge", "rollback", "recover"
