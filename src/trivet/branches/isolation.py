@@ -6,10 +6,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from trivet.branches.state import MOST, SUBNET_PREFIX, bridge
+from trivet.containers.egress import CLOUD_METADATA, names_only
 from trivet.containers.network import GUARD_METRIC
 from trivet.containers.shell import run
 from trivet.containers.state import SUBNET_PREFIX as GRID_PREFIX
-from trivet.containers.way_out import CLOUD_METADATA, names_only
 from trivet.node.specs.web import NGINX_PORT
 
 PACKAGES = ("nftables",)

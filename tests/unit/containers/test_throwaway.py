@@ -5,11 +5,11 @@ import threading
 
 import pytest
 
-from trivet.containers import throwaway
+from trivet.containers import ephemeral
 from trivet.containers.image import Recipe
 from trivet.errors import GridError
 
-KIND = throwaway.Kind("trivet-test", "user.test", 100, "tests")
+KIND = ephemeral.Kind("trivet-test", "user.test", 100, "tests")
 
 
 @pytest.mark.parametrize(("image", "waits"), [("proof", True), ("builder", False)])
@@ -24,13 +24,13 @@ def test_only_who_needs_the_same_image_waits_for_it(tmp_path, monkeypatch, image
 
     def make(name, progress):
         options = {"label": "", "folders": {}, "with_network": False, "memory_mib": 1, "progress": progress}
-        with pytest.raises(GridError, match="far enough"), throwaway.container(KIND, Recipe(name, (), ()), **options):
+        with pytest.raises(GridError, match="far enough"), ephemeral.container(KIND, Recipe(name, (), ()), **options):
             pass
 
-    monkeypatch.setattr(throwaway, "MACHINE_LOCK", tmp_path / "machine.lock")
-    monkeypatch.setattr(throwaway.machine, "prepare", lambda *_: None)
-    monkeypatch.setattr(throwaway, "_remove_left_over", lambda kind: None)
-    monkeypatch.setattr(throwaway, "ensure_image", build)
+    monkeypatch.setattr(ephemeral, "MACHINE_LOCK", tmp_path / "machine.lock")
+    monkeypatch.setattr(ephemeral.machine, "prepare", lambda *_: None)
+    monkeypatch.setattr(ephemeral, "_remove_left_over", lambda kind: None)
+    monkeypatch.setattr(ephemeral, "ensure_image", build)
     first = threading.Thread(target=make, args=("proof", print))
     first.start()
     assert building.wait(30)

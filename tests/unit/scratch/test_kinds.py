@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
-from trivet.containers.throwaway import PLACES, TOOLS
-from trivet.containers.way_out import address
+from trivet.containers.egress import address
+from trivet.containers.ephemeral import PLACES, TOOLS
 from trivet.machines.scratch.database import PACKAGES, SERVERS
 from trivet.release.build.builder import BUILDERS
 

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import IO
 
-from trivet.containers import throwaway
+from trivet.containers import ephemeral
 from trivet.containers.image import Recipe
 from trivet.containers.shell import started
 from trivet.errors import GridError
@@ -20,10 +20,10 @@ from trivet.model.package_sources import PackageSource
 from trivet.node.specs import debian
 from trivet.node.specs.database import DATA_DIRECTORY, SOCKET
 
-SERVERS = throwaway.Kind("trivet-scratch", "user.trivet.scratch", 31, "scratch databases")
+SERVERS = ephemeral.Kind("trivet-scratch", "user.trivet.scratch", 31, "scratch databases")
 PACKAGES = (
     *("ca-certificates", "mariadb-backup", "mariadb-client", "mariadb-server", "openssh-client", "procps", "python3"),
-    *("restic", *throwaway.TOOLS),
+    *("restic", *ephemeral.TOOLS),
 )
 EXCHANGE = "/exchange"
 """Where the container sees the folder :attr:`ScratchDatabase.path`."""
@@ -212,7 +212,7 @@ IMAGE = image_of(debian.DEFAULT.name)
 
 @contextmanager
 def scratch_database(
-    progress: throwaway.Progress,
+    progress: ephemeral.Progress,
     *,
     memory_mib: int = 1024,
     network: bool = False,
@@ -232,9 +232,9 @@ def scratch_database(
         GridError: This machine cannot make containers, or the server does not start.
     """
     memory_mib = max(memory_mib, LEAST_MEMORY_MIB)
-    with throwaway.container(
+    with ephemeral.container(
         SERVERS, image, label=label, folders={}, with_network=network, memory_mib=memory_mib, progress=progress
     ) as name:
-        server = ScratchDatabase(name, throwaway.share_folder(name, EXCHANGE), memory_mib)
+        server = ScratchDatabase(name, ephemeral.share_folder(name, EXCHANGE), memory_mib)
         server.start()
         yield server

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import IO
 
-from trivet.containers import throwaway
+from trivet.containers import ephemeral
 from trivet.containers.image import Recipe
 from trivet.containers.shell import attempt, run, started
 from trivet.errors import BuildError
@@ -21,8 +21,8 @@ from trivet.release.build.log import Lines
 from trivet.release.build.recipe import USER_ID
 from trivet.release.build.variables import AUTHORITIES, CACHE
 
-BUILDERS = throwaway.Kind("trivet-build", "user.trivet.build", 11, "builds")
-PACKAGES = ("ca-certificates", "git", "zstd", *throwaway.PACKAGES)
+BUILDERS = ephemeral.Kind("trivet-build", "user.trivet.build", 11, "builds")
+PACKAGES = ("ca-certificates", "git", "zstd", *ephemeral.PACKAGES)
 """Debian packages that a build needs on this machine beside those of a grid."""
 INSIDE = "/run/trivet"
 """Folder of a builder for what a build hands to it, outside of the application."""
@@ -167,7 +167,7 @@ def _ended_in_time(lines: Mapping[int, Lines], deadline: float) -> bool:
 
 @contextmanager
 def builder(
-    recipe: Recipe, *, label: str, cache: Path, with_network: bool, memory_mib: int, progress: throwaway.Progress
+    recipe: Recipe, *, label: str, cache: Path, with_network: bool, memory_mib: int, progress: ephemeral.Progress
 ) -> Iterator[Builder]:
     """A builder of its own, removed afterwards whatever happens.
 
@@ -183,7 +183,7 @@ def builder(
         GridError: This machine cannot make containers.
     """
     os.chown(cache, USER_ID, USER_ID)
-    with throwaway.container(
+    with ephemeral.container(
         BUILDERS,
         recipe,
         label=label,

@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from trivet.containers import id_maps, machine, way_out
+from trivet.containers import egress, id_maps, machine
 from trivet.containers.image import Recipe, ensure_image
 from trivet.containers.locks import locked, taken
 from trivet.containers.machine import CACHE_DIRECTORY, POOL
@@ -26,7 +26,7 @@ Progress = Callable[[str], None]
 
 MACHINE_LOCK = Path("/run/trivet-build/machine.lock")
 """Held by whoever prepares this machine."""
-PACKAGES = way_out.PACKAGES
+PACKAGES = egress.PACKAGES
 """Debian packages that this machine needs for every such container beside those of a grid."""
 PLACES = 8
 """How many containers of a kind there are at once; more wait."""
@@ -92,7 +92,7 @@ def container(
         machine.prepare(progress, packages)
         _remove_left_over(kind)
         if with_network:
-            way_out.ensure_network()
+            egress.ensure_network()
     # An image takes a minute: only those who need this one wait for it.
     image_lock = MACHINE_LOCK.with_name(f"{recipe.alias}.lock")
     with locked(image_lock, lambda: progress(f"waiting for another program that builds the image {recipe.name}")):
@@ -101,13 +101,13 @@ def container(
         name = kind.instance(place)
         try:
             _make(name, f"{kind.label}={label}", alias, folders, memory_mib)
-            address = way_out.address(kind.first_host + place)
+            address = egress.address(kind.first_host + place)
             if with_network:
-                way_out.connect(name, address)
+                egress.connect(name, address)
             run(["incus", "start", name], own_session=True)
             run(["incus", "exec", name, "--", "ip", "link", "set", "lo", "up"], own_session=True)
             if with_network:
-                way_out.bring_up(name, address)
+                egress.bring_up(name, address)
             yield name
         finally:
             _remove(name)
