@@ -26,7 +26,7 @@ from trivet.node.services.application.instance import Instance
 from trivet.node.specs.application import SOCKETS
 from trivet.release.project import Project, check
 from trivet.release.runtime import nginx, routes
-from trivet.release.runtime.places import Places
+from trivet.release.runtime.paths import Places
 
 SETS = Path(__file__).parents[1] / "unit" / "project" / "cloud-files"
 CONFIGURATION = """pid {base}/nginx.pid;

@@ -15,9 +15,9 @@ from trivet.node.specs.debian import RELEASES
 from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.paths import inventories_directory
 from trivet.release.project import Project, check
-from trivet.release.project.own import FILE as OWN_FILE
 from trivet.release.project.platform import platform_settings
 from trivet.release.project.shop.recipe import SETTINGS
+from trivet.release.project.trivet_yaml import FILE as OWN_FILE
 
 
 def check_project(

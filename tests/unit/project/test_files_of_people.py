@@ -18,7 +18,7 @@ from trivet.errors import InputError
 from trivet.release.project import Project, check
 from trivet.release.project.check import cleaning_rules
 from trivet.release.runtime.nginx import server
-from trivet.release.runtime.places import Places
+from trivet.release.runtime.paths import Places
 from trivet.user_input import LARGEST_MIB
 
 PLACES = Places("/r", "/s", "/l", "/t", "/run/x.sock")

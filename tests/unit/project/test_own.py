@@ -9,7 +9,7 @@ import pytest
 
 from tests.unit.project.test_check import FILES, run, write
 from trivet.release.project import check
-from trivet.release.project.own import Own
+from trivet.release.project.trivet_yaml import Own
 
 
 def said(folder: Path, text: str) -> Path:

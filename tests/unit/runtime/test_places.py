@@ -11,7 +11,7 @@ import pytest
 from trivet.errors import InputError
 from trivet.release.project import check
 from trivet.release.project.application import Application, Mount
-from trivet.release.runtime.places import BindMount, Places, mounts
+from trivet.release.runtime.paths import BindMount, Places, mounts
 
 SETS = Path(__file__).parents[1] / "project" / "cloud-files"
 PLACES = Places("/srv/releases/x/app", "/srv/shared/x", "/srv/local/x", "/srv/local/x/tmp", "/run/x.sock")

@@ -14,8 +14,8 @@ from trivet.node.specs.debian import RELEASES, release_where
 from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.release.project import Project
 from trivet.release.project.application import Application
-from trivet.release.project.own import FILE as OWN_FILE
 from trivet.release.project.shop.requirements import PHP_SOURCE_LINE
+from trivet.release.project.trivet_yaml import FILE as OWN_FILE
 from trivet.release.runtime.versions import too_new
 
 

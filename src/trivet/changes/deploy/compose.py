@@ -32,11 +32,11 @@ from trivet.release.project import Project, cron
 from trivet.release.project.application import Application
 from trivet.release.project.services import DATABASES, Service
 from trivet.release.project.variables import for_php
-from trivet.release.runtime import access, cache, nginx, php, places, routes, sites, stores, variables
+from trivet.release.runtime import access, cache, nginx, paths, php, routes, sites, stores, variables
 from trivet.release.runtime.access import Login, Reach, database_name, rights_of
 from trivet.release.runtime.generated import runs_magento, with_own_folders
 from trivet.release.runtime.mail import smtp_host
-from trivet.release.runtime.places import Places
+from trivet.release.runtime.paths import Places
 from trivet.release.runtime.private import Protection
 
 MASTER_FILE, POOL_FILE = "/etc/trivet/php-fpm/master.conf", "/etc/trivet/php-fpm/pool.conf"
@@ -146,7 +146,7 @@ def _instance(
     environment, project, custom = given.environment, given.project, given.custom
     where = _places(environment, application, release, name)
     # A branch environment is one machine: what its hook generates is on its disk already.
-    former = {item.target: item.source for item in places.mounts(application, where)}
+    former = {item.target: item.source for item in paths.mounts(application, where)}
     mounted = application
     if given.reach is None:
         mounted = with_own_folders(application, given.files, custom, release.parts)
@@ -198,7 +198,7 @@ def _instance(
                 shared=item.source.startswith(f"{environment.terms[MOUNT]}/"),
                 begins_as=former.get(item.target, "") if contract.is_own(item.source) else "",
             )
-            for item in places.mounts(mounted, where)
+            for item in paths.mounts(mounted, where)
         ),
         files={
             "php-fpm.conf": php.pool(

@@ -21,8 +21,8 @@ from trivet.release.project import Project
 from trivet.release.project.application import Application
 from trivet.release.project.check import CLUSTER_FILES
 from trivet.release.project.files import PREFIXES, php_ini
-from trivet.release.project.own import FILE as OWN_FILE
 from trivet.release.project.shop.packages import LOCK
+from trivet.release.project.trivet_yaml import FILE as OWN_FILE
 from trivet.release.runtime.generated import MARKS
 
 Say = Callable[[str], None]

@@ -17,8 +17,6 @@ from trivet.release.project.cleaning import Rules, read_cleaning
 from trivet.release.project.consistency import check_consistency
 from trivet.release.project.files import PREFIXES, check_php_ini, php_ini, prefix_of, table_of, was_read
 from trivet.release.project.findings import ProjectFinding, Report, near
-from trivet.release.project.own import FILE as OWN_FILE
-from trivet.release.project.own import Own, read_own
 from trivet.release.project.reader import Table, read
 from trivet.release.project.routes import Route, read_routes, resolved
 from trivet.release.project.section import Section
@@ -33,6 +31,8 @@ from trivet.release.project.shop.stores import hosts_of
 from trivet.release.project.solr import Core, read_cores
 from trivet.release.project.stages import check_stages
 from trivet.release.project.target import Target
+from trivet.release.project.trivet_yaml import FILE as OWN_FILE
+from trivet.release.project.trivet_yaml import Own, read_own
 
 CLUSTER_FILES = ("services", "routes")
 

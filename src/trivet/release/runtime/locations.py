@@ -16,7 +16,7 @@ from typing import Any
 from trivet.node.specs.application import BUILT
 from trivet.release.project.application import Application
 from trivet.release.project.patterns import Pattern, filled, pattern
-from trivet.release.runtime.places import Places, mount_of
+from trivet.release.runtime.paths import Places, mount_of
 
 
 @dataclass(frozen=True)

@@ -21,7 +21,7 @@ from trivet.release.project.application import Application
 from trivet.release.runtime import private
 from trivet.release.runtime.directives import block, literal, word
 from trivet.release.runtime.locations import Answers, Area, Rule, areas, target
-from trivet.release.runtime.places import Places
+from trivet.release.runtime.paths import Places
 
 HIDDEN = r"/\.(?!well-known(?:/|\z))"
 """Files that begin with a dot: never sent and never run, whatever a rule says."""

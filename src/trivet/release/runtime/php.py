@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 from trivet.errors import InputError
 from trivet.release.project.application import Application
-from trivet.release.runtime.places import HOME, Places
+from trivet.release.runtime.paths import HOME, Places
 
 LOGS = "/var/log/trivet-app"
 """Folder of the slow logs, one for each application; the unit makes it."""

@@ -20,7 +20,7 @@ from trivet.release.project.check import Project
 from trivet.release.project.routes import Route
 from trivet.release.project.variables import for_code, for_processes
 from trivet.release.runtime.access import ServiceAccess
-from trivet.release.runtime.places import HOME, mount_of
+from trivet.release.runtime.paths import HOME, mount_of
 from trivet.release.runtime.routes import concrete
 from trivet.user_input import PROCESS_VARIABLE_NAME
 

@@ -10,10 +10,10 @@ from trivet.node.specs import debian, magento, php
 from trivet.release.project import nodejs
 from trivet.release.project.application import Application
 from trivet.release.project.findings import Report, near
-from trivet.release.project.own import FILE as OWN_FILE
-from trivet.release.project.own import Own
 from trivet.release.project.shop.files import Files, mapping
 from trivet.release.project.shop.packages import LOCK, MANIFEST, Packages
+from trivet.release.project.trivet_yaml import FILE as OWN_FILE
+from trivet.release.project.trivet_yaml import Own
 
 NVMRC, PACKAGE_JSON = ".nvmrc", "package.json"
 STAGES_FILE = ".magento.env.yaml"
