@@ -23,7 +23,7 @@ from trivet.api import load_environment
 from trivet.node.specs.magento import CONFIG_FILE
 from trivet.operations.new_inventory import Kind
 from trivet.operations.sample_products import SampleProduct, add_sample_products
-from trivet.probe.contracts.magento import ADDRESS
+from trivet.probe.workloads.magento import ADDRESS
 from trivet.release.build.verbatim import _has_scripts
 from trivet.release.project import check
 from trivet.release.project.nodejs import uses_nodejs

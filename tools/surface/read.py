@@ -50,7 +50,7 @@ WORDS = {
     "trivet recover ENV": "trivet.api.recover:SERVICES",
     "trivet chaos ENV": "trivet.chaos.scenarios:catalogue",
     "--size": "trivet.model.size:SIZES",
-    "--contract": "trivet.probe.contracts:CONTRACTS",
+    "--contract": "trivet.probe.workloads:CONTRACTS",
 }
 """Words that commands take as plain text, and what has them in the source: names, or objects with names."""
 COMPLETION = ("--install-completion", "--show-completion")

@@ -34,9 +34,9 @@ if TYPE_CHECKING:
     from trivet.operations.recover import SERVICES as RECOVERABLE_SERVICES
     from trivet.operations.runs import SHOWN_RUNS
     from trivet.probe.arguments import mix_of
-    from trivet.probe.contracts import CONTRACTS, contract_named
-    from trivet.probe.contracts import DEFAULT as DEFAULT_CONTRACT
-    from trivet.probe.contracts.pages import PAGES
+    from trivet.probe.workloads import CONTRACTS, contract_named
+    from trivet.probe.workloads import DEFAULT as DEFAULT_CONTRACT
+    from trivet.probe.workloads.pages import PAGES
     from trivet.release.project.cleaning import FILE as RULES_FILE
     from trivet.release.runtime.mail import blocked_port
 

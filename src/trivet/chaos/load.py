@@ -11,7 +11,7 @@ from trivet.errors import RemoteError
 from trivet.machines.remote import WebTunnels
 from trivet.model import Environment
 from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
-from trivet.probe.contracts import DEFAULT
+from trivet.probe.workloads import DEFAULT
 
 LONGEST_SECONDS = 1800.0
 MOST_IN_FLIGHT = 500

@@ -16,8 +16,8 @@ from trivet.errors import TrivetError
 from trivet.machines.remote import WebTunnels
 from trivet.model import Environment
 from trivet.probe import BackgroundProbe, LiveFigures, ProbeReport, ProbeSettings, entrances
-from trivet.probe.contracts import DEFAULT
 from trivet.probe.settings import MAXIMUM_IN_FLIGHT
+from trivet.probe.workloads import DEFAULT
 
 BEFORE_SECONDS = 30
 AFTER_SECONDS = 10

@@ -9,8 +9,8 @@ from dataclasses import fields
 from typing import NoReturn
 
 from trivet.errors import InputError
-from trivet.probe.contracts import CONTRACTS, DEFAULT, contract_named
 from trivet.probe.settings import ProbeSettings
+from trivet.probe.workloads import CONTRACTS, DEFAULT, contract_named
 
 _NUMBERS = (
     ("rate", float, "requests per second, all URLs together"),

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a contract is: which requests the probe makes of a kind of application, and how each answer is judged.
 
-`trivet.probe.contracts` has one module for each kind of application. Everything else in this room knows operations,
+`trivet.probe.workloads` has one module for each kind of application. Everything else in this room knows operations,
 kinds of request and orders by the names that the contract gives them.
 """
 

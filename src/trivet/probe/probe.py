@@ -12,7 +12,6 @@ from dataclasses import asdict
 from functools import partial
 
 from trivet.probe.contract import Application, Search
-from trivet.probe.contracts import contract_named
 from trivet.probe.errors import ProbeError
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Endpoint
@@ -22,6 +21,7 @@ from trivet.probe.recorder import Recorder, RequestOutcome
 from trivet.probe.report import Failure, Json, LiveFigures, Orders, ProbeReport, Second
 from trivet.probe.settings import ProbeSettings
 from trivet.probe.verify import OrderVerifier
+from trivet.probe.workloads import contract_named
 
 Listener = Callable[[Json], None]
 

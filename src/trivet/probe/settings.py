@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
 from trivet.errors import InputError
-from trivet.probe.contracts import DEFAULT, contract_named
+from trivet.probe.workloads import DEFAULT, contract_named
 
 MAXIMUM_RATE = 2000.0
 MAXIMUM_DURATION = 24 * 3600.0

@@ -21,8 +21,8 @@ from trivet.node.services.proxy.hold import REQUEST_SECONDS
 from trivet.operations import load_test as measure
 from trivet.operations.deploy import PATIENCE_SECONDS
 from trivet.probe import LiveFigures, ProbeReport, ProbeSettings
-from trivet.probe.contracts.demo import DEMO
 from trivet.probe.report import Figures, Gap, Latency, Mark, Orders
+from trivet.probe.workloads.demo import DEMO
 
 ENVIRONMENT = Environment(
     name="shop",

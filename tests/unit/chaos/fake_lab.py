@@ -17,8 +17,8 @@ from trivet.chaos.timeline import Look, Sighting
 from trivet.node.health.facts import ClusterFacts
 from trivet.node.specs.contract import Terms
 from trivet.probe import ProbeReport
-from trivet.probe.contracts.demo import DEMO
 from trivet.probe.report import Figures, Gap, Latency, Mark, Orders
+from trivet.probe.workloads.demo import DEMO
 
 NODES = ("lab-1", "lab-2", "lab-3")
 URLS = {f"http://192.0.2.2{number}": f"lab-{number}" for number in (1, 2, 3)}

@@ -13,9 +13,9 @@ from hypothesis import strategies as st
 
 from trivet.probe import ProbeSettings
 from trivet.probe.arguments import arguments_of, parser, settings_from
-from trivet.probe.contracts.demo import DEMO
 from trivet.probe.figures import GapTracker, LatencyHistogram, nearest_rank
 from trivet.probe.http import Malformed, Response, ResponseParser
+from trivet.probe.workloads.demo import DEMO
 
 latencies = st.lists(st.floats(0, 600, allow_nan=False), min_size=1, max_size=300)
 percents = st.one_of(st.sampled_from([50.0, 90.0, 99.0, 99.9]), st.integers(1, 1000).map(lambda tenth: tenth / 10))

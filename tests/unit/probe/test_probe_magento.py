@@ -12,7 +12,7 @@ import pytest
 from tests.unit.probe.other_servers import PRODUCTS, TOKEN, MagentoServer
 from tests.unit.probe.shop_server import Fault, Request
 from trivet.probe import FailureKind, Probe, ProbeError, ProbeReport, ProbeSettings
-from trivet.probe.contracts.magento import MAGENTO, TOKEN_VARIABLE
+from trivet.probe.workloads.magento import MAGENTO, TOKEN_VARIABLE
 
 pytestmark = pytest.mark.slow
 
@@ -194,7 +194,7 @@ def test_one_increment_id_for_two_carts_is_a_duplicate() -> None:
 
 def test_with_a_token_lost_and_doubled_orders_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(TOKEN_VARIABLE, TOKEN)
-    monkeypatch.setattr("trivet.probe.contracts.magento.ORDERS_PER_PAGE", 3)
+    monkeypatch.setattr("trivet.probe.workloads.magento.ORDERS_PER_PAGE", 3)
 
     def prepare(shop: MagentoServer) -> None:
         shop.keep_orders = lambda number: {4: 0, 7: 2}.get(number, 1)

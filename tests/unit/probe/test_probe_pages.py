@@ -13,8 +13,8 @@ import pytest
 from tests.unit.probe.other_servers import SiteServer, page
 from tests.unit.probe.shop_server import Answer, Fault
 from trivet.probe import FailureKind, Probe, ProbeError, ProbeReport, ProbeSettings
-from trivet.probe.contracts import pages
-from trivet.probe.contracts.site import harmless, links_of, robots_of, sitemap_locations, target_of, targets_of
+from trivet.probe.workloads import pages
+from trivet.probe.workloads.site import harmless, links_of, robots_of, sitemap_locations, target_of, targets_of
 
 QUICK: dict[str, Any] = {"rate": 150.0, "duration": 0.5, "timeout": 10.0, "clients": 8}
 HOSTS = frozenset({"shop.example"})

@@ -22,10 +22,10 @@ from trivet.cli.probe import show_report
 from trivet.errors import InputError
 from trivet.probe import FailureKind, Probe, ProbeError, ProbeReport, ProbeSettings
 from trivet.probe.contract import Exchange, Session
-from trivet.probe.contracts.demo import DEMO
 from trivet.probe.failures import RequestFailed
 from trivet.probe.http import Endpoint
 from trivet.probe.load import Visitor
+from trivet.probe.workloads.demo import DEMO
 
 pytestmark = pytest.mark.slow
 

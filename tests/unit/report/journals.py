@@ -6,8 +6,8 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import Any
 
-from trivet.probe.contracts.demo import DEMO
 from trivet.probe.report import Failure, Figures, Gap, Latency, Mark, NodeOrders, Orders, ProbeReport, Second
+from trivet.probe.workloads.demo import DEMO
 
 BEGAN = datetime(2026, 11, 24, 8, 0, tzinfo=UTC).timestamp()
 STEPS = ("hand over", "drain", "gateway", "stop", "resize", "start", "gate", "undrain", "soak")

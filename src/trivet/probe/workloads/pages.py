@@ -16,11 +16,11 @@ from urllib.parse import urlsplit
 
 from trivet.probe.answers import text_of
 from trivet.probe.contract import Contract, Exchange, NoteOrder, Search, Session, find_first
-from trivet.probe.contracts.site import Robots, links_of, robots_of, sitemap_locations, target_of, targets_of
 from trivet.probe.failures import FailureKind, RequestFailed
 from trivet.probe.http import Endpoint, Response, get_once
 from trivet.probe.orders import Ledger, ListedOrder
 from trivet.probe.report import Described
+from trivet.probe.workloads.site import Robots, links_of, robots_of, sitemap_locations, target_of, targets_of
 
 ACCEPT = {"Accept": "text/html,application/xhtml+xml"}
 HOME = "/"
