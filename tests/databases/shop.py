@@ -14,8 +14,8 @@ import pytest
 
 from tests.databases.conftest import Scratch, Server
 from tests.unit.environments import environment
-from trivet.machines.inside import application
-from trivet.machines.inside.application import Inside
+from trivet.machines.app_access import application
+from trivet.machines.app_access.application import Inside
 from trivet.machines.remote import NodeCommand
 from trivet.node.services.application.shell import CLIENTS
 from trivet.operations import load

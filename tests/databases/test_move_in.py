@@ -15,8 +15,8 @@ from tests.databases.shop import Shop
 from tests.unit.environments import environment
 from tests.unit.sync.test_keys import FIRST, SEALED, SECOND
 from trivet.errors import InputError, RemoteError
-from trivet.machines.inside import application as inside
-from trivet.machines.inside.application import Inside
+from trivet.machines.app_access import application as inside
+from trivet.machines.app_access.application import Inside
 from trivet.machines.remote import NodeCommand
 from trivet.operations import magento
 from trivet.operations.upload import Uploaded, upload

@@ -22,7 +22,7 @@ from trivet.changes.sync.plan import SyncPlan
 from trivet.changes.sync.run import _Sync
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, TrivetError
-from trivet.machines.inside.application import DumpChoice, Inside
+from trivet.machines.app_access.application import DumpChoice, Inside
 from trivet.machines.scratch import ScratchDatabase, scratch_database
 from trivet.node.specs.registry import terms_of
 from trivet.release.project.check import cleaning_rules

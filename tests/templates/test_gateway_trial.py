@@ -20,7 +20,7 @@ import pytest
 
 from tests.templates.edge import CLIENT, ip, network, until
 from tests.unit.environments import environment
-from trivet.machines.doctor import Machine, lend
+from trivet.machines.doctor import Machine, address_test
 from trivet.machines.doctor.gateway import Fit, try_gateway
 from trivet.machines.doctor.rules import Site
 from trivet.machines.remote import RemoteResult
@@ -119,9 +119,11 @@ def test_where_a_converge_has_been_no_address_is_lent() -> None:
 def test_the_address_goes_with_its_program_or_by_the_kernels_clock(number: signal.Signals) -> None:
     asked = {"address": ADDRESS, "interface": "eth0", "own": "192.0.2.12", "port": 80, "word": "word"}
     with nodes() as made:
-        words = made.inside("node-2", sys.executable, "-I", "-S", str(Path(lend.__file__)), "lend", json.dumps(asked))
+        words = made.inside(
+            "node-2", sys.executable, "-I", "-S", str(Path(address_test.__file__)), "lend", json.dumps(asked)
+        )
         with subprocess.Popen(words) as program:
-            until(lambda: lend.says(ADDRESS, 80, "word"), 60)
+            until(lambda: address_test.says(ADDRESS, 80, "word"), 60)
             program.send_signal(number)
         shown = subprocess.check_output(made.inside("node-2", "ip", "address", "show", "to", ADDRESS), text=True)
     lifetimes = re.findall(r"valid_lft (\w+)", shown)

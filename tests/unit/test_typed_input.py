@@ -14,7 +14,7 @@ from trivet.changes.sync.domains import moves_of
 from trivet.changes.sync.keys import given_keys
 from trivet.errors import InputError
 from trivet.machines.ansible.variables import check_name
-from trivet.machines.inside.application import _within
+from trivet.machines.app_access.application import _within
 from trivet.machines.providers.hetzner.folder import checked_token
 from trivet.model.action_table import VERBS
 from trivet.node.specs.registry import terms_of

@@ -13,8 +13,8 @@ from trivet.branches.variables import Variable
 from trivet.changes.run.events import Listener, Progressed, unheard
 from trivet.changes.run.lease import run_owner
 from trivet.errors import InputError
-from trivet.machines.inside import crons
-from trivet.machines.inside.application import enter
+from trivet.machines.app_access import crons
+from trivet.machines.app_access.application import enter
 from trivet.operations import magento, variables
 from trivet.operations.grid_proxy import on_grid
 from trivet.operations.magento import Address, Keys

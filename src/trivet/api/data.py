@@ -14,7 +14,7 @@ from trivet.api.environment import Environment
 from trivet.changes.load.previous import Previous
 from trivet.changes.run.events import Listener, Transferred, log_to, unheard
 from trivet.errors import InputError, RemoteError
-from trivet.machines.inside.application import DumpChoice, Inside, enter
+from trivet.machines.app_access.application import DumpChoice, Inside, enter
 from trivet.operations import dump
 from trivet.operations.application import run
 from trivet.operations.load import Load, Loaded, PreviousDatabase, seekable, warnings_of

@@ -10,8 +10,8 @@ import threading
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from trivet.machines.inside.application import enter, login
-from trivet.machines.inside.logs import log_names, read_log
+from trivet.machines.app_access.application import enter, login
+from trivet.machines.app_access.logs import log_names, read_log
 from trivet.machines.remote import NodeCommand
 from trivet.model import Environment
 from trivet.operations.integration import located

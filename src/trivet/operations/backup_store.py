@@ -11,7 +11,7 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.machines.ansible.secrets import write_vault
-from trivet.machines.ansible.written import Literal
+from trivet.machines.ansible.yaml_writer import Literal
 from trivet.model import Environment
 from trivet.node.specs.backup import ENABLED
 from trivet.user_input import is_ipv4, trimmed

@@ -24,7 +24,7 @@ from trivet.changes.sync.run import writer_of
 from trivet.changes.sync.server import Machine, OnNode
 from trivet.containers.locks import locked
 from trivet.errors import InputError
-from trivet.machines.inside.application import Inside
+from trivet.machines.app_access.application import Inside
 from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode
 from trivet.paths import made, state_directory

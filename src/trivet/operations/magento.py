@@ -16,7 +16,7 @@ from trivet.changes.sync.domains import PATHS, Setting, moved, moves_of
 from trivet.changes.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible.variables import set_variable
-from trivet.machines.inside.application import Inside, enter
+from trivet.machines.app_access.application import Inside, enter
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.common.sql import identifier, literal

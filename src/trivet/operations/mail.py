@@ -11,7 +11,7 @@ from typing import Any
 
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible.secrets import write_vault
-from trivet.machines.ansible.written import Literal
+from trivet.machines.ansible.yaml_writer import Literal
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node
 from trivet.release.runtime.mail import PASSWORD, PORT, RELAY, USER

@@ -24,7 +24,7 @@ from trivet.operations.new_inventory import Answers, Kind, Rented, check_name, c
 from trivet.user_input import host, is_host
 
 if TYPE_CHECKING:
-    from trivet.machines.providers.hetzner.rental import Rental
+    from trivet.machines.providers.hetzner.provisioning import Rental
 
 __all__ = [
     "NETWORK",
@@ -119,7 +119,7 @@ class ProviderCatalog:
         Raises:
             InputError: an answer does not fit, Hetzner has no such server, or a name is taken in the project.
         """
-        from trivet.machines.providers.hetzner.things import Things
+        from trivet.machines.providers.hetzner.resources import Things
 
         check(answers, wish)
         location = str(self._catalogue.location(wish.location or "").name)
@@ -225,7 +225,7 @@ def rental_of(environment: Environment, tell: Tell = silent) -> Rental:
             f"trivet lab down {lab}" if lab else "delete or reinstall them yourself",
         )
     hetzner.need_library()
-    from trivet.machines.providers.hetzner.rental import Rental
+    from trivet.machines.providers.hetzner.provisioning import Rental
 
     return Rental(environment, tell)
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.errors import RemoteError
-from trivet.machines.inside.application import enter
+from trivet.machines.app_access.application import enter
 from trivet.model import Environment
 
 PROGRAM = Path(__file__).with_suffix(".php")

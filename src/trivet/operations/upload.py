@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.errors import InputError, RemoteError
-from trivet.machines.inside.application import SHELL, Inside
+from trivet.machines.app_access.application import SHELL, Inside
 
 RSYNC = (
     *("rsync", "--recursive", "--links", "--hard-links", "--times", "--omit-dir-times", "--omit-link-times"),

@@ -12,7 +12,7 @@ import pytest
 
 from trivet.errors import InputError
 from trivet.machines.ansible import inventory as inventories
-from trivet.machines.ansible import kept
+from trivet.machines.ansible import inventory_cache
 from trivet.machines.ansible.secrets import write_vault
 from trivet.machines.ansible.settings import vault_password_file
 from trivet.paths import cache_directory
@@ -63,7 +63,7 @@ def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Inventory:
     for name in ("ANSIBLE_CONFIG", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "TRIVET_VAULT_PASSWORD_FILE"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(kept, "SETTLED_SECONDS", 0.02)
+    monkeypatch.setattr(inventory_cache, "SETTLED_SECONDS", 0.02)
     return Inventory(tmp_path, monkeypatch)
 
 
@@ -115,7 +115,7 @@ def test_what_a_program_says_is_never_kept(shop: Inventory, monkeypatch: pytest.
 
 
 def test_a_file_that_was_written_just_now_is_read_again(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(kept, "SETTLED_SECONDS", 600)
+    monkeypatch.setattr(inventory_cache, "SETTLED_SECONDS", 600)
     with pytest.raises(AssertionError, match="not kept"):
         shop.keep()
 

@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from tests.unit.environments import environment
 from trivet.changes.sync.dumps import DefinersRemoved, is_production, plain, without_definers
 from trivet.errors import InputError
-from trivet.machines.inside.application import DumpChoice, Inside
+from trivet.machines.app_access.application import DumpChoice, Inside
 
 TEXT = b"INSERT INTO `a` VALUES (1,'x');\n" * 100_000
 

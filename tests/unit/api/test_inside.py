@@ -14,8 +14,8 @@ import pytest
 from tests.unit.environments import environment
 from trivet.changes.sync.addresses import in_name
 from trivet.errors import InputError, RemoteError
-from trivet.machines.inside import application as inside
-from trivet.machines.inside.application import Inside
+from trivet.machines.app_access import application as inside
+from trivet.machines.app_access.application import Inside
 from trivet.machines.remote import NodeCommand
 from trivet.operations.upload import Uploaded, upload
 

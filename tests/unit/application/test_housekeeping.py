@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.machines.inside.unpack import unpack
+from trivet.machines.app_access.unpack import unpack
 from trivet.node.services.application.housekeeping import expire_daily
 
 

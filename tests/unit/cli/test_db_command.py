@@ -13,7 +13,7 @@ from typer.testing import CliRunner
 from tests.unit.environments import environment
 from trivet.cli import db
 from trivet.errors import InputError
-from trivet.machines.inside.application import Inside
+from trivet.machines.app_access.application import Inside
 
 
 @pytest.fixture

@@ -16,10 +16,10 @@ import pytest
 
 from trivet.errors import InputError
 from trivet.machines.doctor import Examination, refuse
+from trivet.machines.doctor.collect import relay_trouble
 from trivet.machines.doctor.examine import LOOK
 from trivet.machines.doctor.facts import Listener, Machine, Room
 from trivet.machines.doctor.gateway import judged
-from trivet.machines.doctor.look import relay_trouble
 from trivet.machines.doctor.rules import RULES, Problem, Site, problems_of
 from trivet.model import Balancer, Environment, Node
 from trivet.node.specs.registry import terms_of

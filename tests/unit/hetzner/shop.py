@@ -12,7 +12,7 @@ import yaml
 from tests.hetzner.api import TOKEN
 from trivet.machines.providers.hetzner import folder as files
 from trivet.machines.providers.hetzner.provider import HetznerProvider
-from trivet.machines.providers.hetzner.rental import Rental
+from trivet.machines.providers.hetzner.provisioning import Rental
 from trivet.model import Environment, Node
 from trivet.operations.new_inventory import Answers, Kind, files_of
 from trivet.operations.provisioning import ProviderCatalog, ProvisionRequest

@@ -7,7 +7,7 @@ import os
 
 from trivet.changes.deploy.source import PROJECT, Say, Source, beside_of, release_store
 from trivet.errors import InputError, RemoteError
-from trivet.machines.inside.streams import output_of, unpacked
+from trivet.machines.app_access.streams import output_of, unpacked
 from trivet.machines.remote import node_command
 from trivet.model import Environment, Node
 from trivet.paths import RELEASES_DIRECTORY

@@ -15,7 +15,7 @@ from contextlib import contextmanager, suppress
 from typing import IO
 
 from trivet.errors import InputError
-from trivet.machines.inside.streams import Sink
+from trivet.machines.app_access.streams import Sink
 from trivet.model import Environment
 from trivet.release.project.routes import PRODUCTION
 

@@ -23,8 +23,8 @@ from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.server import OnNode
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import LeaseHeld, RemoteError, TrivetError
-from trivet.machines.inside.application import DumpChoice, Inside, first
-from trivet.machines.inside.streams import Sink
+from trivet.machines.app_access.application import DumpChoice, Inside, first
+from trivet.machines.app_access.streams import Sink
 from trivet.machines.remote import Nodes, observe
 from trivet.machines.scratch import ScratchDatabase, image_of, scratch_database
 from trivet.model import Node

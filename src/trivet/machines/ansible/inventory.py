@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.machines.ansible.kept import KeptListing
+from trivet.machines.ansible.inventory_cache import KeptListing
 from trivet.machines.ansible.settings import QUIET, ansible_environment
 from trivet.machines.ansible.sources import check, check_readable
 from trivet.model.environment import Environment

@@ -14,7 +14,7 @@ import yaml
 
 from trivet.errors import InputError, TrivetError
 from trivet.machines.ansible.settings import QUIET, ansible_environment, program
-from trivet.machines.ansible.written import Loader, yaml_of
+from trivet.machines.ansible.yaml_writer import Loader, yaml_of
 from trivet.model.environment import Environment
 from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.specs.registry import secrets_of

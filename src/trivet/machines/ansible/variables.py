@@ -13,7 +13,7 @@ import yaml
 from trivet.errors import InputError
 from trivet.machines.ansible.secrets import SENSITIVE as SENSITIVE
 from trivet.machines.ansible.secrets import read_vault, secrets_file, write_vault
-from trivet.machines.ansible.written import yaml_of
+from trivet.machines.ansible.yaml_writer import yaml_of
 from trivet.model.environment import Environment
 from trivet.node.common.atomic import replace_file
 from trivet.release.project.variables import ENVIRONMENT, NAME

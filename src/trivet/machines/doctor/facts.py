@@ -30,7 +30,7 @@ class Room:
 
 @dataclass(frozen=True, slots=True)
 class Machine:
-    """A machine as :mod:`trivet.machines.doctor.look` saw it. The defaults are those of one on which nothing is wrong.
+    """A machine as :mod:`trivet.machines.doctor.collect` saw it. The defaults are those of one on which nothing is wrong.
 
     Attributes:
         system: distribution and version, as ``debian 12``.

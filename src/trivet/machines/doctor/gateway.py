@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from trivet.machines.doctor import lend
+from trivet.machines.doctor import address_test
 from trivet.machines.doctor.rules import Problem, Site, to_balancer
 from trivet.machines.remote import Nodes
 from trivet.model import Node
@@ -64,8 +64,8 @@ def try_gateway(nodes: Nodes, site: Site) -> Fit:
     with ThreadPoolExecutor(2) as pool:
         lent = pool.submit(_part, nodes, holder, "lend", {**asked, "interface": found[0]})
         beside = pool.submit(_part, nodes, asker, "ask", asked) if asker else None
-        here = lend.ask(address, holder.address, PORT, str(asked["word"]), lent.done)["answer"]
-        there = beside.result().get("answer", lend.UNKNOWN) if beside else lend.UNKNOWN
+        here = address_test.ask(address, holder.address, PORT, str(asked["word"]), lent.done)["answer"]
+        there = beside.result().get("answer", address_test.UNKNOWN) if beside else address_test.UNKNOWN
     if used := lent.result().get("used"):
         reason = f"the gateway address {address} is not free, or the provider's router speaks for it: {used}"
         command = f"set trivet_gateway_addresses to free addresses; {to_balancer(environment)}"
@@ -85,7 +85,7 @@ def judged(site: Site, what: str, answers: dict[str, str]) -> Fit:
     """
     heard, unheard = (
         " and ".join(who for who, answer in answers.items() if answer == wanted)
-        for wanted in (lend.HEARD, lend.UNHEARD)
+        for wanted in (address_test.HEARD, address_test.UNHEARD)
     )
     if not heard and not unheard:
         return Fit(None, f"nobody reached port {PORT} of the node that had the address: a firewall may be between")
@@ -102,7 +102,7 @@ def judged(site: Site, what: str, answers: dict[str, str]) -> Fit:
 
 def _part(nodes: Nodes, node: Node, part: str, asked: dict[str, Any]) -> dict[str, str]:
     words = ["python3", "-I", "-S", "-", part, json.dumps(asked)]
-    answer = nodes.send(node, words, Path(lend.__file__).read_text(encoding="utf-8"), PART_SECONDS)
+    answer = nodes.send(node, words, Path(address_test.__file__).read_text(encoding="utf-8"), PART_SECONDS)
     return dict(json.loads(answer.output)) if answer.code == 0 else {"failed": answer.error or answer.reason}
 
 

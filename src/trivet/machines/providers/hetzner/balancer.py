@@ -19,8 +19,8 @@ from hcloud.networks import BoundNetwork
 from hcloud.servers import BoundServer
 
 from trivet.errors import InputError
+from trivet.machines.providers.hetzner.resources import Kind, Things
 from trivet.machines.providers.hetzner.settings import BALANCER_HOST
-from trivet.machines.providers.hetzner.things import Kind, Things
 from trivet.model.balancer import FAILURES, INTERVAL, TIMEOUT, Checks
 from trivet.model.environment import Environment
 from trivet.node.specs.gateway import BALANCER, BALANCER_HEALTH_PAGE, BALANCER_HEALTH_PORT, BALANCER_PORTS, MODE

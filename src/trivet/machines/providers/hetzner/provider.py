@@ -19,9 +19,9 @@ from trivet.machines.providers.hetzner.cloud import Cloud
 from trivet.machines.providers.hetzner.folder import Folder, public_key
 from trivet.machines.providers.hetzner.login import make_ready
 from trivet.machines.providers.hetzner.removal import await_free_address, is_protected, remove
+from trivet.machines.providers.hetzner.resources import RESIZE_SECONDS, Kind, Things
 from trivet.machines.providers.hetzner.settings import FIRST_WEB_HOST, PREFIX, Settings
-from trivet.machines.providers.hetzner.surroundings import Surroundings
-from trivet.machines.providers.hetzner.things import RESIZE_SECONDS, Kind, Things
+from trivet.machines.providers.hetzner.shared_resources import Surroundings
 from trivet.machines.providers.progress import Tell, silent
 from trivet.model.environment import Environment, Node
 from trivet.model.size import Size

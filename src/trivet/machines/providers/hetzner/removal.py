@@ -10,7 +10,7 @@ from typing import Any
 from hcloud.actions import BoundAction
 
 from trivet.errors import TrivetError
-from trivet.machines.providers.hetzner.things import Kind, Things
+from trivet.machines.providers.hetzner.resources import Kind, Things
 
 LOOSE_SECONDS = 180
 

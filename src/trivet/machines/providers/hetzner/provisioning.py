@@ -6,8 +6,8 @@ from __future__ import annotations
 from trivet.errors import InputError, TrivetError
 from trivet.machines.providers.hetzner.provider import HetznerProvider
 from trivet.machines.providers.hetzner.removal import Thing, remove, survey
+from trivet.machines.providers.hetzner.resources import Kind
 from trivet.machines.providers.hetzner.settings import BALANCER_HOST
-from trivet.machines.providers.hetzner.things import Kind
 from trivet.machines.providers.price import Price
 from trivet.machines.providers.progress import Tell, silent
 from trivet.model.balancer import ADDRESSES

@@ -12,7 +12,7 @@ from hcloud.placement_groups import BoundPlacementGroup
 from hcloud.ssh_keys import BoundSSHKey
 
 from trivet.machines.providers.hetzner.catalogue import Catalogue
-from trivet.machines.providers.hetzner.things import Kind, Things
+from trivet.machines.providers.hetzner.resources import Kind, Things
 
 EVERYBODY = ["0.0.0.0/0"]
 

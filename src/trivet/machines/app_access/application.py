@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any
 
 from trivet.errors import InputError, RemoteError
-from trivet.machines.inside import unpack
-from trivet.machines.inside.streams import ErrorOutput, Sink, copy, fed, output_of, unpacked
+from trivet.machines.app_access import unpack
+from trivet.machines.app_access.streams import ErrorOutput, Sink, copy, fed, output_of, unpacked
 from trivet.machines.remote import NodeCommand, Nodes, node_command
 from trivet.model import Environment, Node
 from trivet.node.services.application.shell import NO_RELEASE

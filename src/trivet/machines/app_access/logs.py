@@ -7,8 +7,8 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from trivet.errors import InputError, RemoteError
-from trivet.machines.inside.application import AGENT, Tell
-from trivet.machines.inside.streams import ErrorOutput
+from trivet.machines.app_access.application import AGENT, Tell
+from trivet.machines.app_access.streams import ErrorOutput
 from trivet.machines.remote import Nodes, node_command
 from trivet.model import Environment, Node
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 from trivet.errors import InputError
-from trivet.machines.inside.application import AGENT, Tell, first
+from trivet.machines.app_access.application import AGENT, Tell, first
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.services.application.cron.units import STOP_SECONDS
