@@ -15,7 +15,7 @@ from tests.templates.edge import CLIENT, DOMAIN, Answer, Node, Shop, ask, edge, 
 from tests.templates.test_balancer import SETTINGS
 from tests.unit.environments import environment
 from trivet import model
-from trivet.changes.rotation.balancer import BalancerTurn
+from trivet.changes.rollout.balancer import BalancerTurn
 from trivet.machines.lab import balancer_configuration
 from trivet.machines.remote import RemoteResult
 

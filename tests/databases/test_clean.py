@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from tests.databases.conftest import Begin, Scratch
-from trivet.changes.sync.clean import check_addresses, clean, schema_of
 from trivet.changes.sync.exchange import Contents, contents_question, exchange
-from trivet.changes.sync.own import settings
 from trivet.changes.sync.prefix import with_prefixes
+from trivet.changes.sync.preserved_data import settings
+from trivet.changes.sync.sanitize import check_addresses, clean, schema_of
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError

@@ -14,7 +14,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from trivet.api import Environment, measured
-from trivet.changes.report.figures import customers
+from trivet.changes.report.summary import customers
 from trivet.operations.load_test import PATIENCE_SECONDS
 from trivet.probe import ProbeReport
 from trivet.results import ResultKind, leave

@@ -19,7 +19,7 @@ from tests.failures.commands import healthy, on
 from tests.foreign.client import Wiki, picture
 from trivet.api import Environment, measured
 from trivet.changes.deploy import DeployReport, Deploys, Source
-from trivet.changes.report.figures import customers
+from trivet.changes.report.summary import customers
 from trivet.machines.lab import LabState
 from trivet.operations.deploy import PATIENCE_SECONDS, ready
 from trivet.probe import ProbeReport

@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from trivet.changes.run.recorded import Recorded
+from trivet.changes.run.tracked_run import Recorded
 from trivet.changes.sync import run as sync
 from trivet.changes.sync.plan import SyncPlan
 from trivet.changes.sync.run import _Sync

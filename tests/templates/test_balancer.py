@@ -16,7 +16,7 @@ from tests.templates.conftest import Environment
 from tests.templates.edge import CLIENT as BALANCER
 from tests.templates.edge import OTHER_CLIENT as STRANGER
 from tests.templates.edge import UNVERIFIED, Answer, Node, Shop, ask, edge, ip, network, until
-from trivet.changes.rotation.balancer import knock
+from trivet.changes.rollout.balancer import knock
 from trivet.machines.lab import balancer_configuration
 from trivet.model import Checks
 

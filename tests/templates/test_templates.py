@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from tests.templates.conftest import ROLES, ROOT, SECRETS, Environment
-from trivet.changes.rotation.turns.gateway import ANNOUNCED_SECONDS
+from trivet.changes.rollout.services.gateway import ANNOUNCED_SECONDS
 from trivet.node.agent.alerts import Alerts
 from trivet.node.agent.heal import Settings
 from trivet.node.health.config import KEEPALIVED_ALIVE, NodeConfig

@@ -15,8 +15,8 @@ from testinfra.host import Host
 from tests.deploying import RATE
 from trivet.api import measured
 from trivet.changes.backup.backups import create
-from trivet.changes.backup.prove import prove
 from trivet.changes.backup.restore import Aim, Restore, Wish, plan
+from trivet.changes.backup.verify import prove
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
 from trivet.model import Environment

@@ -10,7 +10,7 @@ from trivet.api._lazy import LazyModule
 
 if TYPE_CHECKING:
     from trivet.changes.deploy import WHAT_HAPPENS as DEPLOY_STEPS
-    from trivet.changes.rotation.rotations import refuse
+    from trivet.changes.rollout.rotations import refuse
     from trivet.changes.run.lease import run_owner
     from trivet.changes.scaling.plan import WHAT_HAPPENS as SCALING_STEPS
     from trivet.changes.scaling.plan import machine_of

@@ -14,11 +14,11 @@ if TYPE_CHECKING:
     from trivet.changes.backup.restore import RestorePlan, RestoreReport
     from trivet.changes.deploy import DeployPlan, DeployReport
     from trivet.changes.load.previous import Previous as PreviousDatabase
-    from trivet.changes.rotation.change import Change
-    from trivet.changes.rotation.change import Kind as ChangeKind
-    from trivet.changes.rotation.engine import RotationReport
-    from trivet.changes.rotation.plan import Plan, Refusal
-    from trivet.changes.rotation.rotations import Rotations
+    from trivet.changes.rollout.change import Change
+    from trivet.changes.rollout.change import Kind as ChangeKind
+    from trivet.changes.rollout.engine import RotationReport
+    from trivet.changes.rollout.plan import Plan, Refusal
+    from trivet.changes.rollout.rotations import Rotations
     from trivet.changes.run.events import (
         Event,
         Listener,

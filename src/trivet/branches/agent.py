@@ -9,7 +9,7 @@ from pathlib import Path
 
 import trivet
 from trivet.branches.containers import APPLICATION, Containers
-from trivet.changes.rotation.agents import READ, own_starter
+from trivet.changes.rollout.agents import READ, own_starter
 from trivet.node.agent import archive
 from trivet.node.specs.host import AGENT_ARCHIVE, AGENT_PROGRAM
 from trivet.paths import collection_root

@@ -35,8 +35,8 @@ from trivet.branches.state import (
 )
 from trivet.branches.variables import hand_down, with_variables
 from trivet.branches.versions import check_php, for_branch, has_php, select_versions
+from trivet.changes.deploy.database_compatibility import check_database
 from trivet.changes.deploy.source import Source
-from trivet.changes.deploy.supported import check_database
 from trivet.containers import machine
 from trivet.errors import InputError
 from trivet.release.build import BuildSettings

@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from trivet.changes.rotation.turns.gateway import GatewayMove
+from trivet.changes.rollout.services.gateway import GatewayMove
 from trivet.changes.run.directories import environment_directory
 from trivet.changes.run.events import Listener, unheard
 from trivet.chaos import table

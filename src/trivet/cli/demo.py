@@ -12,7 +12,7 @@ from typing import Annotated
 import typer
 
 from trivet.api import Environment, load_environment
-from trivet.changes.report.figures import customers
+from trivet.changes.report.summary import customers
 from trivet.cli import demo_integration, demo_project
 from trivet.cli.converge import converge_environment
 from trivet.cli.demo_steps import bearable_rate, deploy_shop, resize, wait_healthy

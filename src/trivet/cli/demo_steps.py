@@ -9,8 +9,8 @@ from contextlib import closing
 from pathlib import Path
 
 from trivet.changes.deploy import Deploys, Source
-from trivet.changes.rotation.change import Change
-from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.rollout.change import Change
+from trivet.changes.rollout.rotations import Rotations
 from trivet.cli.change import show_times, stoppable
 from trivet.cli.deploy import show_times as show_deploy_times
 from trivet.cli.output import Output

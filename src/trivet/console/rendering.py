@@ -17,8 +17,8 @@ from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, Response
 
+from trivet.changes.report.formatting import duration
 from trivet.changes.report.page import styles
-from trivet.changes.report.wording import duration
 from trivet.console import wording
 from trivet.console.visit import ask, on_grid
 from trivet.desk.wire import TAIL_LINES

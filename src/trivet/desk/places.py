@@ -10,7 +10,7 @@ from http import HTTPStatus
 
 from trivet.branches.state import ACTIVE, INACTIVE, BranchEnvironment
 from trivet.branches.variables import variables_of
-from trivet.changes.rotation.change import Kind
+from trivet.changes.rollout.change import Kind
 from trivet.changes.run.runs import OVER_STATES
 from trivet.desk.caller import Caller
 from trivet.desk.sight import shown

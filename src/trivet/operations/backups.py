@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from trivet.changes.backup import backups
 from trivet.changes.backup.backups import Listing, create, forget, need_backups, stop
-from trivet.changes.backup.prove import prove, prove_next
+from trivet.changes.backup.verify import prove, prove_next
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 

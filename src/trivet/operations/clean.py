@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from trivet.changes.run.recorded import recorded
+from trivet.changes.run.tracked_run import recorded
 from trivet.errors import InputError, LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Environment, Node

@@ -8,7 +8,7 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from trivet.changes.run.recorded import recorded
+from trivet.changes.run.tracked_run import recorded
 from trivet.errors import InputError
 from trivet.machines.ansible import ensure_secrets, run_playbook
 from trivet.machines.ansible.playbook import Listener, PlaybookResult

@@ -10,10 +10,10 @@ from typing import Any
 
 from trivet.changes.deploy import DeployPlan, DeployReport, Deploys, Source
 from trivet.changes.deploy.compose import Composed
+from trivet.changes.deploy.database_compatibility import check_database
 from trivet.changes.deploy.fetch import built_source
 from trivet.changes.deploy.source import Opened
-from trivet.changes.deploy.supported import check_database
-from trivet.changes.rotation.rotations import refuse
+from trivet.changes.rollout.rotations import refuse
 from trivet.changes.run.events import Listener, log_to, unheard
 from trivet.changes.run.stop import StopRequest
 from trivet.machines.ansible.variables import variables_of

@@ -8,7 +8,7 @@ import subprocess
 from collections.abc import Callable, Sequence
 
 from trivet.changes.run.lease import HeldLease
-from trivet.changes.run.recorded import recorded
+from trivet.changes.run.tracked_run import recorded
 from trivet.errors import InputError, LeaseHeld
 from trivet.machines.remote import Nodes
 from trivet.model import Environment

@@ -17,7 +17,7 @@ from trivet.changes.load.dump import Dump, Summary, Target
 from trivet.changes.load.plan import Plan
 from trivet.changes.load.previous import Previous
 from trivet.changes.load.run import Connection, TableLoad, run_script
-from trivet.changes.run.recorded import recorded
+from trivet.changes.run.tracked_run import recorded
 from trivet.changes.sync.dumps import plain
 from trivet.changes.sync.exchange import Contents, contents_question
 from trivet.changes.sync.run import writer_of

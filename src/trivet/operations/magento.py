@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from trivet.changes.run.recorded import recorded
+from trivet.changes.run.tracked_run import recorded
 from trivet.changes.sync.domains import PATHS, Setting, moved, moves_of
 from trivet.changes.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
 from trivet.errors import InputError, RemoteError

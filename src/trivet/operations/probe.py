@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from trivet.changes.report.figures import customers
+from trivet.changes.report.summary import customers
 from trivet.changes.run.events import Listener, Logged, ProbeSeen, unheard
 from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
 from trivet.probe.capacity import Capacity, Step, climb

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from trivet.changes.deploy import Deploys, Source
 from trivet.changes.deploy.source import Opened
-from trivet.changes.rotation.rotations import refuse
+from trivet.changes.rollout.rotations import refuse
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import BuildError, InputError, LeaseHeld, TrivetError
 from trivet.machines.ansible import load_environment

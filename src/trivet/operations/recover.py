@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from trivet.changes.run.recorded import Recorded, recorded
+from trivet.changes.run.tracked_run import Recorded, recorded
 from trivet.errors import InputError, RemoteError, TrivetError
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment, Node

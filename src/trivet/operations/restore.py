@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from trivet.changes.backup.restore import Aim, Restore, RestorePlan, RestoreReport, Wish
 from trivet.changes.backup.restore import plan as plan_restore
-from trivet.changes.rotation.rotations import refuse
+from trivet.changes.rollout.rotations import refuse
 from trivet.changes.run.events import Listener
 from trivet.errors import InputError
 from trivet.model import Environment

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.rollout.rotations import Rotations
 from trivet.changes.scaling import ScaleIn, ScaleOut
 
 __all__ = ["Rotations", "ScaleIn", "ScaleOut"]

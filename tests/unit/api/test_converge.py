@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from trivet.api import converge
-from trivet.changes.run.recorded import Recorded
+from trivet.changes.run.tracked_run import Recorded
 from trivet.errors import InputError
 from trivet.machines.ansible import secrets
 from trivet.machines.ansible.playbook import PlaybookResult

@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from trivet.changes.run.recorded import Recorded
+from trivet.changes.run.tracked_run import Recorded
 from trivet.errors import InputError, LeaseHeld
 from trivet.model import Environment
 from trivet.node.health.facts import LeaseMode
@@ -134,7 +134,7 @@ def test_a_signal_ends_the_program_before_the_lease_is_given_back(number: signal
 KILLED = """
 import contextlib, sys
 from trivet.operations import exclusive
-from trivet.changes.run.recorded import Recorded
+from trivet.changes.run.tracked_run import Recorded
 exclusive.Nodes = lambda environment: contextlib.nullcontext()
 exclusive.recorded = lambda *unused, **mode: contextlib.nullcontext(Recorded(None, "", ""))
 code = "import os, time; print(os.getpid(), flush=True); time.sleep(60)"

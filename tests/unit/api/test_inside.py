@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from tests.unit.environments import environment
-from trivet.changes.sync.addresses import in_name
+from trivet.changes.sync.email_scan import in_name
 from trivet.errors import InputError, RemoteError
 from trivet.machines.app_access import application as inside
 from trivet.machines.app_access.application import Inside

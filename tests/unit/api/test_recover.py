@@ -20,7 +20,7 @@ from tests.unit.agent_views import NAMES, UUID, Cluster
 from trivet.api import events as events_module
 from trivet.api import recover as recover_call
 from trivet.changes.run.lease import run_owner
-from trivet.changes.run.recorded import Recorded
+from trivet.changes.run.tracked_run import Recorded
 from trivet.cli.main import app
 from trivet.errors import InputError, LeaseHeld, RemoteError, TrivetError
 from trivet.machines.remote import RemoteResult

@@ -7,7 +7,7 @@ import shlex
 
 import pytest
 
-from trivet.changes.backup import prove
+from trivet.changes.backup import verify
 from trivet.errors import GridError, RemoteError, TrivetError
 from trivet.machines.remote import NodeCommand
 from trivet.model import Node
@@ -33,7 +33,7 @@ def test_the_store_is_heard_before_its_reader(
     store: str, error: type[TrivetError], words: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     command = NodeCommand(("sh", "-c", shlex.join(["sh", "-c", store])))
-    monkeypatch.setattr(prove, "node_command", lambda *_words, **_options: command)
-    with pytest.raises(error, match=words), prove.reading(Node("n1", 1, "10.0.0.1"), BACKUP, "files") as stream:
+    monkeypatch.setattr(verify, "node_command", lambda *_words, **_options: command)
+    with pytest.raises(error, match=words), verify.reading(Node("n1", 1, "10.0.0.1"), BACKUP, "files") as stream:
         stream.read()
         raise GridError("the reader failed")

@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from trivet.changes.rotation.turn import BEHIND
+from trivet.changes.rollout.service_hooks import BEHIND
 from trivet.node.specs import deprecated
 from trivet.node.specs.registry import SETTINGS
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from trivet.changes.deploy.room import MIB, no_room
+from trivet.changes.deploy.disk_space import MIB, no_room
 from trivet.release.build import Release
 
 NAME = "shop-0123456789ab"

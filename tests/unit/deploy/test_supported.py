@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.runtime.test_magento import LISTED, MODULE, OLD, di, written
-from trivet.changes.deploy.supported import check_database
+from trivet.changes.deploy.database_compatibility import check_database
 from trivet.errors import InputError
 from trivet.node.specs.registry import terms_of
 from trivet.release.build import Release

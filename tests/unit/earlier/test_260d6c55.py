@@ -28,7 +28,7 @@ from trivet.changes.deploy.compose import compose
 from trivet.changes.deploy.plan import DeployPlan, DeployStep, Standing
 from trivet.changes.deploy.source import Source
 from trivet.changes.report.write import write_report
-from trivet.changes.rotation.progress import Progress
+from trivet.changes.rollout.progress import Progress
 from trivet.changes.scaling.record import Record
 from trivet.chaos import record, table
 from trivet.desk.audit import Audit

@@ -19,7 +19,7 @@ from tests.unit.earlier.fixtures import data, has, lines
 from tests.unit.rotation.simulation import Handle, World
 from trivet.branches.members import Members
 from trivet.branches.state import Registry
-from trivet.changes.rotation.progress import Progress
+from trivet.changes.rollout.progress import Progress
 from trivet.changes.run.directories import environment_directory, journal_ids
 from trivet.changes.run.journal import Journal
 from trivet.changes.run.report import write_report_of

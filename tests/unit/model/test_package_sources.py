@@ -16,9 +16,9 @@ import pytest
 from tests.package_repository import create_key, serve_directory
 from tests.unit.collection.test_grid_lookups import lookup
 from tests.unit.model.test_environment import listing
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.turn import Upgrade
-from trivet.changes.rotation.turns.database import judge_upgrade
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.service_hooks import Upgrade
+from trivet.changes.rollout.services.database import judge_upgrade
 from trivet.containers import image
 from trivet.errors import InputError
 from trivet.machines.lab.lab import _shared_variables

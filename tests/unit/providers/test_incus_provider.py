@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.changes.rotation.priorities import OwnCores, core_priorities
+from trivet.changes.rollout.priorities import OwnCores, core_priorities
 from trivet.containers import instances
 from trivet.containers.instances import Instance
 from trivet.errors import InputError

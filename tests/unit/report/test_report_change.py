@@ -25,11 +25,11 @@ from tests.unit.report.journals import (
     whole_journal,
 )
 from trivet.changes.report.change import Ending, Outcome, read_change
+from trivet.changes.report.formatting import answer
 from trivet.changes.report.measured import measure
 from trivet.changes.report.tables import differences, tiles
-from trivet.changes.report.wording import answer
-from trivet.changes.rotation.change import Change as RollingChange
-from trivet.changes.rotation.change import Kind
+from trivet.changes.rollout.change import Change as RollingChange
+from trivet.changes.rollout.change import Kind
 
 
 def test_an_undisturbed_change() -> None:

@@ -11,7 +11,7 @@ import pytest
 from tests.unit.report.journals import NODES, SECONDS_PER_STEP, STEPS, failure, killed_and_resumed, probe, whole_journal
 from trivet.changes.report import write_report
 from trivet.changes.report.change import read_change
-from trivet.changes.report.figures import figures_of
+from trivet.changes.report.summary import figures_of
 from trivet.results import FOLDER_VARIABLE
 
 

@@ -13,9 +13,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from tests.unit.environments import NAMES
-from trivet.changes.rotation.change import Change, Kind, Step
-from trivet.changes.rotation.plan import Roles
-from trivet.changes.rotation.view import View
+from trivet.changes.rollout.change import Change, Kind, Step
+from trivet.changes.rollout.cluster_state import View
+from trivet.changes.rollout.plan import Roles
 from trivet.errors import ChangeHalted, LeaseHeld, RemoteError
 from trivet.model import Environment, Size
 from trivet.model.size import size_named

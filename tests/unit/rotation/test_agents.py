@@ -12,9 +12,9 @@ from typing import Any, cast
 import trivet.node.agent
 from tests.unit.environments import environment
 from tests.unit.rotation.simulation import Handle, World, change_of
-from trivet.changes.rotation.agents import READ, foreign_agents
-from trivet.changes.rotation.change import Kind
-from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.rollout.agents import READ, foreign_agents
+from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.rotations import Rotations
 from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Node
 from trivet.node.agent import archive

@@ -12,10 +12,10 @@ import pytest
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import change_of
-from trivet.changes.rotation import balancer
-from trivet.changes.rotation.balancer import BalancerTurn
-from trivet.changes.rotation.change import Kind
-from trivet.changes.rotation.plan import Plan, Roles, ordered, words_of
+from trivet.changes.rollout import balancer
+from trivet.changes.rollout.balancer import BalancerTurn
+from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.plan import Plan, Roles, ordered, words_of
 from trivet.errors import ChangeHalted
 from trivet.machines.remote import RemoteResult
 from trivet.model import Balancer, Checks, Node

@@ -9,9 +9,9 @@ import pytest
 
 from tests.unit.environments import environment
 from tests.unit.rotation.simulation import change_of
-from trivet.changes.rotation import steps as steps_module
-from trivet.changes.rotation.change import Kind
-from trivet.changes.rotation.steps import NodeSteps
+from trivet.changes.rollout import steps as steps_module
+from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted
 from trivet.model.size import Size
 

@@ -13,8 +13,8 @@ import pytest
 import yaml
 
 from tests.unit.environments import NAMES, environment
-from trivet.changes.rotation.turns import gateway as gateway_move
-from trivet.changes.rotation.turns.gateway import ANNOUNCED_SECONDS, CONNECTIONS_SECONDS, GatewayMove
+from trivet.changes.rollout.services import gateway as gateway_move
+from trivet.changes.rollout.services.gateway import ANNOUNCED_SECONDS, CONNECTIONS_SECONDS, GatewayMove
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote.result import RemoteResult
 from trivet.model import Environment, Node

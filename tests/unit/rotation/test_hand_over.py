@@ -12,11 +12,11 @@ import pytest
 
 from tests.unit.environments import environment
 from tests.unit.rotation.simulation import change_of
-from trivet.changes.rotation import steps as steps_module
-from trivet.changes.rotation.change import Kind
-from trivet.changes.rotation.priorities import OwnCores
-from trivet.changes.rotation.steps import NodeSteps
-from trivet.changes.rotation.turns import database as turn
+from trivet.changes.rollout import steps as steps_module
+from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.priorities import OwnCores
+from trivet.changes.rollout.services import database as turn
+from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.model import Node
 from trivet.node.health.facts import IdentityFacts

@@ -18,10 +18,10 @@ from hypothesis import strategies as st
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import Handle, Killed, World, change_of
-from trivet.changes.rotation import engine
-from trivet.changes.rotation import rotations as rotations_module
-from trivet.changes.rotation.change import Change, Kind, Step
-from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.rollout import engine
+from trivet.changes.rollout import rotations as rotations_module
+from trivet.changes.rollout.change import Change, Kind, Step
+from trivet.changes.rollout.rotations import Rotations
 from trivet.errors import ChangeHalted, InputError, RemoteError
 
 pytestmark = pytest.mark.slow

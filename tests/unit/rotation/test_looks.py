@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from trivet.changes.rotation import looks as looks_module
-from trivet.changes.rotation.looks import RECENT_SECONDS, Looks
+from trivet.changes.rollout import status_cache as looks_module
+from trivet.changes.rollout.status_cache import RECENT_SECONDS, Looks
 
 
 class World:

@@ -6,8 +6,8 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.changes.rotation.change import Change, Kind
-from trivet.changes.rotation.plan import Plan, Roles, expected_seconds, ordered
+from trivet.changes.rollout.change import Change, Kind
+from trivet.changes.rollout.plan import Plan, Roles, expected_seconds, ordered
 
 roles = st.builds(
     Roles,

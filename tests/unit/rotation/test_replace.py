@@ -12,12 +12,12 @@ from typing import cast
 
 import pytest
 
-from trivet.changes.rotation import cluster, steps
-from trivet.changes.rotation.change import Change, Kind, Step
-from trivet.changes.rotation.cluster import LiveCluster
-from trivet.changes.rotation.looks import Looks
-from trivet.changes.rotation.priorities import CorePriorities
-from trivet.changes.rotation.steps import NodeSteps
+from trivet.changes.rollout import cluster, steps
+from trivet.changes.rollout.change import Change, Kind, Step
+from trivet.changes.rollout.cluster import LiveCluster
+from trivet.changes.rollout.priorities import CorePriorities
+from trivet.changes.rollout.status_cache import Looks
+from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted, TrivetError
 from trivet.machines.doctor import Machine
 from trivet.machines.remote import Nodes

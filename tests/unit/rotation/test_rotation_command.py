@@ -16,9 +16,9 @@ import typer
 from typer.testing import CliRunner
 
 from tests.unit.environments import environment
-from trivet.changes.rotation.change import Change
-from trivet.changes.rotation.engine import RotationReport
-from trivet.changes.rotation.plan import Plan, PlannedNode, Refusal
+from trivet.changes.rollout.change import Change
+from trivet.changes.rollout.engine import RotationReport
+from trivet.changes.rollout.plan import Plan, PlannedNode, Refusal
 from trivet.changes.run.stop import StopRequest
 from trivet.cli import change as change_command
 from trivet.cli import rotation as rotation_command

@@ -14,12 +14,12 @@ import pytest
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import Handle, Killed, World, change_of
-from trivet.changes.rotation import engine
-from trivet.changes.rotation import rotations as rotations_module
-from trivet.changes.rotation.change import Change, Kind, Step
-from trivet.changes.rotation.cluster import Cluster
-from trivet.changes.rotation.engine import Planner
-from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.rollout import engine
+from trivet.changes.rollout import rotations as rotations_module
+from trivet.changes.rollout.change import Change, Kind, Step
+from trivet.changes.rollout.cluster import Cluster
+from trivet.changes.rollout.engine import Planner
+from trivet.changes.rollout.rotations import Rotations
 from trivet.changes.run.events import Replanned, Reported, RunBegan, StepBegan, StepEnded
 from trivet.changes.run.report import ReportWriter
 from trivet.changes.run.stop import StopRequest

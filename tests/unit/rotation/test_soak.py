@@ -9,9 +9,9 @@ import pytest
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import change_of
-from trivet.changes.rotation import steps as steps_module
-from trivet.changes.rotation.change import Kind
-from trivet.changes.rotation.steps import SOAK_SECONDS, NodeSteps
+from trivet.changes.rollout import steps as steps_module
+from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.steps import SOAK_SECONDS, NodeSteps
 from trivet.node.health.findings import Finding, State
 from trivet.node.status.assess import Verdict
 

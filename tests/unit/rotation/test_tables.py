@@ -7,9 +7,9 @@ from typing import Any, cast
 
 from tests.unit.environments import environment
 from tests.unit.rotation.simulation import Handle, World, change_of
-from trivet.changes.rotation.change import Kind
-from trivet.changes.rotation.rotations import Rotations
-from trivet.changes.rotation.tables import table_warnings
+from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.rotations import Rotations
+from trivet.changes.rollout.tables import table_warnings
 from trivet.machines.remote import Nodes, RemoteResult
 from trivet.model import Node
 

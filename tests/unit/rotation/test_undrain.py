@@ -13,10 +13,10 @@ import pytest
 
 from tests.unit.environments import environment
 from tests.unit.rotation.simulation import change_of
-from trivet.changes.rotation import steps as steps_module
-from trivet.changes.rotation.change import Kind
-from trivet.changes.rotation.steps import NodeSteps
-from trivet.changes.rotation.turns.gateway import GatewayMove
+from trivet.changes.rollout import steps as steps_module
+from trivet.changes.rollout.change import Kind
+from trivet.changes.rollout.services.gateway import GatewayMove
+from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted, RemoteError, TrivetError
 from trivet.machines.remote import RemoteResult
 from trivet.model import Node

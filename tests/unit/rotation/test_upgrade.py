@@ -11,11 +11,11 @@ import pytest
 
 from tests.unit.environments import NAMES, environment
 from tests.unit.rotation.simulation import Handle, World, change_of
-from trivet.changes.rotation.change import Change, Kind, Step
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.rotations import Rotations
-from trivet.changes.rotation.upgrade import judge_upgrade
-from trivet.changes.rotation.view import releases_of
+from trivet.changes.rollout.change import Change, Kind, Step
+from trivet.changes.rollout.cluster_state import releases_of
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.rotations import Rotations
+from trivet.changes.rollout.upgrade import judge_upgrade
 from trivet.changes.run.events import Event, Noted
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.model import Environment, Node

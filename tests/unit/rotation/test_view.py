@@ -9,8 +9,8 @@ import pytest
 
 from tests.unit.environments import environment
 from tests.unit.health.clusters import address, change, expectation, healthy
-from trivet.changes.rotation import engine
-from trivet.changes.rotation.view import view_of
+from trivet.changes.rollout import engine
+from trivet.changes.rollout.cluster_state import view_of
 from trivet.machines.remote import Observation
 from trivet.node.services.database.facts import Client
 from trivet.node.services.web.facts import Page

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from trivet.changes.run.lifesign import MOMENT, alive, died_here
+from trivet.changes.run.liveness_lock import MOMENT, alive, died_here
 
 OWNER = "operator@laptop:1"
 DIES = (
-    "import os; from trivet.changes.run.lifesign import alive; "
+    "import os; from trivet.changes.run.liveness_lock import alive; "
     "run = alive('operator@laptop:1'); run.__enter__(); os._exit(9)"
 )
 

@@ -13,8 +13,8 @@ from tests.unit.run.agents import Agents
 from trivet.changes.run.copies import NodeJournals
 from trivet.changes.run.journal import Journal, changes
 from trivet.changes.run.lease import Lease, run_owner
-from trivet.changes.run.recorded import recorded
 from trivet.changes.run.runs import BROKEN_OFF, UNKNOWN, RunSummary, list_runs, read_run
+from trivet.changes.run.tracked_run import recorded
 from trivet.errors import InputError, LeaseHeld
 from trivet.machines.remote import Nodes
 from trivet.node.agent.journal import KEPT_JOURNALS, OPEN_STATES

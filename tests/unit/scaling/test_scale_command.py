@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner
 
-from trivet.changes.rotation.plan import Refusal
+from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.events import Listener, ProbeBegan, ProbeSeen, Reported, RunBegan, StepBegan, StepEnded
 from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling import ScalePlan, ScaleReport

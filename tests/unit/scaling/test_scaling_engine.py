@@ -16,8 +16,8 @@ from typing import Any, ClassVar
 
 import pytest
 
-from trivet.changes.rotation.change import Change, Kind
-from trivet.changes.run import opened
+from trivet.changes.rollout.change import Change, Kind
+from trivet.changes.run import base
 from trivet.changes.run.events import Noted, Progressed, Reported, RunBegan, StepBegan, StepEnded
 from trivet.changes.run.report import ReportWriter
 from trivet.changes.run.stop import StopRequest
@@ -208,7 +208,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(engine, "ScalingSteps", FakeSteps)
     monkeypatch.setattr(engine, "Lease", lease)
     FakeNodes.opened.clear()
-    monkeypatch.setattr(opened, "Nodes", FakeNodes)
+    monkeypatch.setattr(base, "Nodes", FakeNodes)
     for module in (engine, scaling_journal):
         monkeypatch.setattr(
             module, "observe", lambda _nodes: Observation({}, Verdict("shop", nodes, (), made.findings))
@@ -216,7 +216,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(engine, "NodeJournals", FakeJournals)
     # As in life, no two runs have one process: their journals would have one name.
     numbers = itertools.count()
-    monkeypatch.setattr(opened, "run_owner", lambda: f"operator@laptop:{next(numbers):04d}")
+    monkeypatch.setattr(base, "run_owner", lambda: f"operator@laptop:{next(numbers):04d}")
     monkeypatch.setattr(engine, "provider_for", lambda _environment: FakeProvider(made))
     monkeypatch.setattr(engine, "check_secrets", lambda _environment: None)
     monkeypatch.setattr(engine, "load_environment", lambda _path: made.environment)

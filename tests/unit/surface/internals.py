@@ -15,8 +15,8 @@ from tests.unit.health.test_web_nodes import WEB, with_web
 from tests.unit.probe.shop_server import Fault, ShopServer
 from tests.unit.project.shops import shop as write_magento
 from tests.unit.rotation import simulation
-from trivet.changes.rotation.change import Step
-from trivet.changes.rotation.rotations import Rotations
+from trivet.changes.rollout.change import Step
+from trivet.changes.rollout.rotations import Rotations
 from trivet.chaos import run as chaos_run
 from trivet.cli.main import main as trivet
 from trivet.errors import RemoteError

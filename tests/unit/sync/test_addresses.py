@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from trivet.changes.sync.addresses import NOBODYS, Question, in_name
+from trivet.changes.sync.email_scan import NOBODYS, Question, in_name
 
 WORD = st.text("abcXYZ019äß", min_size=1, max_size=8)
 LOCAL = st.lists(WORD, min_size=1, max_size=3).flatmap(

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.changes.sync.exchange import Contents, exchange, names_beside
-from trivet.changes.sync.own import merge
+from trivet.changes.sync.preserved_data import merge
 from trivet.changes.sync.schema import Column, read
 from trivet.changes.sync.statements import steps, unruled
 from trivet.errors import InputError

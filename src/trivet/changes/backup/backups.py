@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from trivet.changes.run.lease import run_owner
-from trivet.changes.run.recorded import recorded
+from trivet.changes.run.tracked_run import recorded
 from trivet.errors import ChangeHalted, InputError, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node

@@ -15,9 +15,9 @@ from typing import Any
 
 from trivet.changes.backup.backups import ASK_SECONDS, Listing, named, need_backups, read_all, some_node
 from trivet.changes.deploy.steps import DeploySteps
-from trivet.changes.rotation.plan import Refusal
+from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.events import Listener, Progressed, RunBegan, StepBegan, StepEnded
-from trivet.changes.run.recorded import Recorded, recorded
+from trivet.changes.run.tracked_run import Recorded, recorded
 from trivet.errors import ChangeHalted, InputError, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
 from trivet.machines.remote import Nodes

@@ -9,19 +9,19 @@ from dataclasses import replace
 from typing import Any
 
 from trivet.changes.deploy.compose import Composed, compose
+from trivet.changes.deploy.disk_space import no_room
 from trivet.changes.deploy.plan import (
     ROLLBACK,
     DeployPlan,
 )
 from trivet.changes.deploy.planner import Planner, recorded
-from trivet.changes.deploy.room import no_room
 from trivet.changes.deploy.run import DeployReport, Work
 from trivet.changes.deploy.runner import DeployRunner
 from trivet.changes.deploy.source import Opened, Source
-from trivet.changes.rotation.rotations import refuse
+from trivet.changes.rollout.rotations import refuse
+from trivet.changes.run.base import OnNodes
 from trivet.changes.run.journal import Journal
 from trivet.changes.run.lease import lease_holder
-from trivet.changes.run.opened import OnNodes
 from trivet.errors import InputError
 from trivet.machines.remote import Nodes
 from trivet.release.build import Release

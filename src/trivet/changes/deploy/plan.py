@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from trivet.changes.rotation.plan import Refusal
+from trivet.changes.rollout.plan import Refusal
 from trivet.node.agent.journal import OPEN_STATES
 from trivet.node.specs.application import STEPS
 

@@ -6,7 +6,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from trivet.changes.deploy.apm_extensions import missing_keys
 from trivet.changes.deploy.compose import Composed
+from trivet.changes.deploy.disk_space import no_room
 from trivet.changes.deploy.plan import (
     DEPLOY,
     ROLLBACK,
@@ -16,10 +18,8 @@ from trivet.changes.deploy.plan import (
     left_behind,
     other_change,
 )
-from trivet.changes.deploy.room import no_room
 from trivet.changes.deploy.source import Opened
-from trivet.changes.deploy.vendors import missing_keys
-from trivet.changes.rotation.plan import Refusal
+from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.copies import NodeJournals
 from trivet.changes.run.journal import changes
 from trivet.errors import ChangeHalted, InputError

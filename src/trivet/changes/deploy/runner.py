@@ -14,8 +14,8 @@ from trivet.changes.deploy.plan import (
 )
 from trivet.changes.deploy.run import DeployReport, DeployRun, Work
 from trivet.changes.deploy.steps import DeploySteps
-from trivet.changes.rotation.priorities import core_priorities
-from trivet.changes.rotation.view import view_of
+from trivet.changes.rollout.cluster_state import view_of
+from trivet.changes.rollout.priorities import core_priorities
 from trivet.changes.run.copies import NodeJournals
 from trivet.changes.run.events import LeaseTold, Listener, Noted, Progressed, RunBegan
 from trivet.changes.run.journal import Journal, changes

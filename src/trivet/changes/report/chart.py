@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from trivet.changes.report.change import Attempt, Change, Ending
+from trivet.changes.report.formatting import clock, count, duration, latency
 from trivet.changes.report.measured import Measured, Point, points
 from trivet.changes.report.scales import (
     LinearScale,
@@ -18,7 +19,6 @@ from trivet.changes.report.scales import (
     place_labels,
     time_scale,
 )
-from trivet.changes.report.wording import clock, count, duration, latency
 
 WIDTH = 1000.0
 LEFT = 104.0

@@ -23,8 +23,8 @@ from dataclasses import asdict
 from typing import Any
 
 from trivet.changes.report.change import Change, Outcome
+from trivet.changes.report.formatting import answer
 from trivet.changes.report.measured import Measured
-from trivet.changes.report.wording import answer
 from trivet.version import trivet_version
 
 FORMAT = 1

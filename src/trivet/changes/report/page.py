@@ -9,7 +9,7 @@ from typing import Any
 
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
-from trivet.changes.report import chart, tables, wording
+from trivet.changes.report import chart, formatting, tables
 from trivet.changes.report.change import Change, Ending
 from trivet.changes.report.measured import Measured
 from trivet.version import trivet_version
@@ -56,7 +56,7 @@ def _templates() -> Environment:
         keep_trailing_newline=True,
     )
     functions = (
-        wording.clock, wording.count, wording.date_and_time, wording.duration, wording.latency, tables.duration_of_gap
+        formatting.clock, formatting.count, formatting.date_and_time, formatting.duration, formatting.latency, tables.duration_of_gap
     )  # fmt: skip
     environment.filters.update({function.__name__: function for function in functions})
     return environment
@@ -69,8 +69,8 @@ def _values(change: Change, measured: Measured | None) -> dict[str, Any]:
         "change": change,
         "measured": measured,
         "probe": measured.report if measured else None,
-        "answer": wording.answer(change, measured),
-        "coverage": wording.coverage(measured) if measured else None,
+        "answer": formatting.answer(change, measured),
+        "coverage": formatting.coverage(measured) if measured else None,
         "tiles": tables.tiles(change, measured),
         "chart": drawn,
         "readouts": [[readout.x, readout.text] for readout in drawn.curves.readouts] if drawn.curves else [],

@@ -7,8 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from trivet.changes.report.change import Attempt, Change, Ending, FoundState, NodeFacts, Outcome, Snapshot
-from trivet.changes.report.measured import Measured, answered
-from trivet.changes.report.wording import (
+from trivet.changes.report.formatting import (
     BAD,
     GOOD,
     UNKNOWN,
@@ -21,6 +20,7 @@ from trivet.changes.report.wording import (
     latency,
     orders,
 )
+from trivet.changes.report.measured import Measured, answered
 from trivet.node.health.findings import State
 from trivet.node.specs.registry import SERVICES
 from trivet.probe.report import Figures

@@ -13,9 +13,9 @@ from typing import Any
 
 from trivet.changes.report.change import Change, read_change
 from trivet.changes.report.document import document
-from trivet.changes.report.figures import figures_of
 from trivet.changes.report.measured import measure
 from trivet.changes.report.page import render
+from trivet.changes.report.summary import figures_of
 from trivet.errors import TrivetError
 from trivet.node.common.atomic import replace_file
 from trivet.probe.report import ProbeReport

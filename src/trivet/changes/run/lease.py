@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from types import TracebackType
 from typing import Any, Protocol
 
-from trivet.changes.run.lifesign import alive, died_here
+from trivet.changes.run.liveness_lock import alive, died_here
 from trivet.errors import LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode

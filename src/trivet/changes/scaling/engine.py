@@ -14,14 +14,14 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.priorities import core_priorities
-from trivet.changes.rotation.rotations import refuse
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.priorities import core_priorities
+from trivet.changes.rollout.rotations import refuse
+from trivet.changes.run.base import OnNodes
 from trivet.changes.run.copies import NodeJournals
 from trivet.changes.run.events import LeaseTold, Listener, Noted, Progressed, RunBegan, unheard
 from trivet.changes.run.journal import Journal, changes
 from trivet.changes.run.lease import Lease
-from trivet.changes.run.opened import OnNodes
 from trivet.changes.run.steps import ChangeUnderWay
 from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling.journal import gone_through, open_journal, plan_of, rolling, seconds_of, snapshot

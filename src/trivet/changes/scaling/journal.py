@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from trivet.changes.rotation.change import is_rolling
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.view import view_of
+from trivet.changes.rollout.change import is_rolling
+from trivet.changes.rollout.cluster_state import view_of
+from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.copies import JournalCopies
 from trivet.changes.run.journal import Journal, changes
 from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, WHAT_HAPPENS, InStep, ScalePlan, machine_of

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from enum import StrEnum
 
-from trivet.changes.rotation.plan import Refusal
+from trivet.changes.rollout.plan import Refusal
 from trivet.changes.scaling.record import UNFINISHED_IN, UNFINISHED_OUT, Progress, Record, WebHost
 from trivet.errors import InputError
 from trivet.model import Environment

@@ -11,14 +11,14 @@ from contextlib import contextmanager, suppress
 from typing import IO, Any
 
 from trivet.changes.backup.backups import some_node
-from trivet.changes.backup.prove import reading
+from trivet.changes.backup.verify import reading
 from trivet.changes.run.lease import HeldLease
-from trivet.changes.run.recorded import Recorded, recorded
-from trivet.changes.sync.addresses import in_name
-from trivet.changes.sync.clean import STATEMENT_SECONDS, check_addresses, clean, schema_of
+from trivet.changes.run.tracked_run import Recorded, recorded
 from trivet.changes.sync.dumps import DefinersRemoved, without_definers
-from trivet.changes.sync.own import condition, leave, merge, settings
+from trivet.changes.sync.email_scan import in_name
 from trivet.changes.sync.plan import SyncPlan
+from trivet.changes.sync.preserved_data import condition, leave, merge, settings
+from trivet.changes.sync.sanitize import STATEMENT_SECONDS, check_addresses, clean, schema_of
 from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.server import OnNode
 from trivet.changes.sync.target import TargetDatabase

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 
-from trivet.changes.sync.addresses import may_have, pattern
+from trivet.changes.sync.email_scan import may_have, pattern
 from trivet.changes.sync.schema import BINARIES, NUMBERS, TEXTS, Column, Schema
 from trivet.errors import InputError
 from trivet.node.common.sql import identifier, literal

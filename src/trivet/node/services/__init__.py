@@ -12,6 +12,6 @@ there lacks the module. :mod:`trivet.node.services.parts` finds them.
 - ``drain.py``: what must be done before it is drained, a ``Drain``. Asked by ``agent.drain``.
 - ``command.py``: its words of ``trivet-agent``, listed in ``agent.commands``.
 
-Three packages have a module with the service's name: :mod:`trivet.node.specs`, :mod:`trivet.changes.rotation.turns`
+Three packages have a module with the service's name: :mod:`trivet.node.specs`, :mod:`trivet.changes.rollout.services`
 and :mod:`trivet.chaos.faults`. A service may look at the facts of another. Most rest on ``proxy``, a machine's HAProxy.
 """

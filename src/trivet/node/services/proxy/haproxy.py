@@ -36,7 +36,7 @@ HOLD_LIMITS = {name: backend.hold_limit_seconds for name, backend in BACKENDS.it
 HELD_BY_RUN = frozenset(name for name, backend in BACKENDS.items() if backend.held_by_run)
 """A switch left in maintenance for longer is thrown back: whoever held is gone, and clients hardly wait for 10 s.
 
-A hand-over gives itself less than that (``trivet.changes.rotation.steps``)."""
+A hand-over gives itself less than that (``trivet.changes.rollout.steps``)."""
 ANSWER_SECONDS = 2.0
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.turn import DRAIN_EXPIRES_SECONDS, OnTurn, Turn, Upgrade
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.service_hooks import DRAIN_EXPIRES_SECONDS, OnTurn, Turn, Upgrade
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.node.services.search.command import SPREAD_SECONDS
 from trivet.node.specs.search import ENGINE, VERSION

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
-from trivet.changes.rotation.change import WHAT_HAPPENS, Change, Step
+from trivet.changes.rollout.change import WHAT_HAPPENS, Change, Step
 from trivet.model import Balancer
 
 

@@ -12,8 +12,8 @@ from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 
-from trivet.changes.rotation.meanwhile import meanwhile
-from trivet.changes.rotation.turn import Turn
+from trivet.changes.rollout.background import meanwhile
+from trivet.changes.rollout.service_hooks import Turn
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Node

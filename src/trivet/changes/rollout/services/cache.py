@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.changes.rotation.turn import Turn
+from trivet.changes.rollout.service_hooks import Turn
 from trivet.node.specs.cache import BACKEND
 
 # No `used_in`: the verdict after a turn waits for the cache.

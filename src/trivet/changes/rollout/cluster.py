@@ -11,13 +11,13 @@ from contextlib import AbstractContextManager, contextmanager
 from types import TracebackType
 from typing import Protocol
 
-from trivet.changes.rotation.agents import foreign_agents
-from trivet.changes.rotation.change import Change, Step
-from trivet.changes.rotation.looks import APART_SECONDS, Looks
-from trivet.changes.rotation.priorities import core_priorities
-from trivet.changes.rotation.steps import NodeSteps
-from trivet.changes.rotation.tables import table_warnings
-from trivet.changes.rotation.view import View, view_of
+from trivet.changes.rollout.agents import foreign_agents
+from trivet.changes.rollout.change import Change, Step
+from trivet.changes.rollout.cluster_state import View, view_of
+from trivet.changes.rollout.priorities import core_priorities
+from trivet.changes.rollout.status_cache import APART_SECONDS, Looks
+from trivet.changes.rollout.steps import NodeSteps
+from trivet.changes.rollout.tables import table_warnings
 from trivet.changes.run.copies import JournalCopies, NodeJournals
 from trivet.changes.run.lease import HeldLease, Lease, lease_holder
 from trivet.machines.ansible import run_playbook

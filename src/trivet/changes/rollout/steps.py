@@ -9,12 +9,12 @@ from concurrent.futures import wait
 from functools import cached_property
 from typing import Any
 
-from trivet.changes.rotation.balancer import BalancerTurn
-from trivet.changes.rotation.change import TAKES_OUT, Change, Kind, Step
-from trivet.changes.rotation.looks import Looks
-from trivet.changes.rotation.meanwhile import meanwhile
-from trivet.changes.rotation.priorities import CorePriorities, OwnCores
-from trivet.changes.rotation.turn import (
+from trivet.changes.rollout.background import meanwhile
+from trivet.changes.rollout.balancer import BalancerTurn
+from trivet.changes.rollout.change import TAKES_OUT, Change, Kind, Step
+from trivet.changes.rollout.cluster_state import apart_from, blocking, others_broken, own_blocking, releases_of
+from trivet.changes.rollout.priorities import CorePriorities, OwnCores
+from trivet.changes.rollout.service_hooks import (
     BEFORE_STOP,
     BEHIND,
     CATCH_UP,
@@ -29,8 +29,8 @@ from trivet.changes.rotation.turn import (
     Tell,
     Turn,
 )
-from trivet.changes.rotation.turns.gateway import GatewayMove
-from trivet.changes.rotation.view import apart_from, blocking, others_broken, own_blocking, releases_of
+from trivet.changes.rollout.services.gateway import GatewayMove
+from trivet.changes.rollout.status_cache import Looks
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.ansible import PlaybookEvent, run_playbook
 from trivet.machines.doctor import Machine, look_at
@@ -60,7 +60,7 @@ LOOK_SECONDS = 2.0
 # After its stop a node may get another machine, and another agent.
 AGENT_EXCHANGED = (Step.RESIZE, Step.PATCH, Step.UPGRADE, Step.REBOOT, Step.REPLACE, Step.START)
 
-TURNS = parts("turn", Turn, "trivet.changes.rotation.turns.{folder}")
+TURNS = parts("turn", Turn, "trivet.changes.rollout.services.{folder}")
 
 
 class Patience:

@@ -15,7 +15,7 @@ from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from typing import Any
 
-from trivet.changes.rotation.turns.gateway import CONNECTIONS_SECONDS, reload_proxy
+from trivet.changes.rollout.services.gateway import CONNECTIONS_SECONDS, reload_proxy
 from trivet.errors import ChangeHalted
 from trivet.machines.remote import Nodes
 from trivet.model import Balancer, Node

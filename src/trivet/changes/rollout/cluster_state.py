@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from trivet.changes.rotation.plan import Roles
+from trivet.changes.rollout.plan import Roles
 from trivet.machines.remote import Observation
 from trivet.model import Environment
 from trivet.node.health.facts import RESTART, NodeFacts, Unreachable

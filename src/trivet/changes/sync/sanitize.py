@@ -7,7 +7,7 @@ import secrets
 from collections.abc import Callable
 from typing import Protocol
 
-from trivet.changes.sync.addresses import questions
+from trivet.changes.sync.email_scan import questions
 from trivet.changes.sync.schema import QUESTION, Schema, read
 from trivet.changes.sync.statements import EMPTIED, SALT, steps
 from trivet.errors import InputError

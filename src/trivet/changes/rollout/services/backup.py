@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.changes.rotation.turn import OnTurn, Turn
+from trivet.changes.rollout.service_hooks import OnTurn, Turn
 from trivet.errors import RemoteError
 
 SECONDS = 150.0

@@ -9,12 +9,12 @@ from types import TracebackType
 from typing import Any
 
 from trivet.changes.report import ReportFiles
-from trivet.changes.rotation.change import Change, Step, is_rolling
-from trivet.changes.rotation.cluster import Cluster, LiveCluster
-from trivet.changes.rotation.engine import Engine, Planner, RotationReport, check_input, current_step
-from trivet.changes.rotation.plan import Plan, PlannedNode, Refusing, words_of
-from trivet.changes.rotation.progress import Progress, progress_of
-from trivet.changes.rotation.view import View
+from trivet.changes.rollout.change import Change, Step, is_rolling
+from trivet.changes.rollout.cluster import Cluster, LiveCluster
+from trivet.changes.rollout.cluster_state import View
+from trivet.changes.rollout.engine import Engine, Planner, RotationReport, check_input, current_step
+from trivet.changes.rollout.plan import Plan, PlannedNode, Refusing, words_of
+from trivet.changes.rollout.progress import Progress, progress_of
 from trivet.changes.run.events import LeaseTold, Listener, Progressed, Replanned, RunBegan, unheard
 from trivet.changes.run.journal import Journal, bring_together, changes, rolled_back
 from trivet.changes.run.lease import HeldLease, run_owner

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.changes.rotation.turn import ClientCommands, OnTurn, Turn
+from trivet.changes.rollout.service_hooks import ClientCommands, OnTurn, Turn
 from trivet.errors import RemoteError
 from trivet.node.services.redis.roles import SESSIONS_FIRST
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.changes.rotation.change import TAKES_OUT, Change, Step, is_rolling
+from trivet.changes.rollout.change import TAKES_OUT, Change, Step, is_rolling
 from trivet.node.agent.journal import state_of
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A node's turn in a rotation, as the services of the node take part in it.
 
-What each service does is in :mod:`trivet.changes.rotation.turns`, as a :class:`Turn`. In which order the
+What each service does is in :mod:`trivet.changes.rollout.services`, as a :class:`Turn`. In which order the
 services come is written here, by name: a rotation is the sum of these lines.
 """
 
@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.priorities import CorePriorities
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.priorities import CorePriorities
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Environment, Node

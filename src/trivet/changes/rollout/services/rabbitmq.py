@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.turn import OnTurn, Turn, Upgrade
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.service_hooks import OnTurn, Turn, Upgrade
 from trivet.errors import RemoteError
 
 WAIT_SECONDS = 60.0

@@ -15,13 +15,13 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from trivet.changes.rotation.change import BRINGS_BACK, Change, Kind, Step, is_rolling
-from trivet.changes.rotation.cluster import Cluster, Steps
-from trivet.changes.rotation.plan import Plan, PlannedNode, Refusal, expected_seconds, ordered, words_of
-from trivet.changes.rotation.progress import Progress
-from trivet.changes.rotation.turn import clients_text
-from trivet.changes.rotation.upgrade import judge_upgrade
-from trivet.changes.rotation.view import View
+from trivet.changes.rollout.change import BRINGS_BACK, Change, Kind, Step, is_rolling
+from trivet.changes.rollout.cluster import Cluster, Steps
+from trivet.changes.rollout.cluster_state import View
+from trivet.changes.rollout.plan import Plan, PlannedNode, Refusal, expected_seconds, ordered, words_of
+from trivet.changes.rollout.progress import Progress
+from trivet.changes.rollout.service_hooks import clients_text
+from trivet.changes.rollout.upgrade import judge_upgrade
 from trivet.changes.run.events import Listener, Noted, Progressed, Replanned
 from trivet.changes.run.journal import Journal, StepTime, changes
 from trivet.changes.run.lease import HeldLease

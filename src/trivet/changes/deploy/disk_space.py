@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from trivet.changes.rotation.plan import Refusal
+from trivet.changes.rollout.plan import Refusal
 from trivet.release.build import Release
 
 BLOCK_BYTES = 4096

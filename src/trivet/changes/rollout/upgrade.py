@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.steps import TURNS
-from trivet.changes.rotation.turn import Upgrade
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.service_hooks import Upgrade
+from trivet.changes.rollout.steps import TURNS
 from trivet.model import Environment
 from trivet.node.specs.debian import RELEASES
 from trivet.node.specs.registry import SERVICES, present

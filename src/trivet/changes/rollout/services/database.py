@@ -6,8 +6,8 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.turn import ClientCommands, OnTurn, Turn, Upgrade
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.service_hooks import ClientCommands, OnTurn, Turn, Upgrade
 from trivet.errors import ChangeHalted
 from trivet.model.package_sources import DATABASE_SOURCE, missing_series
 from trivet.node.services.proxy.facts import WRITER_BACKEND

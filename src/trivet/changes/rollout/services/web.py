@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.changes.rotation.plan import Refusal
-from trivet.changes.rotation.turn import Turn, Upgrade
+from trivet.changes.rollout.plan import Refusal
+from trivet.changes.rollout.service_hooks import Turn, Upgrade
 from trivet.model.package_sources import PHP_SOURCE, PRESETS
 from trivet.node.specs.php import NOT_IN_DEBIAN
 from trivet.node.specs.web import PHP_VERSION
