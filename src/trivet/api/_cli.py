@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from trivet.chaos import Row, Scenario, lab_of
     from trivet.chaos.events import Injecting, Mending, RowMade, ScenarioBegan, SuiteNoted, Undone
     from trivet.chaos.table import COLUMNS, cells
-    from trivet.metrics.wording import ROUTE_COLUMNS, amount, period, route_cells, statement_told
+    from trivet.metrics.formatting import ROUTE_COLUMNS, amount, period, route_cells, statement_told
     from trivet.operations.deploy import PATIENCE_SECONDS as DEPLOY_TIMEOUT_SECONDS
     from trivet.operations.integration import acting_person, passed_on, qualified_branch, serve_waker
     from trivet.operations.load import describe_removed

@@ -22,8 +22,8 @@ from trivet.changes.report.page import styles
 from trivet.console import wording
 from trivet.console.visit import ask, on_grid
 from trivet.desk.wire import TAIL_LINES
+from trivet.metrics import formatting as figures
 from trivet.metrics import plot
-from trivet.metrics import wording as figures
 from trivet.metrics.flame import flame_graph
 from trivet.model.action_table import FORMS
 from trivet.model.roles import ROLES

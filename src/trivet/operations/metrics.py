@@ -11,8 +11,8 @@ from typing import Any
 from trivet.machines.remote import Nodes
 from trivet.metrics.export import grafana_dashboard, prometheus_rules
 from trivet.metrics.flame import flame_graph
+from trivet.metrics.formatting import ROUTE_COLUMNS, amount, period, route_cells, statement_told
 from trivet.metrics.read import Reader
-from trivet.metrics.wording import ROUTE_COLUMNS, amount, period, route_cells, statement_told
 from trivet.model import Environment
 from trivet.operations.cache import page_address
 
