@@ -14,7 +14,7 @@ import pytest
 
 from tests.failures.commands import Run, healthy, incus, measure, on, record, sizes
 from trivet.api import Environment
-from trivet.chaos.ground import LabGround
+from trivet.chaos.injector import LabGround
 from trivet.machines.lab import LabState
 from trivet.node.specs.contract import Terms
 from trivet.probe import ProbeReport

@@ -15,7 +15,7 @@ from typing import Any
 
 from pages.contracts import table
 from pages.places import ROOT
-from trivet.chaos.row import Row
+from trivet.chaos.result import Row
 
 FILE = ROOT / "docs" / "figures.json"
 RATE = 50

@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
-from trivet.chaos.refuse import lab_of
-from trivet.chaos.row import Row
+from trivet.chaos.lab_guard import lab_of
+from trivet.chaos.result import Row
 from trivet.chaos.run import ChaosReport, run_chaos
 from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenarios import catalogue, chosen

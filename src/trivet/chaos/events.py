@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from trivet.changes.run.events import Event
-from trivet.chaos.row import Row
+from trivet.chaos.result import Row
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,13 +12,13 @@ from trivet.changes.rollout.services.gateway import GatewayMove
 from trivet.changes.run.directories import environment_directory
 from trivet.changes.run.events import Listener, unheard
 from trivet.chaos import table
-from trivet.chaos.eyes import LabEyes
-from trivet.chaos.ground import LabGround
+from trivet.chaos.dependencies import Parts
+from trivet.chaos.injector import LabGround
+from trivet.chaos.lab_guard import lab_of
 from trivet.chaos.load import ProbeLoad
-from trivet.chaos.parts import Parts
+from trivet.chaos.observer import LabEyes
 from trivet.chaos.record import Record
-from trivet.chaos.refuse import lab_of
-from trivet.chaos.row import Row
+from trivet.chaos.result import Row
 from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenarios import catalogue
 from trivet.chaos.suite import Suite

@@ -6,12 +6,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from trivet.changes.run.events import Listener, unheard
+from trivet.chaos.dependencies import Parts
 from trivet.chaos.events import RowMade, ScenarioBegan, SuiteNoted
-from trivet.chaos.parts import Parts
-from trivet.chaos.row import Row, skipped_row, unbroken_row
+from trivet.chaos.result import Row, skipped_row, unbroken_row
 from trivet.chaos.scenario import Scenario
+from trivet.chaos.scenario_run import Trial, in_short, moment, take_back
 from trivet.chaos.scenarios import catalogue
-from trivet.chaos.trial import Trial, in_short, moment, take_back
 from trivet.errors import ChaosHalted, NotBroken
 
 

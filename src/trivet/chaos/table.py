@@ -7,7 +7,7 @@ import json
 from collections.abc import Sequence
 from pathlib import Path
 
-from trivet.chaos.row import Customers, Row
+from trivet.chaos.result import Customers, Row
 from trivet.errors import InputError
 from trivet.node.common.atomic import replace_file
 from trivet.node.health import formats

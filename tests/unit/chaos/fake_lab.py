@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import Self
 
 from trivet.changes.run.events import Event
-from trivet.chaos.parts import Pace, Parts
+from trivet.chaos.dependencies import Pace, Parts
 from trivet.chaos.record import Record
 from trivet.chaos.scenario import Aim, Ground
 from trivet.chaos.timeline import Look, Sighting

@@ -11,12 +11,12 @@ from pathlib import Path
 import pytest
 
 from tests.unit.chaos.fake_lab import NODES, FakeClock, FakeGround
-from trivet.chaos.aim import aim_at
 from trivet.chaos.faults.catalogue import FAULTS
 from trivet.chaos.faults.files import SPLIT
 from trivet.chaos.scenario import Aim, Scenario, Where
 from trivet.chaos.scenarios import catalogue, chosen
 from trivet.chaos.scenarios.network import between, ruleset
+from trivet.chaos.targets import aim_at
 from trivet.errors import ChaosHalted, InputError
 
 SERVICES = [
@@ -201,9 +201,9 @@ def test_scenarios_are_chosen_by_name_pattern_and_group() -> None:
 
 
 def test_the_node_that_is_struck(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("trivet.chaos.aim.writer", lambda _facts: "lab-2")
+    monkeypatch.setattr("trivet.chaos.targets.writer", lambda _facts: "lab-2")
     primaries = {"cache": "lab-2", "session": "lab-3"}
-    monkeypatch.setattr("trivet.chaos.aim.redis_primary", lambda _facts, instance: primaries[instance])
+    monkeypatch.setattr("trivet.chaos.targets.redis_primary", lambda _facts, instance: primaries[instance])
     struck = {where: aim_at(where, NODES, {}).victims for where in Where}
     assert struck == {
         Where.QUIET: ("lab-1",),
@@ -216,7 +216,7 @@ def test_the_node_that_is_struck(monkeypatch: pytest.MonkeyPatch) -> None:
         Where.ALL: NODES,
     }
     assert aim_at(Where.WRITER, NODES, {}).others == ("lab-1", "lab-3")
-    monkeypatch.setattr("trivet.chaos.aim.writer", lambda _facts: None)
+    monkeypatch.setattr("trivet.chaos.targets.writer", lambda _facts: None)
     for where in (Where.WRITER, Where.READER):
         with pytest.raises(ChaosHalted, match="not known"):
             aim_at(where, NODES, {})

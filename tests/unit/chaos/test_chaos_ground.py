@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from trivet.chaos.ground import referenced_bytes
+from trivet.chaos.injector import referenced_bytes
 from trivet.errors import GridError
 
 # Printed by `btrfs qgroup show --raw --sync -f` of btrfs-progs 6.2.

@@ -11,7 +11,7 @@ import pytest
 
 from tests.unit.chaos.fake_lab import URLS, figures, report
 from trivet.chaos.load import acknowledged
-from trivet.chaos.row import Row, customers_of, missed, row_of, skipped_row
+from trivet.chaos.result import Row, customers_of, missed, row_of, skipped_row
 from trivet.chaos.scenario import Goal, Scenario, Where, possible
 from trivet.chaos.table import COLUMNS, cells, markdown, merged, read_rows, write
 from trivet.chaos.timeline import Detected, Look, Recovered, Sighting, detected, recovered, settled

@@ -12,7 +12,7 @@ import pytest
 from tests.unit.chaos.fake_lab import NODES, SICK, World, breaks, mends
 from trivet.chaos.events import Injecting, RowMade, ScenarioBegan, Undone
 from trivet.chaos.record import Record
-from trivet.chaos.row import Row
+from trivet.chaos.result import Row
 from trivet.chaos.scenario import Aim, Ground, Scenario, Where
 from trivet.chaos.scenarios import catalogue
 from trivet.chaos.suite import Suite

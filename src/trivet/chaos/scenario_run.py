@@ -8,13 +8,13 @@ from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 
 from trivet.changes.run.events import Listener
-from trivet.chaos.aim import aim_at
+from trivet.chaos.dependencies import Parts
 from trivet.chaos.events import Injecting, Mending, SuiteNoted, Undone
-from trivet.chaos.eyes import Eyes
 from trivet.chaos.load import Load
-from trivet.chaos.parts import Parts
-from trivet.chaos.row import Row, customers_of, row_of
+from trivet.chaos.observer import Eyes
+from trivet.chaos.result import Row, customers_of, row_of
 from trivet.chaos.scenario import Aim, Scenario
+from trivet.chaos.targets import aim_at
 from trivet.chaos.timeline import Look, detected, recovered, settled
 from trivet.errors import ChaosHalted, TrivetError
 from trivet.signals import shielded

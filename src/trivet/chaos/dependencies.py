@@ -8,8 +8,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Protocol
 
-from trivet.chaos.eyes import Eyes
 from trivet.chaos.load import Load
+from trivet.chaos.observer import Eyes
 from trivet.chaos.record import Record
 from trivet.chaos.scenario import Ground
 
