@@ -20,9 +20,9 @@ import time
 from pathlib import Path
 
 from trivet.branches.containers import APPLICATION, Containers
+from trivet.branches.deploy import wait_for_services
 from trivet.branches.images import SERVE
-from trivet.branches.life import Integration
-from trivet.branches.live import wait_for_services
+from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import MOST_ACTIVE, Settings
 from trivet.changes.deploy.source import Source
 from trivet.containers.shell import run

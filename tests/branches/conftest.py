@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 
 from trivet.branches.containers import Containers
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.changes.deploy.source import Source

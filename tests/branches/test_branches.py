@@ -20,7 +20,7 @@ import pytest
 from tests.branches.conftest import MARK, PROJECT, REDIS_CLI, SMALL, SQL, Grid, Notes, things, until
 from trivet.branches.containers import Containers
 from trivet.branches.images import DATABASE, REDIS
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.branches.variables import have
@@ -196,7 +196,7 @@ def test_a_branch_there_is_and_a_parent_there_is_not(
 CALL = """
 import sys
 from pathlib import Path
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
 made = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
 made.branch("small", "killed", "main", lambda line: print(line, flush=True))

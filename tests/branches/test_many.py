@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.branches.conftest import DOMAIN, Grid, Notes, things, until
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.names import environment_id
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
@@ -49,7 +49,7 @@ PUSH = """
 import sys
 from pathlib import Path
 from trivet.changes.deploy.source import Source
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
 made = Integration(Path(sys.argv[1]), Settings(domain="branches.test", outbound=False))
 made.push("many", "main", Source(Path(sys.argv[2])), lambda line: print(line, flush=True))

@@ -12,7 +12,7 @@ import pytest
 
 from tests.branches.conftest import asked
 from tests.magento.lab import trivet
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.changes.deploy.source import Source

@@ -10,8 +10,8 @@ import time
 
 from tests.failures.commands import incus
 from tests.members.conftest import Site, until
+from trivet.branches.grid_hosts import INCUS_PORT
 from trivet.branches.images import DATABASE
-from trivet.branches.members import INCUS_PORT
 
 BRANCHES = ("main", "near", "far")
 

@@ -26,7 +26,7 @@ from tests.failures.commands import on, trivet
 from tests.package_repository import serve
 from trivet.api import Environment, measured
 from trivet.branches.containers import Containers
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.changes.deploy import DeployReport, Deploys, Source

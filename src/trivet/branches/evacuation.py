@@ -8,8 +8,8 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from trivet.branches.containers import REPLICA, Containers, remove_strangers
-from trivet.branches.life import Integration
-from trivet.branches.live import Say, releases_seen
+from trivet.branches.deploy import Say, releases_seen
+from trivet.branches.lifecycle import Integration
 from trivet.branches.sleep import memory_of
 from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.errors import ChangeHalted, InputError

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 
 from trivet.branches import router
-from trivet.branches.members import Members
+from trivet.branches.grid_hosts import Members
 from trivet.branches.state import INACTIVE, BranchEnvironment, Registry
 from trivet.errors import InputError, TrivetError
 

@@ -8,11 +8,11 @@ from collections.abc import Iterable
 
 from trivet.branches import crons, images, isolation, memory, router
 from trivet.branches.containers import Containers, Limits, running_projects
-from trivet.branches.live import (
+from trivet.branches.deploy import (
     Say,
     wait_for_system,
 )
-from trivet.branches.members import Members
+from trivet.branches.grid_hosts import Members
 from trivet.branches.state import (
     ACTIVE,
     WAIT_SECONDS,

@@ -14,14 +14,14 @@ from socket import gethostname
 from typing import Any, TypeVar
 
 from trivet.branches import router
+from trivet.branches.auto_resume import Waker
 from trivet.branches.containers import APPLICATION, Containers, client
-from trivet.branches.life import Integration
-from trivet.branches.live import as_environment
+from trivet.branches.deploy import as_environment
+from trivet.branches.lifecycle import Integration
 from trivet.branches.names import environment_id
 from trivet.branches.settings import Settings
 from trivet.branches.state import BranchEnvironment
 from trivet.branches.versions import inherited_from
-from trivet.branches.waker import Waker
 from trivet.errors import InputError, RemoteError, TrivetError
 from trivet.machines.ansible import has_inventory, load_environment
 from trivet.machines.remote import NodeCommand, Nodes, node_command

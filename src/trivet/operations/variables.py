@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Protocol
 
 from trivet.branches import variables as inherited
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.state import BranchEnvironment
 from trivet.branches.variables import Variable
 from trivet.errors import InputError

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.environments import environment
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.errors import InputError
 from trivet.model import Node
 from trivet.operations import integration as api

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.branches.code import Code
-from trivet.branches.members import Members
+from trivet.branches.grid_hosts import Members
+from trivet.branches.release_cache import Code
 from trivet.branches.state import ACTIVE, INACTIVE, Registry
 from trivet.model.grid import Machines
 

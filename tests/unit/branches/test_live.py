@@ -6,9 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from trivet.branches.images import DATABASE, REDIS, SEARCH, image_of
-from trivet.branches.isolation import rules
-from trivet.branches.live import (
+from trivet.branches.deploy import (
     as_environment,
     hosts_file,
     opened_project,
@@ -16,6 +14,8 @@ from trivet.branches.live import (
     redis_settings,
     services_file,
 )
+from trivet.branches.images import DATABASE, REDIS, SEARCH, image_of
+from trivet.branches.isolation import rules
 from trivet.branches.state import BranchEnvironment, Registry
 from trivet.branches.versions import debian_of
 from trivet.changes.deploy.source import Source

@@ -11,8 +11,8 @@ import pytest
 
 from trivet.branches import host
 from trivet.branches.containers import client
+from trivet.branches.grid_hosts import Members
 from trivet.branches.isolation import rules
-from trivet.branches.members import Members
 from trivet.branches.state import Registry
 from trivet.errors import ChangeHalted
 from trivet.model.grid import FIRST, Machines

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from trivet.branches import router, sleep
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.memory import fitting
 from trivet.branches.state import ACTIVE, BranchEnvironment
 from trivet.containers import machine

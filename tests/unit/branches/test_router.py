@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from trivet.branches import router
+from trivet.branches.auto_resume import first_due, idle
 from trivet.branches.state import ACTIVE, INACTIVE, Registry
-from trivet.branches.waker import first_due, idle
 from trivet.errors import GridError
 
 

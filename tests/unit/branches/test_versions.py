@@ -10,7 +10,7 @@ import pytest
 
 from tests.unit.build.applications import application
 from trivet.branches import versions
-from trivet.branches.live import as_environment
+from trivet.branches.deploy import as_environment
 from trivet.branches.state import BranchEnvironment, Registry
 from trivet.errors import InputError
 from trivet.node.specs.database import SERIES

@@ -21,8 +21,8 @@ from unittest.mock import MagicMock
 import pytest
 
 from tests.unit.earlier.fixtures import GENERATED_SECRET, NOW, OWNER, SECRET, data, is_whole, lines, opens
-from trivet.branches import certificate, code
-from trivet.branches.members import Members
+from trivet.branches import certificate, release_cache
+from trivet.branches.grid_hosts import Members
 from trivet.branches.state import Registry
 from trivet.changes.deploy.compose import compose
 from trivet.changes.deploy.plan import DeployPlan, DeployStep, Standing
@@ -238,7 +238,7 @@ def test_release(stored) -> None:
     store = Store(stored / "grid/releases")
     release = store.get(store.newest("shop-000000000000"))
     assert is_whole(release.manifest, release.directory / "release.json") and release.application == "shop"
-    assert "app/pub/static" in code._folders_of(release)
+    assert "app/pub/static" in release_cache._folders_of(release)
     parts = json.loads(sbom.for_other(release.parts.read_text(), "shop-111111111111", "1" * 40))
     assert parts["metadata"]["component"]["name"] == "shop-111111111111" and len(parts["components"]) == 2
     sources = data(release.directory / "sources.json")

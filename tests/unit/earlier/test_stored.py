@@ -17,7 +17,7 @@ import pytest
 
 from tests.unit.earlier.fixtures import data, has, lines
 from tests.unit.rotation.simulation import Handle, World
-from trivet.branches.members import Members
+from trivet.branches.grid_hosts import Members
 from trivet.branches.state import Registry
 from trivet.changes.rollout.progress import Progress
 from trivet.changes.run.directories import environment_directory, journal_ids

@@ -17,7 +17,7 @@ import yaml
 
 from tests.unit.deploy.test_compose import DOMAIN, environment, release
 from tests.unit.project.test_check import write
-from trivet.branches.live import disks_of
+from trivet.branches.deploy import disks_of
 from trivet.changes.deploy.compose import Composed, compose
 from trivet.node.specs.registry import terms_of
 from trivet.release.build import BuildSettings, tree_of_directory

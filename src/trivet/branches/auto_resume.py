@@ -16,7 +16,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import ClassVar
 
 from trivet.branches import router
-from trivet.branches.life import Integration
+from trivet.branches.lifecycle import Integration
 from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, BranchEnvironment
 from trivet.errors import TrivetError
 from trivet.node.specs.web import NGINX_PORT

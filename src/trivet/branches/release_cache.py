@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
 from trivet.branches import host
-from trivet.branches.members import Members
+from trivet.branches.grid_hosts import Members
 from trivet.branches.state import INACTIVE, BranchEnvironment, Registry
 from trivet.changes.deploy.source import release_store
 from trivet.containers.locks import in_turn

@@ -12,18 +12,18 @@ from pathlib import Path
 from typing import Any
 
 from trivet.branches import isolation, memory
-from trivet.branches.code import Code
 from trivet.branches.containers import BASE, REPLICA, Containers
-from trivet.branches.live import (
+from trivet.branches.deploy import (
     Say,
     as_environment,
     check_before_build,
     opened_project,
     releases_seen,
 )
-from trivet.branches.making import Making
-from trivet.branches.members import Members
+from trivet.branches.grid_hosts import Members
 from trivet.branches.names import environment_id
+from trivet.branches.provisioning import Making
+from trivet.branches.release_cache import Code
 from trivet.branches.settings import Settings
 from trivet.branches.sleep import Sleep, memory_of
 from trivet.branches.state import (

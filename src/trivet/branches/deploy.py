@@ -13,9 +13,9 @@ from typing import Any
 
 from trivet.branches import packages, solr
 from trivet.branches.agent import update_agent
-from trivet.branches.code import Code
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.images import DATABASE, KINDS, REDIS, SOLR, USER, image_of
+from trivet.branches.release_cache import Code
 from trivet.branches.state import ACTIVE, APPLICATION_NUMBER, MAKING, BranchEnvironment
 from trivet.branches.versions import installable_php, inventory_variables, php_source_of, versions_for_new
 from trivet.changes.deploy.compose import Composed, compose

@@ -12,9 +12,8 @@ from functools import partial
 from typing import Any
 
 from trivet.branches import images, memory
-from trivet.branches.code import Code
 from trivet.branches.containers import APPLICATION, Containers
-from trivet.branches.live import (
+from trivet.branches.deploy import (
     Live,
     Say,
     as_environment,
@@ -27,7 +26,8 @@ from trivet.branches.live import (
     wait_for_system,
     write_names,
 )
-from trivet.branches.members import Members
+from trivet.branches.grid_hosts import Members
+from trivet.branches.release_cache import Code
 from trivet.branches.settings import Settings
 from trivet.branches.sleep import APPLICATION_LIMITS, Sleep, memory_of
 from trivet.branches.state import (
