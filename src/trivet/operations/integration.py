@@ -32,8 +32,8 @@ from trivet.paths import environments_directory
 from trivet.push import activity
 from trivet.push.activity import Activity
 from trivet.push.merge import Branches
+from trivet.push.ref_checks import refuse_names
 from trivet.push.refs import BRANCH, Push
-from trivet.push.refusals import refuse_names
 from trivet.push.settings import ACTIVITIES, FILE, read_settings
 
 BETWEEN = ":"

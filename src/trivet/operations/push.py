@@ -20,7 +20,7 @@ from trivet.model.roles import CONTRIBUTOR, PERSON_VARIABLE, from_variable
 from trivet.operations.build_settings import build_settings
 from trivet.operations.deploy import planned
 from trivet.operations.integration import here
-from trivet.push import activity, refusals, repository, words
+from trivet.push import activity, messages, ref_checks, repository
 from trivet.push.activity import Activity, Record, activities
 from trivet.push.client import Client
 from trivet.push.queue import Queue, overtaken
@@ -85,7 +85,7 @@ def receive(name: str, lines: Iterable[str], *, by: str, quarantine: str, output
         for ref in refs:
             project.need(by, CONTRIBUTOR, ref.name.removeprefix(BRANCH))
         push = push_of(refs, project)
-        refusals.refuse(project.repository, refs, quarantine)
+        ref_checks.refuse(project.repository, refs, quarantine)
     except TrivetError as error:
         output(f"E: {error.message}")
         if error.next_command:
@@ -196,13 +196,13 @@ class _Receipt:
         ready = planned(environment, deploys, opened, settings, lambda line: say(f"    {line}"))
         refuse(ready.plan)
         say(f"Redeploying environment {push.environment}")
-        told = words.Deploying(ready.plan.application, say)
+        told = messages.Deploying(ready.plan.application, say)
         bound = deploys.bound(told, StopRequest())
         self._output.committed = True
         report = bound.apply(ready.plan, ready.composed, ready.release)
-        for line in words.configuration(opened.project, [opened.application, *opened.beside]):
+        for line in messages.configuration(opened.project, [opened.application, *opened.beside]):
             say(line)
-        for line in words.routes(opened.project, environment.domains, environment.branch):
+        for line in messages.routes(opened.project, environment.domains, environment.branch):
             say(line)
         for node, why in report.lost.items():
             say(f"  W: {node} was lost meanwhile ({why}): it takes the release when it is back")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The forced command of a key: fetches, pushes, and the verbs of :mod:`trivet.push.act`, for its owner's projects.
+"""The forced command of a key: fetches, pushes, and the verbs of :mod:`trivet.push.ssh_commands`, for its owner's projects.
 
 OpenSSH starts it for every connection of the account ``git``, whatever the client asked for (sshd(8), *command=*), as
 that account and without a right to read anything that Trivet keeps secret. Standard library alone, since it starts for
@@ -15,8 +15,8 @@ from collections.abc import Mapping
 
 from trivet.errors import InputError
 from trivet.model.roles import PERSON_VARIABLE, to_variable
-from trivet.push.act import VERBS, is_asked, told
 from trivet.push.settings import Project, Settings, read_settings
+from trivet.push.ssh_commands import VERBS, is_asked, told
 
 GIT, SUDO = "/usr/bin/git", "/usr/bin/sudo"
 ACT = "/usr/local/lib/trivet/act"

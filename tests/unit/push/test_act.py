@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from trivet.branches.state import Registry
 from trivet.errors import InputError
-from trivet.push.act import VERBS, granted, told
 from trivet.push.settings import Project, Settings
+from trivet.push.ssh_commands import VERBS, granted, told
 
 ROLES = {"anna": {"*": "admin"}, "vera": {"*": "viewer", "staging": "contributor"}, "carl": {"main": "viewer"}}
 SHOP = Project("shop", {"production": "production"}, ("anna", "ben", "carl", "vera"), True, ROLES)

@@ -12,14 +12,14 @@ from pathlib import Path
 import pytest
 
 from trivet.errors import InputError
-from trivet.push.refusals import refuse_names
+from trivet.push.ref_checks import refuse_names
 
 HOOK = """
 import os, sys
 from pathlib import Path
 from trivet.errors import InputError
 from trivet.push.refs import refs_of
-from trivet.push.refusals import refuse
+from trivet.push.ref_checks import refuse
 try:
     refuse(Path.cwd(), refs_of(sys.stdin), os.environ.get("GIT_QUARANTINE_PATH", ""))
 except InputError as error:

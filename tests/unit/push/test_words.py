@@ -7,7 +7,7 @@ from pathlib import Path
 
 from trivet.changes.run.events import Noted, Progressed, StepBegan, StepEnded
 from trivet.paths import collection_root
-from trivet.push.words import Deploying, configuration, routes
+from trivet.push.messages import Deploying, configuration, routes
 from trivet.release.project import check
 
 
