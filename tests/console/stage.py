@@ -19,10 +19,10 @@ from urllib.parse import urlencode
 from tests.console.measured import measured
 from tests.unit.report.journals import BEGAN, NODES, plan, steps, whole_journal
 from trivet.branches.state import ACTIVE, Registry
-from trivet.desk.credentials import SESSION, TOKEN, Credential
-from trivet.desk.door import Door
-from trivet.desk.sight import status_of
-from trivet.desk.site import Site
+from trivet.console_backend.auth import Door
+from trivet.console_backend.cluster_reader import status_of
+from trivet.console_backend.config import Site
+from trivet.console_backend.credentials import SESSION, TOKEN, Credential
 from trivet.node.common.atomic import replace_file
 from trivet.node.health.findings import Finding, State
 from trivet.node.specs.contract import Terms
@@ -230,7 +230,7 @@ class Stage:
 
 def main(stage: Stage) -> None:
     from trivet.console.server import listening, serve
-    from trivet.desk.server import serving
+    from trivet.console_backend.server import serving
 
     settings.REPOSITORIES = stage.folder
     with (

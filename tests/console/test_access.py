@@ -12,9 +12,9 @@ from typing import Any
 import pytest
 
 from tests.console.stage import PROJECTS, Stage
-from trivet.desk import wire
-from trivet.desk.credentials import LINK, Credential, hashed
-from trivet.desk.questions import CHANGES_A_MINUTE
+from trivet.console_backend import wire
+from trivet.console_backend.credentials import LINK, Credential, hashed
+from trivet.console_backend.handlers import CHANGES_A_MINUTE
 from trivet.model.roles import Administrator, to_variable
 
 TOKEN = {"name": "nightly", "project": "shop", "role": "contributor", "days": "30"}

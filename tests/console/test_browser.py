@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, expect
 from tests.console.browsing import WIDE, chromium, forged, visiting
 from tests.console.measured import REQUEST
 from tests.console.stage import HOSTILE, RUN, Stage
-from trivet.desk.wire import TAIL_LINES
+from trivet.console_backend.wire import TAIL_LINES
 
 COLLECT = """() => {
   window.seen = [log.textContent];

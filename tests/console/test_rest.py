@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from tests.console.stage import HOSTILE, PLAN, RUN, Stage
-from trivet.desk.orders import MOST_RUNNING
+from trivet.console_backend.dispatcher import MOST_RUNNING
 from trivet.model.action_table import FORMS
 from trivet.push.activity import find, names
 

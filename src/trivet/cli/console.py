@@ -15,9 +15,9 @@ import typer
 from trivet.api import Environment
 from trivet.api._cli import acting_person
 from trivet.cli.arguments import OnlyEnv
-from trivet.desk.credentials import LINK_SECONDS
-from trivet.desk.door import Door
-from trivet.desk.site import Site, of_controller, of_grid
+from trivet.console_backend.auth import Door
+from trivet.console_backend.config import Site, of_controller, of_grid
+from trivet.console_backend.credentials import LINK_SECONDS
 from trivet.errors import InputError
 
 desk = typer.Typer(help="The desk of the grid machine's console.")
@@ -35,7 +35,7 @@ def console(
     """
     _need_extra()
     from trivet.console.server import listening, serve
-    from trivet.desk.server import serving
+    from trivet.console_backend.server import serving
 
     site = of_controller(Environment.load(env).description, port)
     _end_cleanly()
@@ -54,7 +54,7 @@ def serve_desk(
 ) -> None:
     """Answer the web process of the console. A service runs this."""
     _need_extra()
-    from trivet.desk.server import serving
+    from trivet.console_backend.server import serving
 
     _end_cleanly()
     with serving(of_grid(), socket, group):

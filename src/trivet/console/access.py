@@ -12,7 +12,7 @@ from starlette.routing import Route
 
 from trivet.console.rendering import bare, page
 from trivet.console.visit import ask, cookie, fields, with_cookie
-from trivet.desk.wire import OPENID_PATH, Data, Refused
+from trivet.console_backend.wire import OPENID_PATH, Data, Refused
 
 VERIFIER, VERIFIER_SECONDS = "-verifier", 600
 

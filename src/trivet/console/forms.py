@@ -12,7 +12,7 @@ from starlette.routing import Route
 
 from trivet.console.rendering import page
 from trivet.console.visit import ask, fields
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.wire import Data, Refused
 from trivet.model.action_table import FORMS
 
 

@@ -13,7 +13,7 @@ from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
 from trivet.console.visit import ask, number
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.wire import Data, Refused
 
 POLL_SECONDS = 0.4
 LIFE_SECONDS = 15.0

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from trivet.console.visit import API
-from trivet.desk.wire import PERIODS, Data
+from trivet.console_backend.wire import PERIODS, Data
 from trivet.model.action import Argument
 from trivet.model.action_table import FORMS, VERBS
 from trivet.version import trivet_version

@@ -18,7 +18,7 @@ from trivet.changes.report.page import render, render_chart
 from trivet.console import logs
 from trivet.console.rendering import page
 from trivet.console.visit import ask
-from trivet.desk.wire import TAIL, Data, Refused
+from trivet.console_backend.wire import TAIL, Data, Refused
 
 REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 

@@ -10,7 +10,7 @@ from starlette.routing import Route
 from trivet.console.pages import chosen_cluster
 from trivet.console.rendering import page
 from trivet.console.visit import ask
-from trivet.desk.wire import PERIODS
+from trivet.console_backend.wire import PERIODS
 
 
 async def _performance(request: Request) -> Response:

@@ -21,7 +21,7 @@ from trivet.changes.report.formatting import duration
 from trivet.changes.report.page import styles
 from trivet.console import wording
 from trivet.console.visit import ask, on_grid
-from trivet.desk.wire import TAIL_LINES
+from trivet.console_backend.wire import TAIL_LINES
 from trivet.metrics import formatting as figures
 from trivet.metrics import plot
 from trivet.metrics.flame import flame_graph

@@ -16,7 +16,7 @@ from starlette.routing import Route
 from trivet.console import logs
 from trivet.console.openapi import LONGEST_WAIT_SECONDS, Reading, document
 from trivet.console.visit import API, ask, fields, number
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.wire import Data, Refused
 
 
 async def _passed(question: str, request: Request) -> Response:

@@ -12,8 +12,8 @@ from urllib.parse import parse_qsl
 from starlette.requests import Request
 from starlette.responses import Response
 
-from trivet.desk import wire
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend import wire
+from trivet.console_backend.wire import Data, Refused
 
 API = "/api/v1"
 LARGEST_BODY_BYTES = 2**17

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable
 from urllib.parse import quote
 
-from trivet.desk.wire import Data
+from trivet.console_backend.wire import Data
 
 _TONES = {
     **dict.fromkeys(("healthy", "done", "active", "proven"), "good"),

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from trivet.desk.logs import PIECE_BYTES, piece
-from trivet.desk.wire import TAIL, TAIL_LINES
+from trivet.console_backend.logs import PIECE_BYTES, piece
+from trivet.console_backend.wire import TAIL, TAIL_LINES
 
 
 def test_half_a_line_waits_for_its_end(tmp_path: Path) -> None:

@@ -7,9 +7,9 @@ import pytest
 from typer.main import get_command
 
 from trivet.cli.main import app
-from trivet.desk.openid import scopes
-from trivet.desk.order import Order
-from trivet.desk.places import Place
+from trivet.console_backend.action import Order
+from trivet.console_backend.environments import Place
+from trivet.console_backend.openid import scopes
 from trivet.model.action import Trait
 from trivet.model.action_table import FORMS, MERGE, ROLLBACK, VERBS
 

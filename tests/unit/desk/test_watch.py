@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from trivet.desk import watch
+from trivet.console_backend import watch
 from trivet.errors import InputError, RemoteError
 
 

@@ -31,8 +31,8 @@ from trivet.changes.report.write import write_report
 from trivet.changes.rollout.progress import Progress
 from trivet.changes.scaling.record import Record
 from trivet.chaos import record, table
-from trivet.desk.audit import Audit
-from trivet.desk.credentials import Credentials
+from trivet.console_backend.audit import Audit
+from trivet.console_backend.credentials import Credentials
 from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import check_secrets
 from trivet.machines.ansible.variables import variables_of

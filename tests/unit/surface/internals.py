@@ -31,7 +31,7 @@ except ModuleNotFoundError:  # 260d6c55
 __all__ = ["MARK", "PHP_EXTENSIONS", "TOKEN", "Fault", "ShopServer", "agent", "trivet", "write_magento"]
 
 CONSOLE_MODULE = "trivet.console.server"
-RUNNER_MODULE = "trivet.desk.runner"
+RUNNER_MODULE = "trivet.console_backend.runner"
 PROBE_MODULE = "trivet.probe"
 
 

@@ -9,10 +9,10 @@ from http import HTTPStatus
 from itertools import islice
 from pathlib import Path
 
-from trivet.desk import logs
-from trivet.desk.caller import Caller
-from trivet.desk.places import Place, Places
-from trivet.desk.wire import TAIL, Data, Refused
+from trivet.console_backend import logs
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.environments import Place, Places
+from trivet.console_backend.wire import TAIL, Data, Refused
 from trivet.errors import InputError
 from trivet.push.activity import RUNNING, Record, find, names
 from trivet.text import visible

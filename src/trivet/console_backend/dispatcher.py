@@ -9,17 +9,17 @@ import time
 from http import HTTPStatus
 
 from trivet.branches.names import environment_id
-from trivet.desk import runner
-from trivet.desk.approvals import Approvals
-from trivet.desk.audit import Audit
-from trivet.desk.caller import Caller
-from trivet.desk.credentials import DAY_SECONDS, hashed
-from trivet.desk.history import History
-from trivet.desk.order import Order
-from trivet.desk.places import Place, Places
-from trivet.desk.plans import plan_of
-from trivet.desk.site import Site
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend import runner
+from trivet.console_backend.action import Order
+from trivet.console_backend.approvals import Approvals
+from trivet.console_backend.audit import Audit
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.config import Site
+from trivet.console_backend.credentials import DAY_SECONDS, hashed
+from trivet.console_backend.environments import Place, Places
+from trivet.console_backend.history import History
+from trivet.console_backend.plans import plan_of
+from trivet.console_backend.wire import Data, Refused
 from trivet.errors import InputError
 from trivet.model.action_table import BRANCH, FORMS, VERBS
 from trivet.model.roles import Administrator

@@ -8,8 +8,8 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from trivet.desk.caller import Caller
-from trivet.desk.wire import Data
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.wire import Data
 from trivet.model.roles import ADMIN
 
 SHOWN = 100

@@ -11,8 +11,8 @@ from pathlib import Path
 
 from trivet.branches.state import Registry
 from trivet.changes.run.directories import environment_directory
-from trivet.desk.credentials import hashed
-from trivet.desk.wire import origin
+from trivet.console_backend.credentials import hashed
+from trivet.console_backend.wire import origin
 from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.paths import environments_directory, state_directory

@@ -12,11 +12,11 @@ from trivet.branches.state import ACTIVE, INACTIVE, BranchEnvironment
 from trivet.branches.variables import variables_of
 from trivet.changes.rollout.change import Kind
 from trivet.changes.run.runs import OVER_STATES
-from trivet.desk.caller import Caller
-from trivet.desk.sight import shown
-from trivet.desk.site import Site
-from trivet.desk.watch import Watch, Watches
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.cluster_reader import shown
+from trivet.console_backend.config import Site
+from trivet.console_backend.watch import Watch, Watches
+from trivet.console_backend.wire import Data, Refused
 from trivet.model.action import Trait
 from trivet.model.action_table import FORMS, MERGE, VERBS
 

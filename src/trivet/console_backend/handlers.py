@@ -10,17 +10,17 @@ from collections import deque
 from collections.abc import Callable
 from http import HTTPStatus
 
-from trivet.desk.approvals import Approvals
-from trivet.desk.door import Door
-from trivet.desk.history import History
-from trivet.desk.openid import RelyingParty
-from trivet.desk.orders import Orders
-from trivet.desk.passkeys import Passkeys
-from trivet.desk.performance import Performance
-from trivet.desk.places import Places
-from trivet.desk.site import Site
-from trivet.desk.watch import Watches
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.approvals import Approvals
+from trivet.console_backend.auth import Door
+from trivet.console_backend.config import Site
+from trivet.console_backend.dispatcher import Orders
+from trivet.console_backend.environments import Places
+from trivet.console_backend.history import History
+from trivet.console_backend.openid import RelyingParty
+from trivet.console_backend.passkeys import Passkeys
+from trivet.console_backend.performance import Performance
+from trivet.console_backend.watch import Watches
+from trivet.console_backend.wire import Data, Refused
 from trivet.errors import InputError
 
 CHANGES_A_MINUTE = 120

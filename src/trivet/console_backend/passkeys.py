@@ -13,10 +13,10 @@ import webauthn
 from webauthn.helpers import base64url_to_bytes, bytes_to_base64url, structs
 from webauthn.helpers.exceptions import WebAuthnException
 
-from trivet.desk.caller import Caller
-from trivet.desk.credentials import DAY_SECONDS, LINK_SECONDS, PASSKEY, Credential
-from trivet.desk.door import Door
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.auth import Door
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.credentials import DAY_SECONDS, LINK_SECONDS, PASSKEY, Credential
+from trivet.console_backend.wire import Data, Refused
 from trivet.errors import InputError
 
 PASSKEY_SECONDS = 3660 * DAY_SECONDS

@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from http import HTTPStatus
 
-from trivet.desk.credentials import TOKEN, Credential
-from trivet.desk.wire import Refused
+from trivet.console_backend.credentials import TOKEN, Credential
+from trivet.console_backend.wire import Refused
 from trivet.model.roles import EVERY_BRANCH, OPERATOR, ROLES, Administrator, from_variable, role_of, suffices
 from trivet.push.settings import Project, Settings
 

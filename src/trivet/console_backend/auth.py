@@ -6,9 +6,10 @@ from __future__ import annotations
 import re
 from http import HTTPStatus
 
-from trivet.desk.audit import Audit
-from trivet.desk.caller import Caller
-from trivet.desk.credentials import (
+from trivet.console_backend.audit import Audit
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.config import Site
+from trivet.console_backend.credentials import (
     DAY_SECONDS,
     LINK,
     LINK_SECONDS,
@@ -20,8 +21,7 @@ from trivet.desk.credentials import (
     Credential,
     Credentials,
 )
-from trivet.desk.site import Site
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.wire import Data, Refused
 from trivet.errors import InputError
 from trivet.model.roles import ADMIN, EVERY_BRANCH, ROLES, from_variable, role_of, to_variable
 

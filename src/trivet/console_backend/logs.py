@@ -6,7 +6,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from trivet.desk.wire import TAIL, TAIL_LINES
+from trivet.console_backend.wire import TAIL, TAIL_LINES
 from trivet.text import visible
 
 PIECE_BYTES = 2**19

@@ -13,16 +13,18 @@ from contextlib import contextmanager, suppress
 from http import HTTPStatus
 from pathlib import Path
 
-from trivet.desk import sight
-from trivet.desk.questions import Desk, checked_call
-from trivet.desk.site import Site
-from trivet.desk.watch import Watches
-from trivet.desk.wire import LARGEST_QUESTION_BYTES, Data, Refused
+from trivet.console_backend import cluster_reader
+from trivet.console_backend.config import Site
+from trivet.console_backend.handlers import Desk, checked_call
+from trivet.console_backend.watch import Watches
+from trivet.console_backend.wire import LARGEST_QUESTION_BYTES, Data, Refused
 from trivet.errors import InputError, TrivetError
 
 
 @contextmanager
-def serving(site: Site, socket: Path, group: str = "", opened: sight.Open = sight.opened) -> Iterator[None]:
+def serving(
+    site: Site, socket: Path, group: str = "", opened: cluster_reader.Open = cluster_reader.opened
+) -> Iterator[None]:
     """Answer until the end of the context.
 
     Args:

@@ -10,7 +10,7 @@ from typing import Any, Protocol
 
 from trivet.branches.variables import Variable
 from trivet.changes.run.runs import list_runs, read_run
-from trivet.desk.wire import Data
+from trivet.console_backend.wire import Data
 from trivet.machines.ansible import load_environment
 from trivet.machines.remote import Nodes, observe
 from trivet.metrics.read import Reader

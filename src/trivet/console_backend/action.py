@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from trivet.desk.places import Place
+from trivet.console_backend.environments import Place
 from trivet.model.action import Form, Values
 from trivet.model.action_table import BRANCH, FORMS, MERGE, VERBS
 

@@ -16,10 +16,10 @@ from urllib.request import Request, urlopen
 
 import jwt
 
-from trivet.desk.caller import Caller
-from trivet.desk.credentials import SECRET_BYTES, SESSION, Credential, hashed
-from trivet.desk.door import Door
-from trivet.desk.wire import OPENID_PATH, Data, Refused
+from trivet.console_backend.auth import Door
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.credentials import SECRET_BYTES, SESSION, Credential, hashed
+from trivet.console_backend.wire import OPENID_PATH, Data, Refused
 from trivet.push.settings import OpenId
 
 ANSWER_SECONDS = 15

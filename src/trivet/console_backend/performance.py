@@ -5,9 +5,9 @@ from __future__ import annotations
 
 from http import HTTPStatus
 
-from trivet.desk.caller import Caller
-from trivet.desk.places import Place, Places
-from trivet.desk.wire import PERIODS, Data, Refused
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.environments import Place, Places
+from trivet.console_backend.wire import PERIODS, Data, Refused
 from trivet.errors import InputError
 from trivet.model.action_table import VERBS
 

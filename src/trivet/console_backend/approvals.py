@@ -11,10 +11,10 @@ import time
 from dataclasses import dataclass
 from http import HTTPStatus
 
-from trivet.desk.audit import Audit
-from trivet.desk.caller import Caller
-from trivet.desk.order import Order
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.action import Order
+from trivet.console_backend.audit import Audit
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.wire import Data, Refused
 from trivet.model.action_table import VERBS
 from trivet.model.roles import OPERATOR
 

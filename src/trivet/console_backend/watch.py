@@ -12,8 +12,8 @@ from functools import partial
 from http import HTTPStatus
 from typing import Any
 
-from trivet.desk.sight import Open, Sight
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.cluster_reader import Open, Sight
+from trivet.console_backend.wire import Data, Refused
 from trivet.errors import TrivetError
 
 PAUSES_SECONDS: Mapping[str, tuple[float, float]] = {

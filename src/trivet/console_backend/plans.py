@@ -8,11 +8,11 @@ import subprocess
 from http import HTTPStatus
 
 from trivet.changes.deploy.plan import DEPLOY_STEPS, ROLLBACK_STEPS, WHAT_HAPPENS, DeployStep
-from trivet.desk.caller import Caller
-from trivet.desk.credentials import hashed
-from trivet.desk.order import Order
-from trivet.desk.runner import complaint
-from trivet.desk.wire import Data, Refused
+from trivet.console_backend.action import Order
+from trivet.console_backend.caller import Caller
+from trivet.console_backend.credentials import hashed
+from trivet.console_backend.runner import complaint
+from trivet.console_backend.wire import Data, Refused
 from trivet.model.action import Trait
 from trivet.model.action_table import MERGE, RECOVER, ROLLBACK
 from trivet.push.merge import Branches
