@@ -11,7 +11,7 @@ from starlette.responses import JSONResponse, RedirectResponse, Response
 from starlette.routing import Route
 
 from trivet.console.rendering import bare, page
-from trivet.console.visit import ask, cookie, fields, with_cookie
+from trivet.console.request import ask, cookie, fields, with_cookie
 from trivet.console_backend.wire import OPENID_PATH, Data, Refused
 
 VERIFIER, VERIFIER_SECONDS = "-verifier", 600

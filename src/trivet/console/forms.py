@@ -11,7 +11,7 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 from trivet.console.rendering import page
-from trivet.console.visit import ask, fields
+from trivet.console.request import ask, fields
 from trivet.console_backend.wire import Data, Refused
 from trivet.model.action_table import FORMS
 

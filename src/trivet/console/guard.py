@@ -9,7 +9,7 @@ from starlette.datastructures import Headers, MutableHeaders
 from starlette.responses import JSONResponse
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from trivet.console.visit import API
+from trivet.console.request import API
 from trivet.console_backend.wire import Refused, origin
 
 HEADERS = {

@@ -12,7 +12,7 @@ from contextlib import suppress
 from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
-from trivet.console.visit import ask, number
+from trivet.console.request import ask, number
 from trivet.console_backend.wire import Data, Refused
 
 POLL_SECONDS = 0.4

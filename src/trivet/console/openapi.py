@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from trivet.console.visit import API
+from trivet.console.request import API
 from trivet.console_backend.wire import PERIODS, Data
 from trivet.model.action import Argument
 from trivet.model.action_table import FORMS, VERBS

@@ -17,7 +17,7 @@ from trivet.changes.report.change import read_change
 from trivet.changes.report.page import render, render_chart
 from trivet.console import logs
 from trivet.console.rendering import page
-from trivet.console.visit import ask
+from trivet.console.request import ask
 from trivet.console_backend.wire import TAIL, Data, Refused
 
 REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"

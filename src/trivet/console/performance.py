@@ -9,7 +9,7 @@ from starlette.routing import Route
 
 from trivet.console.pages import chosen_cluster
 from trivet.console.rendering import page
-from trivet.console.visit import ask
+from trivet.console.request import ask
 from trivet.console_backend.wire import PERIODS
 
 

@@ -19,8 +19,8 @@ from starlette.responses import HTMLResponse, Response
 
 from trivet.changes.report.formatting import duration
 from trivet.changes.report.page import styles
-from trivet.console import wording
-from trivet.console.visit import ask, on_grid
+from trivet.console import formatting
+from trivet.console.request import ask, on_grid
 from trivet.console_backend.wire import TAIL_LINES
 from trivet.metrics import formatting as figures
 from trivet.metrics import plot
@@ -64,8 +64,8 @@ def templates() -> Environment:
         lstrip_blocks=True,
         auto_reload=False,
     )
-    of_states = (wording.tone, wording.sentence, wording.problems, wording.proof, wording.tree)
-    of_texts = (wording.ago, wording.utc, wording.capital, wording.segment, duration)
+    of_states = (formatting.tone, formatting.sentence, formatting.problems, formatting.proof, formatting.tree)
+    of_texts = (formatting.ago, formatting.utc, formatting.capital, formatting.segment, duration)
     made.filters.update({function.__name__: function for function in (*of_states, *of_texts)})
     of_figures = (figures.amount, figures.period, figures.route_cells, figures.statement_told, plot.plot)
     made.filters.update({function.__name__: function for function in of_figures})

@@ -15,7 +15,7 @@ from starlette.routing import Route
 
 from trivet.console import logs
 from trivet.console.openapi import LONGEST_WAIT_SECONDS, Reading, document
-from trivet.console.visit import API, ask, fields, number
+from trivet.console.request import API, ask, fields, number
 from trivet.console_backend.wire import Data, Refused
 
 

@@ -17,7 +17,7 @@ from starlette.routing import Route
 
 from trivet.console import access, forms, pages, performance, rendering, rest
 from trivet.console.guard import Guard
-from trivet.console.visit import is_api
+from trivet.console.request import is_api
 from trivet.console_backend.wire import Refused, origin
 from trivet.errors import InputError
 
