@@ -14,8 +14,8 @@ import typer
 from trivet.api import Database, Environment
 from trivet.api._cli import describe_removed, is_production
 from trivet.api.types import Event, Transferred
+from trivet.cli.app_access import ApplicationName, NodeName
 from trivet.cli.arguments import Inner, Json, Yes
-from trivet.cli.inside import ApplicationName, NodeName
 from trivet.cli.output import Output, output_for
 from trivet.cli.progress import event_line
 from trivet.errors import InputError

@@ -19,7 +19,7 @@ from trivet.api._cli import NETWORK, VOLUME_GB, blocked_port, relay_user, relay_
 from trivet.api.types import BackupStore, EnvironmentKind, InventoryRequest, ProvisionRequest, Shop
 from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import output_for
-from trivet.cli.rent import Order
+from trivet.cli.provision import Order
 from trivet.errors import InputError
 from trivet.user_input import secret_line, trimmed
 

@@ -14,8 +14,8 @@ from rich.table import Column, Table
 from trivet.api import Environment, Magento
 from trivet.api._cli import given_keys, is_production
 from trivet.api.types import EncryptionKeys
+from trivet.cli.app_access import ApplicationName
 from trivet.cli.arguments import Env, Inner, Json
-from trivet.cli.inside import ApplicationName
 from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
 from trivet.user_input import NoTextError, value_of

@@ -12,8 +12,8 @@ from rich.table import Table
 
 from trivet.api import Environment, Mounts
 from trivet.api.types import Event
+from trivet.cli.app_access import ApplicationName, NodeName
 from trivet.cli.arguments import Inner, Json, OnlyInner
-from trivet.cli.inside import ApplicationName, NodeName
 from trivet.cli.output import Output, output_for
 from trivet.cli.progress import event_line
 

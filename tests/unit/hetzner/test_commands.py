@@ -15,7 +15,7 @@ import pytest
 
 from tests.hetzner.api import TOKEN, Api, Fault
 from tests.unit.hetzner.shop import NODES, Shop
-from trivet.cli import rent
+from trivet.cli import provision
 from trivet.cli.main import app, report_errors
 from trivet.model import Environment
 
@@ -33,7 +33,7 @@ class Keyboard(io.StringIO):
 @pytest.fixture
 def converged(monkeypatch: pytest.MonkeyPatch) -> list[Environment]:
     found: list[Environment] = []
-    monkeypatch.setattr(rent, "converge_environment", lambda environment, output: found.append(environment))
+    monkeypatch.setattr(provision, "converge_environment", lambda environment, output: found.append(environment))
     return found
 
 

@@ -21,7 +21,7 @@ from trivet.changes.rollout.engine import RotationReport
 from trivet.changes.rollout.plan import Plan, PlannedNode, Refusal
 from trivet.changes.run.stop import StopRequest
 from trivet.cli import change as change_command
-from trivet.cli import rotation as rotation_command
+from trivet.cli import rollout as rotation_command
 from trivet.cli.main import app
 from trivet.cli.output import Output
 from trivet.errors import InputError, LeaseHeld
