@@ -38,7 +38,7 @@ class ResultKind(StrEnum):
     BROKEN_CHANGE = "broken-change"
     """A change that was broken off and continued: bin/test failures."""
     CHAOS = "chaos"
-    """The failure suite: rows as :class:`trivet.chaos.result.Row` has them."""
+    """The failure suite: rows as :class:`trivet.chaos.result.ScenarioResult` has them."""
     NODE_LOSS = "node-loss"
     CONVERGE = "converge"
     """benchmarks/converge.py."""

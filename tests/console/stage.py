@@ -19,15 +19,15 @@ from urllib.parse import urlencode
 from tests.console.measured import measured
 from tests.unit.report.journals import BEGAN, NODES, plan, steps, whole_journal
 from trivet.branches.state import ACTIVE, Registry
-from trivet.console_backend.auth import Door
+from trivet.console_backend.auth import Authenticator
 from trivet.console_backend.cluster_reader import status_of
 from trivet.console_backend.config import Site
 from trivet.console_backend.credentials import SESSION, TOKEN, Credential
 from trivet.node.common.atomic import replace_file
 from trivet.node.health.findings import Finding, State
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import SERVICES, present
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 from trivet.push import settings
 from trivet.push.activity import RUNNING, activities
 
@@ -92,13 +92,13 @@ class StagedCluster:
             "keep": "",
             "proof": {"good": True, "seconds": 41},
         }
-        services = SERVICES if self.name == "staging" else present(Terms())
+        services = SERVICES if self.name == "staging" else present(SettingValues())
         about = {"size": "6", "nodes": NODES, "host": "shop.example", "provider": "incus", "backed_up": True}
         return {
             "about": {**about, "measured": self.name == "staging"},
             "metrics": self.measured("overview", 3600) if self.name == "staging" else None,
             "status": status_of(
-                Verdict(self.name, NODES, (), (broken, NOTE) if self.name == "staging" else (), services)
+                HealthReport(self.name, NODES, (), (broken, NOTE) if self.name == "staging" else (), services)
             ),
             "runs": [*self.running(), RUN],
             "releases": {"current": "shop-9f6214cfa7e1-02", "kept": ["shop-51c0be77d2a4-01"]},
@@ -138,7 +138,7 @@ class Stage:
             openid_secret=folder / "openid-secret",
             program=program,
         )
-        self.door = Door(self.site)
+        self.door = Authenticator(self.site)
 
     def furnish(self) -> None:
         self.script.mkdir()

@@ -15,7 +15,7 @@ import pytest
 from tests.databases.conftest import Scratch, Server
 from tests.unit.environments import environment
 from trivet.machines.app_access import application
-from trivet.machines.app_access.application import Inside
+from trivet.machines.app_access.application import ApplicationClient
 from trivet.machines.remote import NodeCommand
 from trivet.node.services.application.shell import CLIENTS
 from trivet.operations import load
@@ -28,7 +28,7 @@ class Shop:
     """It has the databases `shop` and `reports`."""
 
     server: Server
-    inside: Inside
+    inside: ApplicationClient
 
     @classmethod
     def on(cls, server: Server, folder: Path, monkeypatch: pytest.MonkeyPatch) -> Shop:
@@ -46,7 +46,7 @@ class Shop:
         monkeypatch.setattr(load, "_exclusive", lambda *_arguments: nullcontext((Scratch(server), lambda: None)))
         given = replace(environment(), domains=("new.test",))
         relationships = {name: {"scheme": "mysql", "path": path, "username": "app"} for name, path in DATABASES.items()}
-        shop = cls(server, Inside(given, given.nodes[0], "shop-0", {}, relationships))
+        shop = cls(server, ApplicationClient(given, given.nodes[0], "shop-0", {}, relationships))
         server.ask("CREATE OR REPLACE USER app@localhost IDENTIFIED BY 'secret'")
         shop.reset()
         return shop

@@ -16,7 +16,7 @@ from tests.unit.environments import environment
 from tests.unit.sync.test_keys import FIRST, SEALED, SECOND
 from trivet.errors import InputError, RemoteError
 from trivet.machines.app_access import application as inside
-from trivet.machines.app_access.application import Inside
+from trivet.machines.app_access.application import ApplicationClient
 from trivet.machines.remote import NodeCommand
 from trivet.operations import magento
 from trivet.operations.upload import Uploaded, upload
@@ -92,7 +92,7 @@ def test_media_are_sent_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setattr(inside, "node_command", command)
     monkeypatch.setattr(inside, "HOME", str(tmp_path))
     monkeypatch.chdir(tmp_path)
-    there = Inside(environment(), environment().nodes[0], "shop-0", {target.name: True}, {})
+    there = ApplicationClient(environment(), environment().nodes[0], "shop-0", {target.name: True}, {})
 
     def again() -> Uploaded:
         return upload(there, target.name, Path(source.name), ["/cache"], str)

@@ -18,14 +18,14 @@ from tests.metrics.traffic import alerts, clear_alerts, eventually, get
 from trivet.api import converge, load_environment
 from trivet.machines.lab import LabState
 from trivet.model import Environment
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import settings_of
 from trivet.node.specs.solr import UNIT
 from trivet.operations.metrics import errors, metrics, trace
 
 
 def test_every_feature_is_on(lab: LabState) -> None:
-    switches = {name for name in settings_of(Terms()) if name.endswith("_enabled")}
+    switches = {name for name in settings_of(SettingValues()) if name.endswith("_enabled")}
     assert switches == {f"{feature}_enabled" for feature in ENABLED}
     settings = settings_of(load_environment(lab.name).terms)
     assert [name for name in switches if not settings[name]] == []

@@ -22,7 +22,7 @@ from trivet.changes.sync.plan import SyncPlan
 from trivet.changes.sync.run import _Sync
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import InputError, TrivetError
-from trivet.machines.app_access.application import DumpChoice, Inside
+from trivet.machines.app_access.application import ApplicationClient, DumpChoice
 from trivet.machines.scratch import ScratchDatabase, scratch_database
 from trivet.node.specs.registry import terms_of
 from trivet.release.project.check import cleaning_rules
@@ -85,7 +85,7 @@ class Here:
         return self.server.sql(question, self.database)
 
     def tables(self, relationship: str) -> tuple[str, ...]:
-        return Inside.tables(self, relationship)
+        return ApplicationClient.tables(self, relationship)
 
     def dump(self, relationship: str, target: Any, _tell: Callable[[int], None], choice: DumpChoice) -> None:
         options, only = choice.words(self, relationship)

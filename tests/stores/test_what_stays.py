@@ -14,7 +14,7 @@ import pytest
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import make, stored
-from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Proof
+from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Verification
 from trivet.node.services.backup.settings import Settings
 from trivet.node.services.backup.store import Store
 
@@ -37,7 +37,7 @@ def backed_up(store: Store, name: str, days: float) -> Backup:
         Files(files.snapshot, files.files, files.bytes, files.added, "/srv/shared"),
     )
     store.save("manifest.json", json.dumps(made.to_dict()), {"backup": name, "part": "manifest"})
-    proof = Proof(at=began + 1000, good=True, seconds=9.0)
+    proof = Verification(at=began + 1000, good=True, seconds=9.0)
     store.save("proof.json", json.dumps(asdict(proof)), {"backup": name, "part": "proof"})
     return made
 

@@ -19,7 +19,7 @@ from tests.templates.test_application_nginx import Answer, Site, serving
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import web
 from trivet.node.services.application.instance import Instance
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.web import NGINX_PORT
 from trivet.release.project import Project, check
 from trivet.release.runtime import cache, nginx
@@ -124,7 +124,7 @@ def visiting(daemons: Daemons, production: Environment, folder: Path, *, cached:
     with socket.socket() as free:
         free.bind((ADDRESS, 0))
         port = free.getsockname()[1]
-    config = NodeConfig("test", "node-1", 1, ADDRESS, "lo", (), terms=Terms({str(NGINX_PORT.name): port}))
+    config = NodeConfig("test", "node-1", 1, ADDRESS, "lo", (), terms=SettingValues({str(NGINX_PORT.name): port}))
     made = instance(project, site, 1)
     if cached:
         made = replace(made, nginx=cache.server(made.nginx, made.name), sites=cache.sites(made.sites))

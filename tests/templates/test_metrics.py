@@ -23,7 +23,7 @@ from trivet.metrics.read import Reader
 from trivet.node.services.metrics.alert_rules import ALERT_RULES
 from trivet.node.services.metrics.recorder import matching
 from trivet.node.services.metrics.store import Store
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.metrics import PORT, RECORDER_UNIT, STORE_UNIT
 
 PHP = f"php{RELEASE.php}"
@@ -86,7 +86,9 @@ def reader(node: Node, monkeypatch: pytest.MonkeyPatch) -> Reader:
         return said
 
     monkeypatch.setattr(read, "list_runs", lambda *_: ())
-    environment = SimpleNamespace(terms=Terms({"metrics_enabled": True}), label="shop", nodes=[node], proxies=[node])
+    environment = SimpleNamespace(
+        terms=SettingValues({"metrics_enabled": True}), label="shop", nodes=[node], proxies=[node]
+    )
     return Reader(SimpleNamespace(environment=environment, agent=agent, at_once=lambda ask, all: list(map(ask, all))))
 
 

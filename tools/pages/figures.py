@@ -15,7 +15,7 @@ from typing import Any
 
 from pages.contracts import table
 from pages.places import ROOT
-from trivet.chaos.result import Row
+from trivet.chaos.result import ScenarioResult
 
 FILE = ROOT / "docs" / "figures.json"
 RATE = 50
@@ -100,7 +100,11 @@ def resizes(runs: list[Fields]) -> Iterator[tuple[str, Fields]]:
 def failures(runs: list[Fields]) -> Iterator[tuple[str, Fields]]:
     """The figures of the failure suite, from the last row of each scenario."""
     suites = [run for run in runs if run["kind"] == "chaos" and run["figures"]["rate_per_second"] == RATE]
-    rows = {row["scenario"]: (Row.from_dict(row), run["commit"]) for run in suites for row in run["figures"]["rows"]}
+    rows = {
+        row["scenario"]: (ScenarioResult.from_dict(row), run["commit"])
+        for run in suites
+        for row in run["figures"]["rows"]
+    }
     tried = [(row, row.customers, commit) for row, commit in rows.values() if row.customers]
     if not tried:
         return

@@ -15,7 +15,7 @@ from testinfra.host import Host
 from tests.deploying import RATE
 from trivet.api import measured
 from trivet.changes.backup.backups import create
-from trivet.changes.backup.restore import Aim, Restore, Wish, plan
+from trivet.changes.backup.restore import Restore, RestoreScope, RestoreTarget, plan
 from trivet.changes.backup.verify import prove
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
@@ -102,7 +102,7 @@ def test_rows_that_were_deleted_come_back_as_of_a_moment(
     while not _shipped(nodes, moment):
         assert time.monotonic() < until, "no binary log has reached the store"
         time.sleep(2)
-    wish = Wish(Aim.BESIDE, made.id, moment, "store", ("keepsake",), into="store_before")
+    wish = RestoreTarget(RestoreScope.BESIDE, made.id, moment, "store", ("keepsake",), into="store_before")
     report = Restore(environment, plan(environment, wish), print).apply()
     assert report.result["rows"]["keepsake"] == 500
     assert sql(nodes[0], "SELECT COUNT(*) FROM store_before.keepsake") == "500"

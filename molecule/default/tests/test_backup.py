@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 from testinfra.host import Host
 
-from trivet.changes.backup.restore import Aim, Wish, plan
+from trivet.changes.backup.restore import RestoreScope, RestoreTarget, plan
 from trivet.errors import RemoteError
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
@@ -169,7 +169,7 @@ def test_a_clock_that_is_set_back_holds_none_up(backups: Backups) -> None:
     # By the clock as it is now, the last one was made in an hour.
     backups.node.check_output("systemctl start trivet-backup")
     (made,) = backups.ids() - before - {ahead}
-    assert plan(backups.environment, Wish(Aim.EVERYTHING, moment=LATEST)).backup.id == made
+    assert plan(backups.environment, RestoreTarget(RestoreScope.EVERYTHING, moment=LATEST)).backup.id == made
     assert api.forget(backups.environment, [ahead]) == [ahead]
     assert ahead not in backups.ids()
 

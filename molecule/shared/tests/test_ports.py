@@ -16,7 +16,7 @@ from testinfra.host import Host
 
 from trivet.machines.ansible import load_environment
 from trivet.machines.lab import LabState
-from trivet.node.specs.contract import Listen, Peer, Port, Terms
+from trivet.node.specs.contract import Listen, Peer, Port, SettingValues
 from trivet.node.specs.database import IST_PORT, SST_PORT
 from trivet.node.specs.files import BRICK_PORTS
 from trivet.node.specs.host import MAIL_PORT
@@ -33,7 +33,7 @@ Answers = dict[tuple[str, str], set[int]]
 
 
 @pytest.fixture(scope="module")
-def terms(lab: LabState) -> Terms:
+def terms(lab: LabState) -> SettingValues:
     return load_environment(lab.name).terms
 
 
@@ -64,15 +64,15 @@ def numbers(spans: Iterable[str]) -> set[int]:
     return {port for pair in ends for port in range(pair[0], pair[-1] + 1)}
 
 
-def span(terms: Terms, port: Port) -> set[int]:
+def span(terms: SettingValues, port: Port) -> set[int]:
     return numbers([terms.span(port)])
 
 
-def every_port(terms: Terms) -> list[Port]:
+def every_port(terms: SettingValues) -> list[Port]:
     return list(terms.ports(CONTRACTS))
 
 
-def documented(terms: Terms, *peers: Peer, protocol: str = "tcp") -> set[int]:
+def documented(terms: SettingValues, *peers: Peer, protocol: str = "tcp") -> set[int]:
     return numbers(span for peer in peers for span in opened(terms, peer, protocol))
 
 
@@ -89,7 +89,7 @@ def answers(report: str) -> Answers:
 
 
 def test_services_listen_where_their_contracts_say_and_nothing_else_does(
-    nodes: list[Host], lab: LabState, terms: Terms
+    nodes: list[Host], lab: LabState, terms: SettingValues
 ) -> None:
     places = {"0.0.0.0": Listen.ALL, "::": Listen.ALL, "*": Listen.ALL, lab.nodes[0].address: Listen.NODE}
     found = set()
@@ -105,7 +105,7 @@ def test_services_listen_where_their_contracts_say_and_nothing_else_does(
     assert wanted - found <= at_times
 
 
-def test_strangers_find_the_public_ports_alone(lab: LabState, terms: Terms, untracked: None) -> None:
+def test_strangers_find_the_public_ports_alone(lab: LabState, terms: SettingValues, untracked: None) -> None:
     subprocess.run(INSTALL, shell=True, check=True)
     ports = f"T:1-65535,U:1-1024,{','.join(sorted(opened(terms, Peer.NODE, 'udp')))}"
     # Without a rate it waits for an answer to each packet that is dropped.
@@ -115,7 +115,7 @@ def test_strangers_find_the_public_ports_alone(lab: LabState, terms: Terms, untr
     assert answers(report) == {("tcp", "open"): documented(terms, Peer.PUBLIC, Peer.ADMIN)}
 
 
-def test_another_node_finds_the_ports_of_the_members(nodes: list[Host], lab: LabState, terms: Terms) -> None:
+def test_another_node_finds_the_ports_of_the_members(nodes: list[Host], lab: LabState, terms: SettingValues) -> None:
     if len(nodes) == 1:
         pytest.skip("there is no other node")
     nodes[1].check_output(INSTALL)

@@ -16,8 +16,8 @@ if TYPE_CHECKING:
     from trivet.changes.scaling.plan import machine_of
     from trivet.changes.sync.dumps import is_production
     from trivet.changes.sync.keys import given_keys
-    from trivet.chaos import Row, Scenario, lab_of
-    from trivet.chaos.events import Injecting, Mending, RowMade, ScenarioBegan, SuiteNoted, Undone
+    from trivet.chaos import Scenario, ScenarioResult, lab_of
+    from trivet.chaos.events import Injecting, ManualRepair, RowMade, ScenarioBegan, SuiteNoted, Undone
     from trivet.chaos.table import COLUMNS, cells
     from trivet.metrics.formatting import ROUTE_COLUMNS, amount, period, route_cells, statement_told
     from trivet.operations.deploy import PATIENCE_SECONDS as DEPLOY_TIMEOUT_SECONDS
@@ -57,11 +57,11 @@ __all__ = [
     "SHOWN_RUNS",
     "VOLUME_GB",
     "Injecting",
-    "Mending",
-    "Row",
+    "ManualRepair",
     "RowMade",
     "Scenario",
     "ScenarioBegan",
+    "ScenarioResult",
     "SuiteNoted",
     "Undone",
     "acting_person",

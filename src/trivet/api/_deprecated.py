@@ -11,20 +11,20 @@ from typing import Any
 
 SOURCES = {
     "backups": "operations.backups changes.backup.restore changes.backup.backups node.services.backup.catalogue",
-    "changes": "changes.rotation.rotations changes.rotation.change changes.rotation.plan changes.run.events"
+    "changes": "changes.rollout.rotations changes.rollout.change changes.rollout.plan changes.run.events"
     " changes.scaling operations.load_test api._cli",
     "chaos": "chaos chaos.events chaos.table",
     "deploy": "operations.deploy changes.deploy release.build",
     "doctor": "operations.doctor machines.doctor",
     "dumps": "changes.sync.dumps",
-    "inside": "machines.inside.application machines.inside.crons machines.inside.logs",
+    "inside": "machines.app_access.application machines.app_access.crons machines.app_access.logs",
     "labs": "machines.lab machines.ansible containers.machine",
     "measure": "operations.load_test",
-    "probes": "operations.load_test operations.probe probe.contracts api._cli",
+    "probes": "operations.load_test operations.probe probe.workloads api._cli",
     "renting": "operations.provisioning",
     "shop": "operations.demo_project",
     "sync": "operations.sync",
-    "verdict": "node.verdict.assess node.health.findings",
+    "verdict": "node.status.assess node.health.findings",
 }
 """The modules that have each one's names now. The others moved to ``trivet.operations`` under the same name."""
 RENAMED = {"renting.Market": "ProviderCatalog", "renting.Wish": "ProvisionRequest"}

@@ -14,7 +14,7 @@ from trivet.api.environment import Environment
 from trivet.changes.load.previous import Previous
 from trivet.changes.run.events import Listener, Transferred, log_to, unheard
 from trivet.errors import InputError, RemoteError
-from trivet.machines.app_access.application import DumpChoice, Inside, enter
+from trivet.machines.app_access.application import ApplicationClient, DumpChoice, enter
 from trivet.operations import dump
 from trivet.operations.application import run
 from trivet.operations.load import Load, Loaded, PreviousDatabase, seekable, warnings_of
@@ -37,7 +37,7 @@ class Database:
         self._node, self._application = node, application
 
     @cached_property
-    def _client(self) -> Inside:
+    def _client(self) -> ApplicationClient:
         return enter(self._environment.description, self._node, application=self._application)
 
     @property
@@ -122,7 +122,7 @@ class Mounts:
     def __init__(self, environment: Environment, *, node: str = "", application: str = "") -> None:
         self._environment, self._node, self._application = environment, node, application
 
-    def _client(self, mount: str = "") -> Inside:
+    def _client(self, mount: str = "") -> ApplicationClient:
         return enter(self._environment.description, self._node, mount=mount, application=self._application)
 
     def list(self) -> dict[str, bool]:

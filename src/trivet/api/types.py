@@ -21,20 +21,20 @@ if TYPE_CHECKING:
     from trivet.changes.rollout.rotations import Rotations
     from trivet.changes.run.events import (
         Event,
+        LeaseEvent,
         Listener,
         Logged,
         Noted,
+        ProbeProgress,
+        ProbeStarted,
         Progressed,
         Replanned,
         Reported,
+        RunStarted,
         StepEnded,
+        StepStarted,
         Transferred,
     )
-    from trivet.changes.run.events import LeaseTold as LeaseEvent
-    from trivet.changes.run.events import ProbeBegan as ProbeStarted
-    from trivet.changes.run.events import ProbeSeen as ProbeProgress
-    from trivet.changes.run.events import RunBegan as RunStarted
-    from trivet.changes.run.events import StepBegan as StepStarted
     from trivet.changes.run.runs import RunDetails, RunSummary
     from trivet.changes.run.stop import StopRequest
     from trivet.changes.scaling import ScalePlan, ScaleReport
@@ -45,18 +45,15 @@ if TYPE_CHECKING:
     from trivet.machines.providers.price import Price
     from trivet.metrics.demand import Decision as AutoscaleDecision
     from trivet.node.health.findings import Finding, State
-    from trivet.node.services.backup.catalogue import Backup
-    from trivet.node.services.backup.catalogue import Proof as Verification
-    from trivet.node.status.assess import Verdict as HealthReport
-    from trivet.operations.agents import AgentsAnswer as AgentsResult
+    from trivet.node.services.backup.catalogue import Backup, Verification
+    from trivet.node.status.assess import HealthReport
+    from trivet.operations.agents import AgentsResult
     from trivet.operations.alerts import SentAlert
     from trivet.operations.application import LogLine, Logs
     from trivet.operations.backup_store import BackupStore
     from trivet.operations.cache import Explanation as CacheExplanation
     from trivet.operations.cache import NodeCache
-    from trivet.operations.clean import Cleaned
-    from trivet.operations.clean import LeftFlag as StaleFlag
-    from trivet.operations.clean import Leftovers as StaleFlags
+    from trivet.operations.clean import Cleaned, StaleFlag, StaleFlags
     from trivet.operations.deploy import PreparedDeploy
     from trivet.operations.events import Timeline
     from trivet.operations.grid import DataLossError

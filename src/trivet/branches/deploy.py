@@ -21,7 +21,7 @@ from trivet.branches.versions import installable_php, inventory_variables, php_s
 from trivet.changes.deploy.compose import Composed, compose
 from trivet.changes.deploy.database import accounts_script
 from trivet.changes.deploy.preflight import require
-from trivet.changes.deploy.source import Opened, Source, release_store
+from trivet.changes.deploy.source import CheckedProject, Source, release_store
 from trivet.changes.deploy.steps import complaint
 from trivet.errors import ChangeHalted, GridError, InputError
 from trivet.model import Environment, Node
@@ -64,7 +64,7 @@ def as_environment(branch: BranchEnvironment) -> Environment:
     )
 
 
-def opened_project(source: Source, branch: BranchEnvironment, say: Say) -> AbstractContextManager[Opened]:
+def opened_project(source: Source, branch: BranchEnvironment, say: Say) -> AbstractContextManager[CheckedProject]:
     """A project for a branch environment. None is production, whatever its branch is called: the hosts of customers
     become hosts below its own.
     """
@@ -81,7 +81,7 @@ def _active_php(branch: BranchEnvironment) -> str | None:
     return release_store().php_of(branch.release) if branch.release else None
 
 
-def check_before_build(opened: Opened, branch: BranchEnvironment, settings: BuildSettings, say: Say) -> None:
+def check_before_build(opened: CheckedProject, branch: BranchEnvironment, settings: BuildSettings, say: Say) -> None:
     """Compare a project with a branch, once the branch's Debian release is selected.
 
     Raises:
@@ -111,7 +111,7 @@ def reach(item: Relationship, service: Service) -> tuple[str, int]:
     return service_host(service.id), KINDS[service.type].port
 
 
-def check_services(opened: Opened, branch: BranchEnvironment) -> None:
+def check_services(opened: CheckedProject, branch: BranchEnvironment) -> None:
     """Refuse services that Integration does not have, or not so new, and a service that has become another.
 
     Raises:
@@ -137,13 +137,15 @@ def check_services(opened: Opened, branch: BranchEnvironment) -> None:
     check_versions(opened.project.services, as_environment(branch).terms, where)
 
 
-def disks_of(opened: Opened) -> dict[str, int]:
+def disks_of(opened: CheckedProject) -> dict[str, int]:
     """How many MiB each container may write: ``disk`` of the application and of its services."""
     services = {service.id: service.disk_mb or DISK_MIB for service in opened.project.services}
     return {APPLICATION: opened.application.disk_mb or DISK_MIB, **services}
 
 
-def composed(branch: BranchEnvironment, opened: Opened, release: Release, custom: Mapping[str, str]) -> Composed:
+def composed(
+    branch: BranchEnvironment, opened: CheckedProject, release: Release, custom: Mapping[str, str]
+) -> Composed:
     """What a release runs with in a branch environment.
 
     Args:
@@ -232,7 +234,7 @@ def _answer(said: str) -> dict[str, Any]:
     return found
 
 
-class Live:
+class BranchDeployer:
     """The steps of a deploy in a branch environment.
 
     Args:

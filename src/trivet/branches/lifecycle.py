@@ -22,10 +22,10 @@ from trivet.branches.deploy import (
 )
 from trivet.branches.grid_hosts import Members
 from trivet.branches.names import environment_id
-from trivet.branches.provisioning import Making
+from trivet.branches.provisioning import Provisioner
 from trivet.branches.release_cache import Code
 from trivet.branches.settings import Settings
-from trivet.branches.sleep import Sleep, memory_of
+from trivet.branches.sleep import IdleController, memory_of
 from trivet.branches.state import (
     ACTIVE,
     INACTIVE,
@@ -64,9 +64,9 @@ class Integration:
         self._builds, self._inherited = builds, inherited
         self.registry = Registry(directory)
         self.members = Members(self.settings.machines, directory)
-        self.sleeping = Sleep(self.registry, self.members)
+        self.sleeping = IdleController(self.registry, self.members)
         self._code = Code(directory / "releases", self.registry, self.members)
-        self._making = Making(self.settings, self.registry, self.members, self.sleeping, self._code, inherited)
+        self._making = Provisioner(self.settings, self.registry, self.members, self.sleeping, self._code, inherited)
 
     def push(
         self, project: str, branch: str, source: Source, say: Say, *, begin: Callable[[], None] = lambda: None

@@ -14,7 +14,7 @@ from typing import Any
 from trivet.branches import images, memory
 from trivet.branches.containers import APPLICATION, Containers
 from trivet.branches.deploy import (
-    Live,
+    BranchDeployer,
     Say,
     as_environment,
     composed,
@@ -29,7 +29,7 @@ from trivet.branches.deploy import (
 from trivet.branches.grid_hosts import Members
 from trivet.branches.release_cache import Code
 from trivet.branches.settings import Settings
-from trivet.branches.sleep import APPLICATION_LIMITS, Sleep, memory_of
+from trivet.branches.sleep import APPLICATION_LIMITS, IdleController, memory_of
 from trivet.branches.state import (
     ACTIVE,
     APPLICATION_NUMBER,
@@ -39,13 +39,13 @@ from trivet.branches.state import (
 )
 from trivet.branches.variables import variables_of
 from trivet.branches.versions import database_origin, select_versions
-from trivet.changes.deploy.source import Opened, Source
+from trivet.changes.deploy.source import CheckedProject, Source
 from trivet.errors import InputError
 from trivet.model.grid import FIRST, place
 from trivet.release.build import BuildSettings, Release
 
 
-class Making:
+class Provisioner:
     """The steps of which the verbs of Integration consist. Their caller has the environment's turn."""
 
     def __init__(
@@ -53,7 +53,7 @@ class Making:
         settings: Settings,
         registry: Registry,
         members: Members,
-        sleep: Sleep,
+        sleep: IdleController,
         code: Code,
         inherited: Callable[[str], Mapping[str, Any]],
     ) -> None:
@@ -127,7 +127,7 @@ class Making:
         made.state = ACTIVE
         self._registry.save(made)
 
-    def make_containers(self, made: BranchEnvironment, opened: Opened, say: Say) -> None:
+    def make_containers(self, made: BranchEnvironment, opened: CheckedProject, say: Say) -> None:
         """Make and start those of a project, without data."""
         containers = Containers(made)
         self._members.ready(made)
@@ -157,7 +157,7 @@ class Making:
             lasting = kind.endswith("-persistent")
             containers.write(name, images.REDIS_SETTINGS, redis_settings(made, lasting=lasting), mode="0600")
 
-    def add_services(self, found: BranchEnvironment, opened: Opened, say: Say) -> None:
+    def add_services(self, found: BranchEnvironment, opened: CheckedProject, say: Say) -> None:
         """Make the services that the project has now and the environment does not. None goes: it may have data."""
         wanted = {service.id: service.type for service in opened.project.services}
         for name in found.services.keys() - wanted.keys():
@@ -216,13 +216,15 @@ class Making:
         with opened_project(Source.built(made.release), made, say) as opened:
             self.bring_live(made, opened, opened.release(as_environment(made), BuildSettings(), say), say)
 
-    def bring_live(self, made: BranchEnvironment, opened: Opened, release: Release, say: Say) -> None:
+    def bring_live(self, made: BranchEnvironment, opened: CheckedProject, release: Release, say: Say) -> None:
         """Have the containers serve a release, and the router lead to them."""
         Containers(made).limit_disks(disks_of(opened))
         self._members.count_disks(made.member, say)
         custom = {name: item.value for name, item in variables_of(self._registry.lineage(made)).items()}
         with self._code.needed(made, [release.name]):
-            Live(made, Containers(made), self._code, say).apply(release, composed(made, opened, release, custom))
+            BranchDeployer(made, Containers(made), self._code, say).apply(
+                release, composed(made, opened, release, custom)
+            )
             made.release, made.application, made.used = release.name, release.application, time.time()
         self._sleep.lead()
 

@@ -36,7 +36,7 @@ def _needs(environment: BranchEnvironment) -> int:
     return memory.needed_mib(memory_of(environment.services.values()))
 
 
-class Sleep:
+class IdleController:
     """Wakes environments and puts them to sleep, and tells the router.
 
     Attributes:

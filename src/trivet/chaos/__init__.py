@@ -4,9 +4,9 @@
 from __future__ import annotations
 
 from trivet.chaos.lab_guard import lab_of
-from trivet.chaos.result import Row
+from trivet.chaos.result import ScenarioResult
 from trivet.chaos.run import ChaosReport, run_chaos
 from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenarios import catalogue, chosen
 
-__all__ = ["ChaosReport", "Row", "Scenario", "catalogue", "chosen", "lab_of", "run_chaos"]
+__all__ = ["ChaosReport", "Scenario", "ScenarioResult", "catalogue", "chosen", "lab_of", "run_chaos"]

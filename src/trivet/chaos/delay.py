@@ -6,14 +6,14 @@ from __future__ import annotations
 import sys
 
 from trivet.chaos import relay
-from trivet.chaos.scenario import Ground
+from trivet.chaos.scenario import FaultInjector
 from trivet.machines.lab import chaos_device
 
 LONGEST_SECONDS = 300
 """After these the relay ends by itself, whatever became of the suite."""
 
 
-def delay_begins(ground: Ground, node: str, milliseconds: int) -> None:
+def delay_begins(ground: FaultInjector, node: str, milliseconds: int) -> None:
     """Everything that a node sends arrives that much later, at clients too. Replaces an earlier delay."""
     delay_ends(ground, node)
     port, address = ground.port(node), ground.hardware_address(node)
@@ -30,7 +30,7 @@ def delay_begins(ground: Ground, node: str, milliseconds: int) -> None:
     ground.host([*program, *words])
 
 
-def delay_ends(ground: Ground, node: str) -> None:
+def delay_ends(ground: FaultInjector, node: str) -> None:
     """Take it back; harmless when there is none, or when the node does not run."""
     ground.allowed(["nft", "delete", "table", "netdev", ground.table])
     # The process that has the device open ends with it.
@@ -39,7 +39,7 @@ def delay_ends(ground: Ground, node: str) -> None:
         ground.allowed(["bridge", "fdb", "delete", address, "dev", ground.port(node), "master"])
 
 
-def delay_obstacle(ground: Ground) -> str | None:
+def delay_obstacle(ground: FaultInjector) -> str | None:
     """Why this machine cannot delay packets."""
     if ground.allowed(["test", "-c", "/dev/net/tun"]):
         return None

@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from trivet.chaos.load import Load
-from trivet.chaos.observer import Eyes
+from trivet.chaos.observer import Observer
 from trivet.chaos.record import Record
-from trivet.chaos.scenario import Ground
+from trivet.chaos.scenario import FaultInjector
 
 
 class Clock(Protocol):
@@ -57,9 +57,9 @@ class Parts:
             address too.
     """
 
-    ground: Ground
+    ground: FaultInjector
     homes: Mapping[str, str]
-    eyes: Callable[[], Eyes]
+    eyes: Callable[[], Observer]
     load: Callable[[str], Load]
     record: Record
     come_home: Callable[[], None] = lambda: None

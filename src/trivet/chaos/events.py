@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from trivet.changes.run.events import Event
-from trivet.chaos.result import Row
+from trivet.chaos.result import ScenarioResult
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +47,7 @@ class Undone(Event):
 
 
 @dataclass(frozen=True, slots=True)
-class Mending(Event):
+class ManualRepair(Event):
     """The lab did not recover in time: what a human would do is done."""
 
     kind: ClassVar[str] = "mending"
@@ -73,7 +73,7 @@ class RowMade(Event):
     """A scenario ended, and this is its row."""
 
     kind: ClassVar[str] = "row"
-    row: Row
+    row: ScenarioResult
 
     def to_dict(self) -> dict[str, Any]:
         """As JSON data: the row's own keys."""

@@ -14,7 +14,7 @@ from trivet.containers.machine import POOL
 from trivet.containers.shell import attempt, run
 from trivet.errors import GridError
 from trivet.machines.lab import LabState, chaos_table
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.host import HEAL_MEMORY_FILE
 
 INTERFACE = "eth0"
@@ -39,9 +39,9 @@ def referenced_bytes(shown: str, number: str) -> int:
 
 
 class LabGround:
-    """A lab on this machine; see :class:`trivet.chaos.scenario.Ground`."""
+    """A lab on this machine; see :class:`trivet.chaos.scenario.FaultInjector`."""
 
-    def __init__(self, state: LabState, terms: Terms) -> None:
+    def __init__(self, state: LabState, terms: SettingValues) -> None:
         self._state = state
         self._terms = terms
 
@@ -50,7 +50,7 @@ class LabGround:
         return tuple(node.name for node in sorted(self._state.nodes, key=lambda node: node.node_id))
 
     @property
-    def terms(self) -> Terms:
+    def terms(self) -> SettingValues:
         return self._terms
 
     @property

@@ -23,7 +23,7 @@ from trivet.node.agent.events import EVENTS_DIRECTORY, NEWEST
 from trivet.node.health.facts import ClusterFacts
 from trivet.node.health.findings import State
 from trivet.node.specs.gateway import HAPROXY_SOCKET
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 VERDICT_SECONDS = 2.5
 APART_SECONDS = 0.2
@@ -35,7 +35,7 @@ MOST_SIGHTINGS = 2000
 ENDING_SECONDS = 25.0
 
 
-class Eyes(Protocol):
+class Observer(Protocol):
     """A context that looks from its beginning to its end."""
 
     def __enter__(self) -> Self: ...
@@ -115,7 +115,7 @@ class LabEyes:
             self._ended.wait(AGAIN_SECONDS)
 
 
-def look_of(verdict: Verdict, asked: float, answered: float) -> Look:
+def look_of(verdict: HealthReport, asked: float, answered: float) -> Look:
     """A verdict in words: each finding that is not healthy, with the command that it names."""
     words = []
     for finding in verdict.problems:

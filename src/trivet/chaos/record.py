@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from trivet.chaos.scenario import Aim
+from trivet.chaos.scenario import Targets
 from trivet.errors import InputError
 
 
@@ -21,18 +21,18 @@ class Record:
         self._file = directory / "chaos.json"
         self._lock = directory / "chaos.lock"
 
-    def note(self, scenario: str, aim: Aim) -> None:
+    def note(self, scenario: str, aim: Targets) -> None:
         """Say what is about to be broken; on disk before it is."""
         with self._file.open("w", encoding="utf-8") as stream:
             json.dump({"scenario": scenario, "victims": aim.victims, "others": aim.others}, stream)
             stream.flush()
             os.fsync(stream.fileno())
 
-    def found(self) -> tuple[str, Aim] | None:
+    def found(self) -> tuple[str, Targets] | None:
         """What was broken and not undone; None of nothing, or of a note that was torn before anything was broken."""
         try:
             note = json.loads(self._file.read_text(encoding="utf-8"))
-            return note["scenario"], Aim(tuple(note["victims"]), tuple(note["others"]))
+            return note["scenario"], Targets(tuple(note["victims"]), tuple(note["others"]))
         except (FileNotFoundError, ValueError, KeyError, TypeError):
             return None
 

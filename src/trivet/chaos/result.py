@@ -52,7 +52,7 @@ class Customers:
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class ScenarioResult:
     """What became of one scenario.
 
     Attributes:
@@ -109,14 +109,14 @@ class Row:
         return cls(**values)
 
 
-def skipped_row(scenario: Scenario, at: str, reason: str) -> Row:
+def skipped_row(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
     """The row of a scenario that the lab cannot have."""
-    return Row(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, skipped=reason)
+    return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, skipped=reason)
 
 
-def unbroken_row(scenario: Scenario, at: str, reason: str) -> Row:
+def unbroken_row(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
     """The row of a scenario that broke nothing: its goal is missed, whatever customers saw."""
-    return Row(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, missed=(reason,))
+    return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, missed=(reason,))
 
 
 def row_of(
@@ -129,10 +129,10 @@ def row_of(
     said: Sequence[str] = (),
     *,
     left: bool = False,
-) -> Row:
+) -> ScenarioResult:
     """The row of a scenario that was run."""
     human = recovered is None
-    return Row(
+    return ScenarioResult(
         scenario.name,
         scenario.group,
         scenario.sentence,

@@ -18,7 +18,7 @@ from trivet.chaos.lab_guard import lab_of
 from trivet.chaos.load import ProbeLoad
 from trivet.chaos.observer import LabEyes
 from trivet.chaos.record import Record
-from trivet.chaos.result import Row
+from trivet.chaos.result import ScenarioResult
 from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenarios import catalogue
 from trivet.chaos.suite import Suite
@@ -39,7 +39,7 @@ REPAIRS = "agent@"
 class ChaosReport:
     """The rows of this run, and the files that have them beside those of earlier runs."""
 
-    rows: tuple[Row, ...]
+    rows: tuple[ScenarioResult, ...]
     json: Path
     markdown: Path
 
@@ -77,7 +77,7 @@ def run_chaos(
     path = (output or folder / "scenarios.json").with_suffix(".json")
     known = table.read_rows(path)
     order = [scenario.name for scenario in catalogue()]
-    rows: list[Row] = []
+    rows: list[ScenarioResult] = []
     written = path.with_suffix(".md")
     record = Record(state.directory)
     with record.alone(), Nodes(environment) as nodes:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Protocol
 
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 
 
 class Where(StrEnum):
@@ -25,7 +25,7 @@ class Where(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Aim:
+class Targets:
     """The nodes that a scenario strikes, and those that it does not; both in the order of their ids."""
 
     victims: tuple[str, ...]
@@ -37,7 +37,7 @@ class Aim:
         return self.victims[0]
 
 
-class Ground(Protocol):
+class FaultInjector(Protocol):
     """What the acts may do to a lab, past Trivet. Everything is bounded in time and raises GridError."""
 
     @property
@@ -45,7 +45,7 @@ class Ground(Protocol):
         """The service nodes, by their ids."""
 
     @property
-    def terms(self) -> Terms:
+    def terms(self) -> SettingValues:
         """Ports, paths and names of the services of the lab's environment."""
 
     @property
@@ -87,11 +87,11 @@ class Ground(Protocol):
         """Start nodes, all at the same time; does not wait for what runs in them. Harmless when they run."""
 
 
-Act = Callable[[Ground, Aim], None]
+Act = Callable[[FaultInjector, Targets], None]
 """Something done to the lab. To undo must be harmless when the injection was cut off half-way, and twice."""
 
 
-def possible(_ground: Ground) -> str | None:
+def possible(_ground: FaultInjector) -> str | None:
     """Nothing stands in the way."""
     return None
 
@@ -160,4 +160,4 @@ class Scenario:
     mend: Act | None = None
     goal: Goal = field(default_factory=Goal)
     human: bool = False
-    obstacle: Callable[[Ground], str | None] = possible
+    obstacle: Callable[[FaultInjector], str | None] = possible

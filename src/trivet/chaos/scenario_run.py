@@ -9,11 +9,11 @@ from datetime import UTC, datetime
 
 from trivet.changes.run.events import Listener
 from trivet.chaos.dependencies import Parts
-from trivet.chaos.events import Injecting, Mending, SuiteNoted, Undone
+from trivet.chaos.events import Injecting, ManualRepair, SuiteNoted, Undone
 from trivet.chaos.load import Load
-from trivet.chaos.observer import Eyes
-from trivet.chaos.result import Row, customers_of, row_of
-from trivet.chaos.scenario import Aim, Scenario
+from trivet.chaos.observer import Observer
+from trivet.chaos.result import ScenarioResult, customers_of, row_of
+from trivet.chaos.scenario import Scenario, Targets
 from trivet.chaos.targets import aim_at
 from trivet.chaos.timeline import Look, detected, recovered, settled
 from trivet.errors import ChaosHalted, TrivetError
@@ -37,7 +37,7 @@ class Trial:
         self._listener = listener
         self._at = moment()
 
-    def run(self) -> Row:
+    def run(self) -> ScenarioResult:
         """The row. What was broken is undone, however this ends.
 
         Raises:
@@ -62,7 +62,7 @@ class Trial:
                     load.stop(hurry=True)
                 raise
 
-    def _measured(self, aim: Aim, eyes: Eyes, load: Load) -> Row:
+    def _measured(self, aim: Targets, eyes: Observer, load: Load) -> ScenarioResult:
         clock, pace, scenario = self._parts.clock, self._parts.pace, self._scenario
         clock.sleep(pace.before)
         load.mark("during")
@@ -90,7 +90,7 @@ class Trial:
         )
 
     @contextmanager
-    def _taken_back(self, aim: Aim) -> Iterator[None]:
+    def _taken_back(self, aim: Targets) -> Iterator[None]:
         """Note what is broken in this context; if it ends early, take it back."""
         self._parts.record.note(self._scenario.name, aim)
         try:
@@ -100,7 +100,7 @@ class Trial:
             raise
         self._parts.record.clear()
 
-    def _undo(self, aim: Aim, load: Load, injected: float) -> float | None:
+    def _undo(self, aim: Targets, load: Load, injected: float) -> float | None:
         """Take the injection back, if it has an undoing; the moment at which that was done."""
         if self._scenario.undo is None:
             return None
@@ -111,10 +111,10 @@ class Trial:
         self._listener(Undone(self._scenario.name, round(undone - injected, 1)))
         return undone
 
-    def _mended(self, aim: Aim, eyes: Eyes) -> bool:
+    def _mended(self, aim: Targets, eyes: Observer) -> bool:
         """Do what a human would, and wait; whether the lab is healthy then."""
         found = in_short(said(eyes.looks()))
-        self._listener(Mending(self._scenario.name, f"not healthy within {self._scenario.limit:g} s: {found}"))
+        self._listener(ManualRepair(self._scenario.name, f"not healthy within {self._scenario.limit:g} s: {found}"))
         if self._scenario.mend is not None:
             try:
                 self._scenario.mend(self._parts.ground, aim)
@@ -122,7 +122,7 @@ class Trial:
                 self._listener(SuiteNoted(f"mending failed: {error.message}", self._scenario.name))
         return self._settled(eyes, self._parts.pace.mended) is not None
 
-    def _settled(self, eyes: Eyes, seconds: float) -> list[Look] | None:
+    def _settled(self, eyes: Observer, seconds: float) -> list[Look] | None:
         """Wait until the verdict has been healthy for a while from now on; the looks then, None when not in time."""
         clock, pace = self._parts.clock, self._parts.pace
         since = clock.time()
@@ -133,7 +133,7 @@ class Trial:
         return looks
 
 
-def take_back(scenario: Scenario, aim: Aim, parts: Parts) -> None:
+def take_back(scenario: Scenario, aim: Targets, parts: Parts) -> None:
     """Undo an injection that was not seen to its end, else mend it, and clear the note of it. Signals wait meanwhile.
 
     Raises:

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from trivet.changes.run.events import Listener, unheard
 from trivet.chaos.dependencies import Parts
 from trivet.chaos.events import RowMade, ScenarioBegan, SuiteNoted
-from trivet.chaos.result import Row, skipped_row, unbroken_row
+from trivet.chaos.result import ScenarioResult, skipped_row, unbroken_row
 from trivet.chaos.scenario import Scenario
 from trivet.chaos.scenario_run import Trial, in_short, moment, take_back
 from trivet.chaos.scenarios import catalogue
@@ -43,7 +43,7 @@ class Suite:
             if scenario.name == name:
                 take_back(scenario, aim, self._parts)
 
-    def run(self, scenarios: Sequence[Scenario]) -> Iterator[Row]:
+    def run(self, scenarios: Sequence[Scenario]) -> Iterator[ScenarioResult]:
         """The rows, each as its scenario ends.
 
         Whatever ends a scenario early, Ctrl-C too, what it has broken is undone first.
@@ -67,7 +67,7 @@ class Suite:
                     f"trivet status {self._lab}",
                 )
 
-    def _tried(self, scenario: Scenario) -> Row:
+    def _tried(self, scenario: Scenario) -> ScenarioResult:
         try:
             return Trial(self._lab, scenario, self._parts, self._listener).run()
         except NotBroken as error:

@@ -7,7 +7,7 @@ import json
 from collections.abc import Sequence
 from pathlib import Path
 
-from trivet.chaos.result import Customers, Row
+from trivet.chaos.result import Customers, ScenarioResult
 from trivet.errors import InputError
 from trivet.node.common.atomic import replace_file
 from trivet.node.health import formats
@@ -29,7 +29,7 @@ COLUMNS = (
 NOTHING = "–"
 
 
-def cells(row: Row) -> tuple[str, ...]:
+def cells(row: ScenarioResult) -> tuple[str, ...]:
     """A row as text, in the order of ``COLUMNS``."""
     if row.customers is None:
         return row.scenario, *[NOTHING] * (len(COLUMNS) - 2), _goal(row)
@@ -57,13 +57,13 @@ def _lost(customers: Customers) -> str:
     return f"{lost} of {customers.orders_acknowledged}"
 
 
-def _goal(row: Row) -> str:
+def _goal(row: ScenarioResult) -> str:
     if row.skipped is not None:
         return f"not possible: {row.skipped}"
     return "kept" if row.ok else "missed: " + "; ".join(row.missed)
 
 
-def markdown(rows: Sequence[Row]) -> str:
+def markdown(rows: Sequence[ScenarioResult]) -> str:
     """The table, then what was done in each scenario, and what the verdict said where a human was needed."""
     lines = [_line(COLUMNS), _line(["---"] * len(COLUMNS)), *(_line(cells(row)) for row in rows), ""]
     lines += [f"- `{row.scenario}`: {row.sentence}. Goal: {row.goal}." for row in rows]
@@ -78,7 +78,7 @@ def markdown(rows: Sequence[Row]) -> str:
     return "\n".join(lines) + "\n"
 
 
-def read_rows(path: Path) -> list[Row]:
+def read_rows(path: Path) -> list[ScenarioResult]:
     """The rows of an earlier run; none when there is no such file.
 
     Raises:
@@ -86,7 +86,7 @@ def read_rows(path: Path) -> list[Row]:
     """
     try:
         table = formats.FAILURE_TABLE.checked(json.loads(path.read_text(encoding="utf-8")))
-        return [Row.from_dict(row) for row in table["rows"]]
+        return [ScenarioResult.from_dict(row) for row in table["rows"]]
     except formats.LaterFormat as error:
         raise InputError(f"{path} cannot be read: {error}, or give another --output") from error
     except FileNotFoundError:
@@ -95,14 +95,16 @@ def read_rows(path: Path) -> list[Row]:
         raise InputError(f"{path} exists and is no table of trivet chaos ({error!r}): give another --output") from error
 
 
-def merged(known: Sequence[Row], fresh: Sequence[Row], order: Sequence[str]) -> list[Row]:
+def merged(
+    known: Sequence[ScenarioResult], fresh: Sequence[ScenarioResult], order: Sequence[str]
+) -> list[ScenarioResult]:
     """Earlier rows with the fresh ones in their places, in the order of the catalogue's names."""
     rows = {row.scenario: row for row in (*known, *fresh)}
     places = {name: place for place, name in enumerate(order)}
     return sorted(rows.values(), key=lambda row: places.get(row.scenario, len(places)))
 
 
-def write(path: Path, rows: Sequence[Row], lab: str) -> Path:
+def write(path: Path, rows: Sequence[ScenarioResult], lab: str) -> Path:
     """Write the JSON file, and the Markdown table beside it; the latter's path."""
     path.parent.mkdir(parents=True, exist_ok=True)
     table = path.with_suffix(".md")
@@ -112,17 +114,17 @@ def write(path: Path, rows: Sequence[Row], lab: str) -> Path:
     return table
 
 
-def _detected(row: Row) -> str:
+def _detected(row: ScenarioResult) -> str:
     return NOTHING if row.detected_after is None else f"{row.detected_after:.1f} s ({row.detected_by})"
 
 
-def _recovered(row: Row) -> str:
+def _recovered(row: ScenarioResult) -> str:
     if row.recovered_after is None:
         return "never" if row.left else "by hand"
     return f"{row.recovered_after:.1f} s{'' if row.alone else ' after the undoing'}"
 
 
-def _human(row: Row) -> str:
+def _human(row: ScenarioResult) -> str:
     words = "yes" if row.human_needed else "no"
     return f"{words} (fails closed)" if row.human_expected else words
 

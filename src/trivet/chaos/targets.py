@@ -5,14 +5,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from trivet.chaos.scenario import Aim, Where
+from trivet.chaos.scenario import Targets, Where
 from trivet.errors import ChaosHalted
 from trivet.node.health.facts import ClusterFacts
 from trivet.node.services.database.roles import writer
 from trivet.node.services.redis.roles import redis_primary
 
 
-def aim_at(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Aim:
+def aim_at(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Targets:
     """The nodes to strike. Where several would do, the one that holds fewest roles, and of these the last.
 
     Args:
@@ -22,7 +22,7 @@ def aim_at(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Aim:
         ChaosHalted: nobody is known to hold the role that is meant.
     """
     if where is Where.ALL:
-        return Aim(tuple(nodes), ())
+        return Targets(tuple(nodes), ())
     holders = {
         "writer": writer(facts),
         "cache": redis_primary(facts, "cache"),
@@ -31,7 +31,7 @@ def aim_at(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Aim:
     victim = _victim(where, nodes, holders)
     if victim is None:
         raise ChaosHalted(f"it is not known which node is {where}")
-    return Aim((victim,), tuple(node for node in nodes if node != victim))
+    return Targets((victim,), tuple(node for node in nodes if node != victim))
 
 
 def _victim(where: Where, nodes: Sequence[str], holders: dict[str, str | None]) -> str | None:

@@ -17,7 +17,7 @@ from trivet.api._cli import refuse
 from trivet.api.types import Change, ChangeKind, Plan, Refusal, RotationReport, Rotations, StopRequest
 from trivet.cli.arguments import Json, OnlyEnv, Yes
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import NO_PROBE, Beside, ProbeContract, ProbeRate, beside_probe
+from trivet.cli.probe import NO_PROBE, ProbeContract, ProbeOptions, ProbeRate, beside_probe
 from trivet.cli.progress import tell
 from trivet.errors import InputError
 from trivet.signals import end_signals
@@ -46,7 +46,7 @@ def upscale(
     Example: trivet upscale production --size 12 --plan
     """
     environment = Environment.load(env)
-    beside = Beside(probe, contract)
+    beside = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change.resize(environment.description, size)
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
@@ -70,7 +70,7 @@ def restart(
     Example: trivet restart production --node production-2 --reboot
     """
     environment = Environment.load(env)
-    beside = Beside(probe, contract)
+    beside = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         names = tuple(node or ()) or (tuple(item.name for item in environment.description.nodes) if every else ())
         names = names or rotations.pending_restart()
@@ -98,7 +98,7 @@ def patch(
     """
     environment = Environment.load(env)
     names = tuple(node or ()) or tuple(item.name for item in environment.description.nodes)
-    beside = Beside(probe, contract)
+    beside = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change(ChangeKind.PATCH, names)
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
@@ -122,7 +122,7 @@ def upgrade(
     Example: trivet upgrade production --release trixie --plan
     """
     environment = Environment.load(env)
-    beside = Beside(probe, contract)
+    beside = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         names = rotations.behind(release)
         if not names:
@@ -148,7 +148,7 @@ def replace(
     Example: trivet replace production --node production-2
     """
     environment = Environment.load(env)
-    beside = Beside(probe, contract)
+    beside = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change(ChangeKind.REPLACE, (node,))
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
@@ -162,7 +162,7 @@ def make(
     *,
     plan: bool,
     yes: bool,
-    probe: Beside,
+    probe: ProbeOptions,
 ) -> None:
     """Show a change, ask, make it, and show what it did.
 
@@ -192,7 +192,7 @@ def run(
     rotations: Rotations,
     work: Callable[[Rotations], RotationReport],
     stop: StopRequest,
-    probe: Beside = NO_PROBE,
+    probe: ProbeOptions = NO_PROBE,
 ) -> None:
     """Do a verb of rolling changes, with or without a probe beside it, and show its figures.
 

@@ -18,11 +18,11 @@ from trivet.api import Environment, chaos_scenarios, run_chaos
 from trivet.api._cli import (
     COLUMNS,
     Injecting,
-    Mending,
-    Row,
+    ManualRepair,
     RowMade,
     Scenario,
     ScenarioBegan,
+    ScenarioResult,
     SuiteNoted,
     Undone,
     cells,
@@ -154,18 +154,18 @@ def event_line(event: Event) -> str:
             return f"  breaking {', '.join(event.struck)}"
         case Undone():
             return f"  undone after {event.seconds:.1f} s; waiting until it is healthy"
-        case Mending() | SuiteNoted():
+        case ManualRepair() | SuiteNoted():
             return f"  {event.text}"
     return event.kind
 
 
-def summary(row: Row) -> str:
+def summary(row: ScenarioResult) -> str:
     """A row in one line."""
     words = dict(zip(COLUMNS, cells(row), strict=True))
     return "; ".join(f"{name} {words[name]}" for name in COLUMNS[1:])
 
 
-def table_of(rows: Sequence[Row]) -> Table:
+def table_of(rows: Sequence[ScenarioResult]) -> Table:
     """The rows as they stand in the Markdown table; a missed goal in red."""
     tried = [row for row in rows if not row.skipped]
     title = f"{sum(row.ok for row in tried)} of {len(tried)} kept their goal"

@@ -15,7 +15,7 @@ import typer
 from trivet.api import Environment
 from trivet.api._cli import acting_person
 from trivet.cli.arguments import OnlyEnv
-from trivet.console_backend.auth import Door
+from trivet.console_backend.auth import Authenticator
 from trivet.console_backend.config import Site, of_controller, of_grid
 from trivet.console_backend.credentials import LINK_SECONDS
 from trivet.errors import InputError
@@ -69,7 +69,7 @@ def link() -> None:
 
 def _print_link(site: Site) -> None:
     typer.echo(f"Open this link within {LINK_SECONDS // 60} minutes. It works once.", err=True)
-    typer.echo(Door(site).link(acting_person()))
+    typer.echo(Authenticator(site).link(acting_person()))
 
 
 def _end_cleanly() -> None:

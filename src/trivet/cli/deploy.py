@@ -16,7 +16,7 @@ from trivet.api.types import DeployPlan, DeployReport, PreparedDeploy
 from trivet.cli.arguments import Env, Json, OnlyEnv, Yes
 from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stoppable
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import Beside, ProbeContract, ProbeRate, beside_probe
+from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate, beside_probe
 from trivet.cli.progress import lines, tell
 from trivet.errors import InputError
 
@@ -63,7 +63,7 @@ def deploy(
     """
     environment = Environment.load(env)
     output = output_for(json)
-    beside = Beside(probe, contract, DEPLOY_TIMEOUT_SECONDS)
+    beside = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not (plan or yes or resume):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
     if resume:
@@ -93,7 +93,7 @@ def redeploy(
     """
     environment = Environment.load(env)
     output = output_for(json)
-    beside = Beside(probe, contract, DEPLOY_TIMEOUT_SECONDS)
+    beside = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not (plan or yes):
         raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
     with environment.prepare_deploy(None, full=full, listener=lines(output, "log")) as prepared:
@@ -101,7 +101,7 @@ def redeploy(
 
 
 def _confirm_and_apply(
-    environment: Environment, output: Output, prepared: PreparedDeploy, beside: Beside, *, plan: bool, yes: bool
+    environment: Environment, output: Output, prepared: PreparedDeploy, beside: ProbeOptions, *, plan: bool, yes: bool
 ) -> None:
     if plan or not yes:
         show_plan(output, prepared.plan)
@@ -130,7 +130,7 @@ def rollback(
     """
     environment = Environment.load(env)
     output = output_for(json)
-    beside = Beside(probe, contract, DEPLOY_TIMEOUT_SECONDS)
+    beside = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not yes:
         raise InputError("with --json nobody can be asked: add --yes")
     if not yes:
@@ -160,7 +160,7 @@ def list_releases(env: OnlyEnv, json: Json = False) -> None:
     output.print(table)
 
 
-def _run(environment: Environment, output: Output, work: Callable[..., DeployReport], beside: Beside) -> None:
+def _run(environment: Environment, output: Output, work: Callable[..., DeployReport], beside: ProbeOptions) -> None:
     with stoppable(output, after_step=True) as stop:
         beside_probe(
             environment,

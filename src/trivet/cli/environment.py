@@ -28,7 +28,7 @@ app = typer.Typer(
 )
 
 
-class What(StrEnum):
+class SyncScope(StrEnum):
     """What a branch gets from its parent."""
 
     CODE = "code"
@@ -217,7 +217,9 @@ def merge(
 @app.command("sync")
 def sync(
     name: BranchName,
-    what: Annotated[list[What], typer.Argument(metavar="code|data...", help="What comes from the parent; or both.")],
+    what: Annotated[
+        list[SyncScope], typer.Argument(metavar="code|data...", help="What comes from the parent; or both.")
+    ],
     project: ProjectName = "",
     yes: Yes = False,
     json: Json = False,
@@ -231,9 +233,9 @@ def sync(
     """
     output = output_for(json)
     chosen = _branch(name, project)
-    if What.DATA in what:
+    if SyncScope.DATA in what:
         _confirm(f"Replace all data of {name} by those of its parent?", yes)
-    _show(output, chosen.sync(code=What.CODE in what, data=What.DATA in what, listener=lines(output, "line")))
+    _show(output, chosen.sync(code=SyncScope.CODE in what, data=SyncScope.DATA in what, listener=lines(output, "line")))
 
 
 @snapshots.command("create")

@@ -38,7 +38,7 @@ ProbeContract = Annotated[
 
 
 @dataclass(frozen=True, slots=True)
-class Beside:
+class ProbeOptions:
     """The probe beside a change.
 
     Attributes:
@@ -69,7 +69,7 @@ class Beside:
         return f"{warning}\n{question}"
 
 
-NO_PROBE = Beside()
+NO_PROBE = ProbeOptions()
 Result = TypeVar("Result")
 
 
@@ -162,7 +162,7 @@ def _capacity(settings: ProbeSettings, cores: float | None, output: Output) -> C
 def beside_probe(
     environment: Environment,
     output: Output,
-    probe: Beside,
+    probe: ProbeOptions,
     work: Callable[[Listener], Result],
     *,
     listener: Listener,

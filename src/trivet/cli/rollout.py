@@ -14,7 +14,7 @@ from trivet.api.types import Rotations
 from trivet.cli.arguments import Json, OnlyEnv, Yes
 from trivet.cli.change import run, stoppable
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import Beside, ProbeContract, ProbeRate
+from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate
 from trivet.errors import InputError, LeaseHeld
 
 app = typer.Typer(
@@ -112,7 +112,7 @@ def resume(
         # Before a probe begins to place orders.
         rotations.check_open()
         with stoppable(output) as stop:
-            run(environment, output, rotations, Rotations.resume, stop, Beside(probe, contract))
+            run(environment, output, rotations, Rotations.resume, stop, ProbeOptions(probe, contract))
 
 
 @app.command()
@@ -163,7 +163,7 @@ def rollback(
     environment = Environment.load(env)
     with environment.rotations() as rotations:
         rotations.check_open()
-        beside = Beside(probe, contract)
+        beside = ProbeOptions(probe, contract)
         _ask(output, yes, beside.question(environment, "Take it back on every node that it has touched?"))
         with stoppable(output) as stop:
             run(environment, output, rotations, Rotations.rollback, stop, beside)

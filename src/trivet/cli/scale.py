@@ -16,7 +16,7 @@ from trivet.api.types import ScalePlan, ScaleReport
 from trivet.cli.arguments import OnlyEnv, Yes
 from trivet.cli.change import REFUSED, show_refusals, stoppable
 from trivet.cli.output import Output, output_for
-from trivet.cli.probe import Beside, ProbeContract, ProbeRate, beside_probe
+from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate, beside_probe
 from trivet.cli.progress import tell
 from trivet.errors import InputError
 
@@ -60,7 +60,7 @@ def scale_out(
     environment = Environment.load(env)
     make_plan = partial(environment.plan_scale_out, web, size=size, hosts=given)
     apply = partial(environment.scale_out, web, size=size, hosts=given)
-    _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=Beside(probe, contract))
+    _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=ProbeOptions(probe, contract))
 
 
 def scale_in(
@@ -85,7 +85,7 @@ def scale_in(
     output = output_for(json)
     environment = Environment.load(env)
     make_plan, apply = partial(environment.plan_scale_in, web), partial(environment.scale_in, web)
-    _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=Beside(probe, contract))
+    _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=ProbeOptions(probe, contract))
 
 
 def _given(hosts: list[str]) -> dict[str, str]:
@@ -113,7 +113,7 @@ def _run(
     *,
     plan: bool,
     yes: bool,
-    probe: Beside,
+    probe: ProbeOptions,
 ) -> None:
     """Show a scale-out or scale-in, ask, make it, and show what it did.
 

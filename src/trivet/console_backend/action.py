@@ -5,13 +5,13 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from trivet.console_backend.environments import Place
+from trivet.console_backend.environments import EnvironmentView
 from trivet.model.action import Form, Values
 from trivet.model.action_table import BRANCH, FORMS, MERGE, VERBS
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class ActionRequest:
     """What somebody asks for.
 
     Attributes:
@@ -20,7 +20,7 @@ class Order:
     """
 
     name: str
-    place: Place
+    place: EnvironmentView
     values: Values
 
     @property

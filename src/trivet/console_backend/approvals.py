@@ -11,7 +11,7 @@ import time
 from dataclasses import dataclass
 from http import HTTPStatus
 
-from trivet.console_backend.action import Order
+from trivet.console_backend.action import ActionRequest
 from trivet.console_backend.audit import Audit
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.wire import Data, Refused
@@ -24,7 +24,7 @@ WAIT_SECONDS = 3600
 @dataclass(frozen=True, slots=True)
 class _Request:
     caller: Caller
-    order: Order
+    order: ActionRequest
     digest: str
     ends: float
 
@@ -43,7 +43,7 @@ class Approvals:
         self._lock = threading.Lock()
         self._requests: dict[str, _Request] = {}
 
-    def need(self, caller: Caller, order: Order, digest: str) -> None:
+    def need(self, caller: Caller, order: ActionRequest, digest: str) -> None:
         """Return when the order takes no second person, or the caller is that one.
 
         Raises:

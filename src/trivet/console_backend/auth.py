@@ -29,7 +29,7 @@ LONGEST_DAYS = 366
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9 ._-]{0,39}")
 
 
-class Door:
+class Authenticator:
     """The way into the console of a site."""
 
     def __init__(self, site: Site) -> None:

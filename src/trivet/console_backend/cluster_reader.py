@@ -16,7 +16,7 @@ from trivet.machines.remote import Nodes, observe
 from trivet.metrics.read import Reader
 from trivet.node.specs import metrics
 from trivet.node.specs.backup import ENABLED
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 from trivet.operations import backups, deploy
 from trivet.operations.variables import variables_of_inventory
 
@@ -24,7 +24,7 @@ RUNS = 50
 GLANCE_SECONDS = 3600
 
 
-class Sight(Protocol):
+class ClusterReader(Protocol):
     """A cluster that is open to be read."""
 
     def outdated(self) -> bool:
@@ -40,17 +40,17 @@ class Sight(Protocol):
         """A run with its lines."""
 
 
-Open = Callable[[str], AbstractContextManager[Sight]]
+Open = Callable[[str], AbstractContextManager[ClusterReader]]
 
 
 @contextmanager
-def opened(inventory: str) -> Iterator[Sight]:
+def opened(inventory: str) -> Iterator[ClusterReader]:
     """A cluster, over connections that stay open."""
     with Nodes(load_environment(inventory)) as nodes:
         yield _OfNodes(nodes)
 
 
-def status_of(verdict: Verdict) -> Data:
+def status_of(verdict: HealthReport) -> Data:
     """As ``trivet status --json`` has it, and its notes apart."""
     return {**verdict.to_dict(), "notes": [asdict(item) for item in verdict.notes]}
 

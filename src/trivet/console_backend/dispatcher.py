@@ -10,13 +10,13 @@ from http import HTTPStatus
 
 from trivet.branches.names import environment_id
 from trivet.console_backend import runner
-from trivet.console_backend.action import Order
+from trivet.console_backend.action import ActionRequest
 from trivet.console_backend.approvals import Approvals
 from trivet.console_backend.audit import Audit
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.config import Site
 from trivet.console_backend.credentials import DAY_SECONDS, hashed
-from trivet.console_backend.environments import Place, Places
+from trivet.console_backend.environments import EnvironmentView, Places
 from trivet.console_backend.history import History
 from trivet.console_backend.plans import plan_of
 from trivet.console_backend.wire import Data, Refused
@@ -71,7 +71,7 @@ class Orders:
             self._approvals.need(caller, order, digest)
             return self._history.one(caller, self._start(caller, order, request))
 
-    def _checked(self, caller: Caller, place: Place, slug: str, given: Data) -> Order:
+    def _checked(self, caller: Caller, place: EnvironmentView, slug: str, given: Data) -> ActionRequest:
         names = [name for name, form in FORMS.items() if form.slug == slug]
         if not names:
             raise Refused(HTTPStatus.NOT_FOUND, f"there is no verb {slug[:40]}", "read /api/v1/openapi.json")
@@ -80,7 +80,7 @@ class Orders:
         self._need(caller, name, place.project, [place.branch])
         if FORMS[name].takes not in traits:
             raise Refused(HTTPStatus.CONFLICT, f"{slug} is not for {place.branch} now: it takes {FORMS[name].takes}")
-        order = Order(name, place, FORMS[name].checked(given))
+        order = ActionRequest(name, place, FORMS[name].checked(given))
         self._need(caller, name, place.project, order.branches)
         choices = self._places.choices(caller, place)
         for item in order.form.arguments:
@@ -104,7 +104,7 @@ class Orders:
         if {branch, environment_id(project, branch)} & ids or branch in caller.projects[project].branches:
             raise Refused(HTTPStatus.CONFLICT, f"there is an environment {branch}", "choose another name")
 
-    def _start(self, caller: Caller, order: Order, request: str) -> str:
+    def _start(self, caller: Caller, order: ActionRequest, request: str) -> str:
         place, now = order.place, time.time()
         branch = order.values["name"] if order.name == BRANCH else place.branch
         record = Record(
@@ -130,7 +130,7 @@ class Orders:
         return record.id
 
 
-def _need_consent(order: Order, plan: Data | None, digest: object, confirm: object) -> None:
+def _need_consent(order: ActionRequest, plan: Data | None, digest: object, confirm: object) -> None:
     if plan and plan["refusals"]:
         raise Refused(HTTPStatus.CONFLICT, plan["refusals"][0]["reason"], plan["refusals"][0]["next"], plan)
     if plan and not digest:

@@ -25,7 +25,7 @@ STALE_SECONDS = 180.0
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class EnvironmentView:
     """An environment: a cluster with its watcher, or that of a branch.
 
     Attributes:
@@ -62,16 +62,16 @@ class Places:
         self._site = site
         self._watches = watches
 
-    def all(self, caller: Caller) -> Iterator[Place]:
+    def all(self, caller: Caller) -> Iterator[EnvironmentView]:
         """Those of somebody's projects."""
         for name, project in caller.projects.items():
             for branch, label in project.branches.items():
                 inventory = self._site.inventory or label
-                yield Place(label, name, branch, inventory, self._watches.of(inventory))
+                yield EnvironmentView(label, name, branch, inventory, self._watches.of(inventory))
             for item in self._site.registry.list(name) if self._site.registry else ():
-                yield Place(item.id, name, item.branch, f"{name}:{item.id}", own=item)
+                yield EnvironmentView(item.id, name, item.branch, f"{name}:{item.id}", own=item)
 
-    def named(self, caller: Caller, name: str) -> Place:
+    def named(self, caller: Caller, name: str) -> EnvironmentView:
         """The one of an id, a branch, or PROJECT:BRANCH.
 
         Raises:
@@ -86,7 +86,7 @@ class Places:
             raise Refused(HTTPStatus.NOT_FOUND, f"there is no environment {name[:200]}", "list the environments")
         return found[0]
 
-    def traits(self, place: Place) -> set[Trait]:
+    def traits(self, place: EnvironmentView) -> set[Trait]:
         """What an environment is and has now."""
         if own := place.own:
             active = own.state == ACTIVE
@@ -112,7 +112,7 @@ class Places:
             }
         return {trait for trait, holds in has.items() if holds}
 
-    def choices(self, caller: Caller, place: Place) -> dict[str, list[str]]:
+    def choices(self, caller: Caller, place: EnvironmentView) -> dict[str, list[str]]:
         """What arguments may be, by their ``among``. Of the branches, the parent is first and clusters are last."""
         parent = place.own.parent if place.own else None
         others = [item for item in self.all(caller) if item.project == place.project and item.id != place.id]
@@ -171,18 +171,18 @@ class Places:
             "backups_told": [backups.error] if backups.error else place.known("backups").get("told", []),
         }
 
-    def _variables(self, place: Place) -> list[Data]:
+    def _variables(self, place: EnvironmentView) -> list[Data]:
         if place.own and self._site.registry:
             return shown(variables_of(self._site.registry.lineage(place.own)).values())
         return list(place.known("about").get("variables", ()))
 
 
-def _status(place: Place) -> Data | None:
+def _status(place: EnvironmentView) -> Data | None:
     fresh = place.watch and time.time() - place.watch.last("status").at < STALE_SECONDS
     return (place.known("status") or None) if fresh else None
 
 
-def _summary(place: Place) -> Data:
+def _summary(place: EnvironmentView) -> Data:
     names = {"id": place.id, "project": place.project, "branch": place.branch}
     if own := place.own:
         state = "asleep" if own.asleep and own.state == ACTIVE else own.state

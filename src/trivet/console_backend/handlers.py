@@ -11,7 +11,7 @@ from collections.abc import Callable
 from http import HTTPStatus
 
 from trivet.console_backend.approvals import Approvals
-from trivet.console_backend.auth import Door
+from trivet.console_backend.auth import Authenticator
 from trivet.console_backend.config import Site
 from trivet.console_backend.dispatcher import Orders
 from trivet.console_backend.environments import Places
@@ -30,11 +30,11 @@ _TYPES = {"str": str, "int": int, "Data": dict}
 Answerers = dict[str, Callable[..., Data]]
 
 
-class Desk:
+class ConsoleBackend:
     """The parts of a desk, by the questions that they answer."""
 
     def __init__(self, site: Site, watches: Watches) -> None:
-        door = self._door = Door(site)
+        door = self._door = Authenticator(site)
         passkeys, places = Passkeys(door), Places(site, watches)
         history = History(site.activities, places)
         openid, approvals = RelyingParty(door), Approvals(door.audit)

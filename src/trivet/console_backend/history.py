@@ -11,7 +11,7 @@ from pathlib import Path
 
 from trivet.console_backend import logs
 from trivet.console_backend.caller import Caller
-from trivet.console_backend.environments import Place, Places
+from trivet.console_backend.environments import EnvironmentView, Places
 from trivet.console_backend.wire import TAIL, Data, Refused
 from trivet.errors import InputError
 from trivet.push.activity import RUNNING, Record, find, names
@@ -93,7 +93,7 @@ class History:
             raise _unknown(id)
         return found
 
-    def _run(self, caller: Caller, id: str) -> tuple[Place, Data]:
+    def _run(self, caller: Caller, id: str) -> tuple[EnvironmentView, Data]:
         environment, _, journal = id.partition(BETWEEN)
         place = self._places.named(caller, environment)
         for run in place.runs:
@@ -123,7 +123,7 @@ def _of_record(record: Record) -> Data:
     }
 
 
-def _of_run(place: Place, run: Data) -> Data:
+def _of_run(place: EnvironmentView, run: Data) -> Data:
     began = run["began"] or 0.0
     return {
         **{key: run[key] for key in ("kind", "what", "state")},

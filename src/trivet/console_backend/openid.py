@@ -16,7 +16,7 @@ from urllib.request import Request, urlopen
 
 import jwt
 
-from trivet.console_backend.auth import Door
+from trivet.console_backend.auth import Authenticator
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.credentials import SECRET_BYTES, SESSION, Credential, hashed
 from trivet.console_backend.wire import OPENID_PATH, Data, Refused
@@ -33,7 +33,7 @@ MARK = "openid:"
 class RelyingParty:
     """The console as a client of the provider that the settings name."""
 
-    def __init__(self, door: Door) -> None:
+    def __init__(self, door: Authenticator) -> None:
         self._door = door
         self._site = door.site
         self._back = f"{door.site.address}{OPENID_PATH}"

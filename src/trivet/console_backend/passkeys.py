@@ -13,7 +13,7 @@ import webauthn
 from webauthn.helpers import base64url_to_bytes, bytes_to_base64url, structs
 from webauthn.helpers.exceptions import WebAuthnException
 
-from trivet.console_backend.auth import Door
+from trivet.console_backend.auth import Authenticator
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.credentials import DAY_SECONDS, LINK_SECONDS, PASSKEY, Credential
 from trivet.console_backend.wire import Data, Refused
@@ -28,7 +28,7 @@ _VERIFIED = structs.UserVerificationRequirement.REQUIRED
 class Passkeys:
     """Both ceremonies. A challenge holds once, for as long as a link."""
 
-    def __init__(self, door: Door) -> None:
+    def __init__(self, door: Authenticator) -> None:
         self._door = door
         self._site = door.site
         self._lock = threading.Lock()

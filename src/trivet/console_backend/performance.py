@@ -6,7 +6,7 @@ from __future__ import annotations
 from http import HTTPStatus
 
 from trivet.console_backend.caller import Caller
-from trivet.console_backend.environments import Place, Places
+from trivet.console_backend.environments import EnvironmentView, Places
 from trivet.console_backend.wire import PERIODS, Data, Refused
 from trivet.errors import InputError
 from trivet.model.action_table import VERBS
@@ -45,12 +45,12 @@ class Performance:
         return _asked(place, "request", id)
 
 
-def _asked(place: Place, *question: str | int) -> Data:
+def _asked(place: EnvironmentView, *question: str | int) -> Data:
     if place.watch is None:
         raise Refused(HTTPStatus.NOT_FOUND, f"{place.branch} is no cluster, and only clusters record metrics")
     return place.watch.measured(*question)
 
 
-def _for(caller: Caller, place: Place, found: Data) -> Data:
+def _for(caller: Caller, place: EnvironmentView, found: Data) -> Data:
     may = caller.may(VERBS["logs"].role, place.project, place.branch)
     return {**found, **({} if may else {key: [] for key in PRIVATE if key in found}), "withheld": not may}

@@ -8,7 +8,7 @@ import subprocess
 from http import HTTPStatus
 
 from trivet.changes.deploy.plan import DEPLOY_STEPS, ROLLBACK_STEPS, WHAT_HAPPENS, DeployStep
-from trivet.console_backend.action import Order
+from trivet.console_backend.action import ActionRequest
 from trivet.console_backend.caller import Caller
 from trivet.console_backend.credentials import hashed
 from trivet.console_backend.runner import complaint
@@ -20,7 +20,7 @@ from trivet.push.merge import Branches
 PLAN_SECONDS = 240.0
 
 
-def plan_of(program: tuple[str, ...], caller: Caller, order: Order) -> Data | None:
+def plan_of(program: tuple[str, ...], caller: Caller, order: ActionRequest) -> Data | None:
     """The plan as things are now; None for an order that needs none. Touches nothing.
 
     Its keys: ``summary``, ``subjects`` and ``steps`` (each a ``name`` with ``what``), ``warnings``, ``refusals``,
@@ -62,7 +62,7 @@ def _of_merge(branches: Branches, source: str, target: str) -> Data:
     }
 
 
-def _of_rollback(order: Order) -> Data:
+def _of_rollback(order: ActionRequest) -> Data:
     return {
         "summary": f"serve {order.values['instance']} in the place of {order.place.known('releases').get('current')}",
         "steps": _steps(ROLLBACK_STEPS),
@@ -100,7 +100,7 @@ def _of_change(said: Data) -> Data:
     }
 
 
-def _asked(program: tuple[str, ...], order: Order) -> Data:
+def _asked(program: tuple[str, ...], order: ActionRequest) -> Data:
     """What the command says with ``--plan``."""
     words = [*program, *(word for word in order.words("--plan", "--json") if word != "--yes")]
     try:

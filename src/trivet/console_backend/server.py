@@ -15,7 +15,7 @@ from pathlib import Path
 
 from trivet.console_backend import cluster_reader
 from trivet.console_backend.config import Site
-from trivet.console_backend.handlers import Desk, checked_call
+from trivet.console_backend.handlers import ConsoleBackend, checked_call
 from trivet.console_backend.watch import Watches
 from trivet.console_backend.wire import LARGEST_QUESTION_BYTES, Data, Refused
 from trivet.errors import InputError, TrivetError
@@ -34,7 +34,7 @@ def serving(
     watches = Watches(opened)
     socket.unlink(missing_ok=True)
     with _Server(str(socket), _Question) as server:
-        server.desk = Desk(site, watches)
+        server.desk = ConsoleBackend(site, watches)
         if group:
             shutil.chown(socket, group=group)
         socket.chmod(0o660 if group else 0o600)
@@ -52,7 +52,7 @@ def serving(
 class _Server(socketserver.ThreadingUnixStreamServer):
     daemon_threads = True
     request_queue_size = 1024
-    desk: Desk
+    desk: ConsoleBackend
 
 
 class _Question(socketserver.StreamRequestHandler):

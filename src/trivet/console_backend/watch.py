@@ -12,7 +12,7 @@ from functools import partial
 from http import HTTPStatus
 from typing import Any
 
-from trivet.console_backend.cluster_reader import Open, Sight
+from trivet.console_backend.cluster_reader import ClusterReader, Open
 from trivet.console_backend.wire import Data, Refused
 from trivet.errors import TrivetError
 
@@ -62,7 +62,7 @@ class Watch:
         self._outdated: set[str] = set()
         self._slow: dict[str, threading.Thread] = {}
         self._asked = 0.0
-        self._sight: Sight | None = None
+        self._sight: ClusterReader | None = None
         self._measuring = threading.Lock()
         self._measured: dict[tuple[str | int, ...], Reading] = {}
         self._closed = threading.Event()
@@ -129,7 +129,7 @@ class Watch:
                 if self._closed.wait(TICK_SECONDS):
                     return
 
-    def _round(self, sight: Sight) -> None:
+    def _round(self, sight: ClusterReader) -> None:
         for topic, (watched, idle) in PAUSES_SECONDS.items():
             last = self._readings.get(topic, Reading())
             pause = watched if time.time() - self._asked < WATCHED_SECONDS else idle
@@ -145,7 +145,7 @@ class Watch:
             self._journals[run] = _reading(partial(sight.journal, run))
             self._wanted.discard(run)
 
-    def _look(self, sight: Sight, topic: str) -> None:
+    def _look(self, sight: ClusterReader, topic: str) -> None:
         self.looks += 1
         self._outdated.discard(topic)
         before = self._readings.get(topic)

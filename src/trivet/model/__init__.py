@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from trivet.model.balancer import Balancer, Checks
-from trivet.model.environment import Door, Environment, Node
+from trivet.model.environment import Environment, ExecTransport, Node
 from trivet.model.size import SIZES, Size, scaled
 
-__all__ = ["SIZES", "Balancer", "Checks", "Door", "Environment", "Node", "Size", "scaled"]
+__all__ = ["SIZES", "Balancer", "Checks", "Environment", "ExecTransport", "Node", "Size", "scaled"]

@@ -21,7 +21,7 @@ from trivet.model.projects import VARIABLE as PROJECTS
 from trivet.model.projects import projects_of
 from trivet.model.size import size_named
 from trivet.node.specs import backup
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.gateway import ARP, BALANCER, MODE, PLANNED_MODES
 from trivet.node.specs.registry import lasting, settings_of, terms_of, terms_on
 from trivet.user_input import host, is_host, is_ipv4
@@ -41,7 +41,7 @@ UNATTENDED_SSH = ("-o", "RemoteCommand=none", "-o", "PermitLocalCommand=no")
 
 
 @dataclass(frozen=True, slots=True)
-class Door:
+class ExecTransport:
     """The way into a node that has no SSH: a program that runs commands in it.
 
     Attributes:
@@ -74,7 +74,7 @@ class Node:
     address: str
     variables: Mapping[str, Any] = field(default_factory=dict, compare=False, repr=False)
     in_service: bool = True
-    door: Door | None = None
+    door: ExecTransport | None = None
 
     @property
     def ssh_host(self) -> str:
@@ -112,7 +112,7 @@ class Environment:
     domains: tuple[str, ...]
     variables: Mapping[str, Any] = field(default_factory=dict, compare=False, repr=False)
     web_nodes: tuple[Node, ...] = ()
-    terms: Terms = field(default_factory=Terms)
+    terms: SettingValues = field(default_factory=SettingValues)
     application: Application | None = None
     grid: Node | None = None
     balancer: Balancer | None = None
@@ -175,7 +175,7 @@ class Environment:
         """The repository of the MariaDB series; None if it comes from Debian."""
         return package_sources.database_source(self.variables, self.inventory)
 
-    def terms_on(self, release: str) -> Terms:
+    def terms_on(self, release: str) -> SettingValues:
         """What holds on a node that runs a release of Debian, whatever the inventory says of all of them."""
         return terms_on(self.variables, release)
 
@@ -235,7 +235,7 @@ class Environment:
         )
 
 
-def _terms(machines: tuple[Node, ...], where: str) -> Terms:
+def _terms(machines: tuple[Node, ...], where: str) -> SettingValues:
     """The settings of the contracts. Every machine must have the lasting ones alike: it asks the others by its own."""
     found = []
     for node in machines:

@@ -12,7 +12,7 @@ from trivet.model import Environment
 
 
 @dataclass(frozen=True, slots=True)
-class AgentsAnswer:
+class AgentsResult:
     """What the agents of an environment said to an order.
 
     Attributes:
@@ -28,18 +28,18 @@ class AgentsAnswer:
         return asdict(self)
 
 
-def pause(environment: Environment, owner: str, seconds: float) -> AgentsAnswer:
+def pause(environment: Environment, owner: str, seconds: float) -> AgentsResult:
     """Have the agents of all service nodes repair nothing for a time; they go on to look and to record."""
     return _order(environment, "pause", "--owner", owner, "--expires", str(seconds))
 
 
-def resume(environment: Environment, owner: str) -> AgentsAnswer:
+def resume(environment: Environment, owner: str) -> AgentsResult:
     """Have the agents of all service nodes repair again."""
     return _order(environment, "resume", "--owner", owner)
 
 
-def _order(environment: Environment, *words: str) -> AgentsAnswer:
-    answer = AgentsAnswer({}, {})
+def _order(environment: Environment, *words: str) -> AgentsResult:
+    answer = AgentsResult({}, {})
     with Nodes(environment) as nodes:
         for node in environment.nodes:
             try:

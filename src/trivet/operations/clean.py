@@ -22,7 +22,7 @@ USAGE_EXIT_CODE = 2
 
 
 @dataclass(frozen=True, slots=True)
-class LeftFlag:
+class StaleFlag:
     """A flag on a node, or (``node`` None) on the cluster. Moments are epoch seconds, None where it does not say.
 
     Attributes:
@@ -59,13 +59,13 @@ class Selection:
     owner: str | None = None
     expired: bool = False
 
-    def has(self, flag: LeftFlag) -> bool:
+    def has(self, flag: StaleFlag) -> bool:
         """Whether a flag is meant."""
         return self.owner in (None, flag.owner) and (flag.expired or not self.expired)
 
 
 @dataclass(frozen=True, slots=True)
-class Leftovers:
+class StaleFlags:
     """What is set on an environment.
 
     Attributes:
@@ -76,7 +76,7 @@ class Leftovers:
 
     environment: str
     selection: Selection
-    flags: tuple[LeftFlag, ...]
+    flags: tuple[StaleFlag, ...]
     silent: dict[str, str]
     lease: dict[str, Any] | None
     interrupted: tuple[dict[str, Any], ...]
@@ -95,9 +95,9 @@ class Cleaned:
         problems: what a node could not do, or could not be asked.
     """
 
-    removed: tuple[LeftFlag, ...]
-    ending: tuple[LeftFlag, ...]
-    left: tuple[LeftFlag, ...]
+    removed: tuple[StaleFlag, ...]
+    ending: tuple[StaleFlag, ...]
+    left: tuple[StaleFlag, ...]
     problems: tuple[str, ...]
 
     def to_dict(self) -> dict[str, Any]:
@@ -105,13 +105,13 @@ class Cleaned:
         return asdict(self)
 
 
-def left_behind(environment: Environment, selection: Selection) -> Leftovers:
+def left_behind(environment: Environment, selection: Selection) -> StaleFlags:
     """Ask every node which flags are set. A silent node is part of the answer, never an error."""
     with Nodes(environment) as nodes:
         return _look(nodes, selection)
 
 
-def clean(environment: Environment, shown: Leftovers, *, force: bool = False) -> Cleaned:
+def clean(environment: Environment, shown: StaleFlags, *, force: bool = False) -> Cleaned:
     """Remove what was shown, under the lease, and look again.
 
     Only the owners that were shown are asked for: what somebody else sets meanwhile stays.
@@ -145,7 +145,7 @@ def clean(environment: Environment, shown: Leftovers, *, force: bool = False) ->
     )
 
 
-def refuse(environment: Environment, left: Leftovers, *, force: bool) -> None:
+def refuse(environment: Environment, left: StaleFlags, *, force: bool) -> None:
     """See that nobody needs the flags.
 
     Raises:
@@ -175,7 +175,7 @@ def refuse(environment: Environment, left: Leftovers, *, force: bool) -> None:
         )
 
 
-def _remove(nodes: Nodes, flags: Iterable[LeftFlag], *, expired: bool) -> list[str]:
+def _remove(nodes: Nodes, flags: Iterable[StaleFlag], *, expired: bool) -> list[str]:
     """Have each node undo the flags of the owners that it was shown with; what went wrong.
 
     A flag of the cluster is the same on all nodes: the first one that can removes it.
@@ -203,10 +203,10 @@ def _first_success(nodes: Nodes, members: Iterable[Node], words: list[str]) -> l
     return failures
 
 
-def _look(nodes: Nodes, selection: Selection) -> Leftovers:
+def _look(nodes: Nodes, selection: Selection) -> StaleFlags:
     environment = nodes.environment
     silent: dict[str, str] = {}
-    flags: dict[tuple[str | None, str, str, str], LeftFlag] = {}
+    flags: dict[tuple[str | None, str, str, str], StaleFlag] = {}
     votes: list[dict[str, Any]] = []
     for result in nodes.run_on(environment.nodes, ["trivet-agent", "flags", "list"], LIST_SECONDS):
         answer, problem = _answer(result, environment)
@@ -221,7 +221,7 @@ def _look(nodes: Nodes, selection: Selection) -> Leftovers:
             flags.setdefault(flag.key, flag)
     owners = {vote["owner"] for vote in votes}
     found = (replace(flag, leased=flag.owner in owners) for flag in flags.values())
-    return Leftovers(
+    return StaleFlags(
         environment=environment.label,
         selection=selection,
         flags=tuple(flag for flag in found if selection.has(flag)),
@@ -247,8 +247,8 @@ def _answer(result: RemoteResult, environment: Environment) -> tuple[dict[str, A
     return answer, ""
 
 
-def _flag(node: str, item: dict[str, Any]) -> LeftFlag:
-    return LeftFlag(
+def _flag(node: str, item: dict[str, Any]) -> StaleFlag:
+    return StaleFlag(
         node=None if item["scope"] == "cluster" else node,
         kind=item["kind"],
         subject=item["subject"],

@@ -12,7 +12,7 @@ from trivet.changes.deploy import DeployPlan, DeployReport, Deploys, Source
 from trivet.changes.deploy.compose import Composed
 from trivet.changes.deploy.database_compatibility import check_database
 from trivet.changes.deploy.fetch import built_source
-from trivet.changes.deploy.source import Opened
+from trivet.changes.deploy.source import CheckedProject
 from trivet.changes.rollout.rotations import refuse
 from trivet.changes.run.events import Listener, log_to, unheard
 from trivet.changes.run.stop import StopRequest
@@ -72,7 +72,7 @@ def ready(
 def planned(
     environment: Environment,
     deploys: Deploys,
-    opened: Opened,
+    opened: CheckedProject,
     settings: BuildSettings,
     say: Say,
     *,

@@ -25,7 +25,7 @@ from trivet.branches.versions import inherited_from
 from trivet.errors import InputError, RemoteError, TrivetError
 from trivet.machines.ansible import has_inventory, load_environment
 from trivet.machines.remote import NodeCommand, Nodes, node_command
-from trivet.model import Door, Environment, Node
+from trivet.model import Environment, ExecTransport, Node
 from trivet.model.roles import PERSON_VARIABLE, Administrator, from_variable, to_variable
 from trivet.operations.build_settings import first_environment, project_settings
 from trivet.paths import environments_directory
@@ -324,6 +324,6 @@ def inventory_of(project: str, branch: str) -> str | None:
 def _entered(found: BranchEnvironment, machine: Node | None, prefix: str) -> Environment:
     """A branch environment as one whose node is entered by Incus; it is called by what an operator types for it."""
     environment = as_environment(found)
-    door = Door((*client(found.member), "exec", "--project", found.incus_project, APPLICATION), machine)
+    door = ExecTransport((*client(found.member), "exec", "--project", found.incus_project, APPLICATION), machine)
     nodes = tuple(replace(node, door=door) for node in environment.nodes)
     return replace(environment, nodes=nodes, inventory=Path(f"{prefix}{found.id}"))

@@ -24,7 +24,7 @@ from trivet.changes.sync.run import writer_of
 from trivet.changes.sync.server import Machine, OnNode
 from trivet.containers.locks import locked
 from trivet.errors import InputError
-from trivet.machines.app_access.application import Inside
+from trivet.machines.app_access.application import ApplicationClient
 from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode
 from trivet.paths import made, state_directory
@@ -63,7 +63,7 @@ class Load:
         progress: Takes a line when a step starts.
     """
 
-    inside: Inside
+    inside: ApplicationClient
     relationship: str
     name: str
     replace: bool = False
@@ -153,7 +153,7 @@ class Load:
 class PreviousDatabase:
     """What the last load into a database has replaced."""
 
-    inside: Inside
+    inside: ApplicationClient
     relationship: str
 
     def __post_init__(self) -> None:

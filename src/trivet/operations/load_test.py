@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from trivet.changes.run.directories import probes_directory
-from trivet.changes.run.events import Event, Listener, Noted, ProbeBegan, ProbeSeen, StepEnded, unheard
+from trivet.changes.run.events import Event, Listener, Noted, ProbeProgress, ProbeStarted, StepEnded, unheard
 from trivet.changes.run.report import ReportWriter
 from trivet.errors import TrivetError
 from trivet.machines.remote import WebTunnels
@@ -78,7 +78,7 @@ def measured(
         verify_urls=tunnels.urls,
     )
     probe = BackgroundProbe(settings, probes_directory(environment.label) / f"{time.strftime('%Y%m%d-%H%M%S')}.jsonl")
-    listener(ProbeBegan(rate, settings.contract, settings.urls, str(probe.events)))
+    listener(ProbeStarted(rate, settings.contract, settings.urls, str(probe.events)))
     with _Measuring(environment.label, listener, probe) as writer:
         probe.start()
         try:
@@ -144,4 +144,4 @@ class _Measuring(ReportWriter):
         super().__call__(event)
         if isinstance(event, StepEnded):
             live: LiveFigures = self._probe.live()
-            self._listener(ProbeSeen(live.requests, live.failures, round(live.p99_ms)))
+            self._listener(ProbeProgress(live.requests, live.failures, round(live.p99_ms)))

@@ -16,7 +16,7 @@ from trivet.changes.sync.domains import PATHS, Setting, moved, moves_of
 from trivet.changes.sync.keys import ENCRYPTED, given_keys, keys_of, opens, with_keys
 from trivet.errors import InputError, RemoteError
 from trivet.machines.ansible.variables import set_variable
-from trivet.machines.app_access.application import Inside, enter
+from trivet.machines.app_access.application import ApplicationClient, enter
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.common.sql import identifier, literal
@@ -69,7 +69,7 @@ class Address:
     elsewhere: bool
 
 
-def check_keys(inside: Inside) -> Keys:
+def check_keys(inside: ApplicationClient) -> Keys:
     """Try the keys of the Magento that serves on its encrypted settings."""
     return _tried(keys_of(_settings_file(inside), f"{FILE} of {inside.environment.name}"), _encrypted(inside))
 
@@ -99,7 +99,7 @@ def set_keys(environment: Environment, keys: Sequence[str], *, application: str 
         return exchange_keys(inside, keys, force=force)
 
 
-def exchange_keys(inside: Inside, keys: Sequence[str], *, force: bool) -> Keys:
+def exchange_keys(inside: ApplicationClient, keys: Sequence[str], *, force: bool) -> Keys:
     """The part of :func:`set_keys` for a Magento that serves; the caller has the lease."""
     environment = inside.environment
     php, name, values = _settings_file(inside), f"{FILE} of {environment.name}", _encrypted(inside)
@@ -123,7 +123,7 @@ def exchange_keys(inside: Inside, keys: Sequence[str], *, force: bool) -> Keys:
     return _tried(keys, values, kept)
 
 
-def domains(inside: Inside, pairs: Sequence[str] = ()) -> list[Address]:
+def domains(inside: ApplicationClient, pairs: Sequence[str] = ()) -> list[Address]:
     """The addresses in a Magento's database, after hosts got new names in one transaction.
 
     Args:
@@ -160,7 +160,7 @@ def _keep(environment: Environment, keys: Sequence[str]) -> None:
     set_variable(environment, VARIABLE, "\n".join(keys), sensitive=True)
 
 
-def _settings_file(inside: Inside) -> str:
+def _settings_file(inside: ApplicationClient) -> str:
     return inside.read(["cat", FILE]).decode(errors="surrogateescape")
 
 
@@ -169,11 +169,11 @@ def _tried(keys: Sequence[str], values: Sequence[Setting], kept: str = "") -> Ke
     return Keys(len(keys), len(values), closed, kept=kept)
 
 
-def _encrypted(inside: Inside) -> list[Setting]:
+def _encrypted(inside: ApplicationClient) -> list[Setting]:
     return _rows(inside, _table(inside), f"value REGEXP {literal(ENCRYPTED)}")
 
 
-def _table(inside: Inside) -> str:
+def _table(inside: ApplicationClient) -> str:
     """The table of settings, which may have a prefix; a longer name is somebody's copy of it."""
     names = [name for name in inside.tables(DATABASE) if name.endswith(CONFIG_TABLE)]
     if not names:
@@ -184,7 +184,7 @@ def _table(inside: Inside) -> str:
     return identifier(min(names, key=len))
 
 
-def _rows(inside: Inside, table: str, condition: str) -> list[Setting]:
+def _rows(inside: ApplicationClient, table: str, condition: str) -> list[Setting]:
     said = inside.ask(
         DATABASE,
         f"SELECT config_id, CONCAT(scope, ' ', scope_id), path, HEX(CONVERT(value USING utf8mb4)) FROM {table}"

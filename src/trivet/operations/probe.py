@@ -9,7 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from trivet.changes.report.summary import customers
-from trivet.changes.run.events import Listener, Logged, ProbeSeen, unheard
+from trivet.changes.run.events import Listener, Logged, ProbeProgress, unheard
 from trivet.probe import BackgroundProbe, ProbeReport, ProbeSettings
 from trivet.probe.capacity import Capacity, Step, climb
 from trivet.results import ResultKind, leave
@@ -53,7 +53,7 @@ def run(settings: ProbeSettings, listener: Listener) -> tuple[ProbeReport, bool]
             while probe.running:
                 time.sleep(REPORT_SECONDS)
                 live = probe.live()
-                listener(ProbeSeen(live.requests, live.failures, round(live.p99_ms)))
+                listener(ProbeProgress(live.requests, live.failures, round(live.p99_ms)))
         except KeyboardInterrupt:
             listener(Logged("stopping the load; the report follows"))
             return probe.stop(), False

@@ -119,7 +119,7 @@ class ProviderCatalog:
         Raises:
             InputError: an answer does not fit, Hetzner has no such server, or a name is taken in the project.
         """
-        from trivet.machines.providers.hetzner.resources import Things
+        from trivet.machines.providers.hetzner.resources import Resources
 
         check(answers, wish)
         location = str(self._catalogue.location(wish.location or "").name)
@@ -134,7 +134,7 @@ class ProviderCatalog:
             endpoint=self._endpoint,
         )
         numbers = range(answers.kind.node_count)
-        missing = Things(self._cloud, settings).missing(f"{answers.name}-{number + 1}" for number in numbers)
+        missing = Resources(self._cloud, settings).missing(f"{answers.name}-{number + 1}" for number in numbers)
         balancer = settings.address(usual.BALANCER_HOST)
         whole = replace(
             answers,

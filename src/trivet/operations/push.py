@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.changes.deploy import Deploys, Source
-from trivet.changes.deploy.source import Opened
+from trivet.changes.deploy.source import CheckedProject
 from trivet.changes.rollout.rotations import refuse
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import BuildError, InputError, LeaseHeld, TrivetError
@@ -178,7 +178,7 @@ class _Receipt:
                 f"{other.by} pushed {other.new[:7]} to {push.branch} meanwhile", "git pull, and push again"
             )
 
-    def _deploy(self, environment: Environment, opened: Opened) -> None:
+    def _deploy(self, environment: Environment, opened: CheckedProject) -> None:
         with Deploys(environment) as deploys:
             while True:
                 self._queue.until(deploys.holder)
@@ -190,7 +190,7 @@ class _Receipt:
                     if self._output.committed:
                         raise
 
-    def _live(self, environment: Environment, deploys: Deploys, opened: Opened) -> None:
+    def _live(self, environment: Environment, deploys: Deploys, opened: CheckedProject) -> None:
         say, push = self._kept.line, self._push
         settings = build_settings(environment, self._project.name)
         ready = planned(environment, deploys, opened, settings, lambda line: say(f"    {line}"))

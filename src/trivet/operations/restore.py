@@ -8,7 +8,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from trivet.changes.backup.restore import Aim, Restore, RestorePlan, RestoreReport, Wish
+from trivet.changes.backup.restore import Restore, RestorePlan, RestoreReport, RestoreScope, RestoreTarget
 from trivet.changes.backup.restore import plan as plan_restore
 from trivet.changes.rollout.rotations import refuse
 from trivet.changes.run.events import Listener
@@ -57,7 +57,7 @@ def apply(environment: Environment, request: RestoreRequest | RestorePlan, liste
     return Restore(environment, chosen, listener).apply()
 
 
-def validated(request: RestoreRequest) -> Wish:
+def validated(request: RestoreRequest) -> RestoreTarget:
     """Raise InputError if its fields contradict each other."""
     database, files, into, everything = request.database, request.files, request.into, request.everything
     if sum((bool(database), bool(files), everything)) != 1:
@@ -68,9 +68,17 @@ def validated(request: RestoreRequest) -> Wish:
         raise InputError("--everything has its own place: leave --into out")
     if request.to and files:
         raise InputError("files are as they were at a backup: name one by --backup, and leave --to out")
-    scope = Aim.EVERYTHING if everything else Aim.FILES if files else Aim.BESIDE if into else Aim.DATABASE
+    scope = (
+        RestoreScope.EVERYTHING
+        if everything
+        else RestoreScope.FILES
+        if files
+        else RestoreScope.BESIDE
+        if into
+        else RestoreScope.DATABASE
+    )
     to = "latest" if everything and not (request.to or request.backup) else str(request.to)
-    return Wish(scope, request.backup, moment_of(to), database, tuple(request.tables), files.strip("/"), into)
+    return RestoreTarget(scope, request.backup, moment_of(to), database, tuple(request.tables), files.strip("/"), into)
 
 
 def moment_of(text: str) -> float | None:

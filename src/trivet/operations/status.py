@@ -8,10 +8,10 @@ from collections.abc import Generator
 
 from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 
-def watch(environment: Environment, interval_seconds: float) -> Generator[Verdict, None, None]:
+def watch(environment: Environment, interval_seconds: float) -> Generator[HealthReport, None, None]:
     """Yield a health report now, and after each interval. The connections stay open until the generator is closed."""
     with Nodes(environment) as nodes:
         while True:

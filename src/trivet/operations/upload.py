@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from trivet.errors import InputError, RemoteError
-from trivet.machines.app_access.application import SHELL, Inside
+from trivet.machines.app_access.application import SHELL, ApplicationClient
 
 RSYNC = (
     *("rsync", "--recursive", "--links", "--hard-links", "--times", "--omit-dir-times", "--omit-link-times"),
@@ -38,7 +38,9 @@ class Uploaded:
     sent: int
 
 
-def upload(inside: Inside, mount: str, source: Path, exclude: Sequence[str], tell: Callable[[str], None]) -> Uploaded:
+def upload(
+    inside: ApplicationClient, mount: str, source: Path, exclude: Sequence[str], tell: Callable[[str], None]
+) -> Uploaded:
     """Have the files of a folder in a mount; nothing is removed. Where a side has no rsync, all of them are sent.
 
     Args:
@@ -61,7 +63,9 @@ def upload(inside: Inside, mount: str, source: Path, exclude: Sequence[str], tel
     return Uploaded(number, number)
 
 
-def _by_rsync(inside: Inside, words: Sequence[str], path: str, tell: Callable[[str], None]) -> Uploaded | None:
+def _by_rsync(
+    inside: ApplicationClient, words: Sequence[str], path: str, tell: Callable[[str], None]
+) -> Uploaded | None:
     """None where the node has no rsync.
 
     The connection is made as for every command, with its bastion, sudo and banner; rsync is handed both its ends.

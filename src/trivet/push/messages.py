@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from trivet.changes.deploy import DeployStep
-from trivet.changes.run.events import Event, LeaseTold, Noted, Progressed, Replanned, StepBegan
+from trivet.changes.run.events import Event, LeaseEvent, Noted, Progressed, Replanned, StepStarted
 from trivet.release.project import Project
 from trivet.release.project.application import Application
 from trivet.release.runtime.routes import concrete
@@ -39,14 +39,14 @@ class Deploying:
     def __call__(self, event: Event) -> None:
         """Tell an event."""
         match event:
-            case StepBegan():
+            case StepStarted():
                 self._step = event.step
                 if event.step in self._words:
                     self._say(f"  {self._words[DeployStep(event.step)]}")
             case Progressed():
                 # What a hook says is the application's; the rest is about a node.
                 self._say(f"    {event.text}" if self._step in HOOKS else f"    {event.node}: {event.text}")
-            case Noted() | LeaseTold():
+            case Noted() | LeaseEvent():
                 self._say(f"  {event.text}")
             case Replanned():
                 self._say(f"  {event.reason}")

@@ -35,7 +35,7 @@ _PERSON = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
 
 
 @dataclass(frozen=True, slots=True)
-class Word:
+class PushEvent:
     """That a branch was pushed elsewhere.
 
     Attributes:
@@ -59,7 +59,7 @@ def is_signed(headers: Mapping[str, str], body: bytes, secret: str) -> bool:
     return bool(secret) and (by_github or by_gitlab)
 
 
-def word_of(headers: Mapping[str, str], body: bytes) -> Word | None:
+def word_of(headers: Mapping[str, str], body: bytes) -> PushEvent | None:
     """What a signed request says; None when no branch was pushed: a ping, a tag, or a branch that is gone.
 
     Raises:
@@ -77,7 +77,7 @@ def word_of(headers: Mapping[str, str], body: bytes) -> Word | None:
     if not ref.startswith(BRANCH) or not after.strip("0"):
         return None
     known = str(person) if _PERSON.fullmatch(str(person)) else "somebody"
-    return Word(ref.removeprefix(BRANCH), Administrator(f"{known}@{'github' if event == 'push' else 'gitlab'}"))
+    return PushEvent(ref.removeprefix(BRANCH), Administrator(f"{known}@{'github' if event == 'push' else 'gitlab'}"))
 
 
 class Follower:
@@ -87,13 +87,13 @@ class Follower:
         bring: has a branch of a project as the other repository has it.
     """
 
-    def __init__(self, bring: Callable[[Project, Word], None]) -> None:
+    def __init__(self, bring: Callable[[Project, PushEvent], None]) -> None:
         self._bring = bring
         self._lock = threading.Lock()
-        self._waiting: dict[tuple[str, str], Word] = {}
+        self._waiting: dict[tuple[str, str], PushEvent] = {}
         self._busy: set[tuple[str, str]] = set()
 
-    def take(self, project: Project, word: Word) -> None:
+    def take(self, project: Project, word: PushEvent) -> None:
         """Have a branch brought soon."""
         key = project.name, word.branch
         with self._lock:
@@ -116,7 +116,7 @@ class Follower:
                 print(f"{project.name}: {word.branch}: {error.message}", flush=True)
 
 
-def bring(project: Project, word: Word, folder: Path = FOLDER) -> None:
+def bring(project: Project, word: PushEvent, folder: Path = FOLDER) -> None:
     """Have a branch as the other repository has it, by the deploy key of the project.
 
     Raises:

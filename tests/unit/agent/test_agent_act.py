@@ -35,7 +35,7 @@ from trivet.node.services.rabbitmq.repair import GROW, JOIN, TAKE_PART
 from trivet.node.services.redis.repair import FOLLOW, FRESH_COPY
 from trivet.node.services.search import command as search
 from trivet.node.services.search.repair import ALLOW_ALLOCATION, RETRY_ALLOCATION
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 
 MEMBERS = tuple(Member(f"n{n}", n, f"127.0.0.{n}") for n in (1, 2, 3))
 CONFIG = NodeConfig("test", "n1", 1, "127.0.0.1", "lo", MEMBERS)
@@ -223,7 +223,7 @@ class Redis:
 def test_a_second_primary_follows_a_primary_only() -> None:
     own = Redis("127.0.0.1", "master")
     other = Redis("127.0.0.2", "slave", own.port)
-    config = replace(CONFIG, terms=Terms({"redis_cache_port": own.port}))
+    config = replace(CONFIG, terms=SettingValues({"redis_cache_port": own.port}))
     with pytest.raises(AgentError, match="no primary"):
         perform(FOLLOW, "cache", "127.0.0.2", config=config)
     assert own.told == []
@@ -342,7 +342,7 @@ def test_what_does_not_answer_is_named_in_time(monkeypatch: pytest.MonkeyPatch) 
 
 def test_the_sentinel_is_asked_on_its_port() -> None:
     sentinel = Redis("127.0.0.1", "master")
-    config = replace(CONFIG, terms=Terms({"redis_sentinel_port": sentinel.port}))
+    config = replace(CONFIG, terms=SettingValues({"redis_sentinel_port": sentinel.port}))
     assert liveness.questions(config, Deadline(2.0))["pulse of the Sentinel"]() == ()
     sentinel.close()
     alone = NodeConfig("test", "n1", 1, "127.0.0.1", "lo", MEMBERS[:1])

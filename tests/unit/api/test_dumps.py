@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 from tests.unit.environments import environment
 from trivet.changes.sync.dumps import DefinersRemoved, is_production, plain, without_definers
 from trivet.errors import InputError
-from trivet.machines.app_access.application import DumpChoice, Inside
+from trivet.machines.app_access.application import ApplicationClient, DumpChoice
 
 TEXT = b"INSERT INTO `a` VALUES (1,'x');\n" * 100_000
 
@@ -75,8 +75,8 @@ def test_a_dump_in_pieces_is_passed_on_as_a_whole(pieces: list[bytes]) -> None:
 
 
 def test_tables_are_chosen_by_patterns(monkeypatch: pytest.MonkeyPatch) -> None:
-    inside = Inside(environment(), environment().nodes[0], "shop-0-0", {}, {"database": {"path": "shop"}})
-    monkeypatch.setattr(Inside, "tables", lambda *_: ("sales_order", "sales_bestsellers", "report_event"))
+    inside = ApplicationClient(environment(), environment().nodes[0], "shop-0-0", {}, {"database": {"path": "shop"}})
+    monkeypatch.setattr(ApplicationClient, "tables", lambda *_: ("sales_order", "sales_bestsellers", "report_event"))
     assert DumpChoice().words(inside, "database") == ([], [])
     assert DumpChoice(excluded=("report_*",), schema_only=True).words(inside, "database") == (
         ["--no-data", "--ignore-table=shop.report_event"],

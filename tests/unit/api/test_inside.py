@@ -15,7 +15,7 @@ from tests.unit.environments import environment
 from trivet.changes.sync.email_scan import in_name
 from trivet.errors import InputError, RemoteError
 from trivet.machines.app_access import application as inside
-from trivet.machines.app_access.application import Inside
+from trivet.machines.app_access.application import ApplicationClient
 from trivet.machines.remote import NodeCommand
 from trivet.operations.upload import Uploaded, upload
 
@@ -26,7 +26,7 @@ def on_a_node(words: list[str]) -> NodeCommand:
 
 
 @pytest.fixture
-def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Inside:
+def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ApplicationClient:
     """An application whose mount ``media`` is a folder of this machine, reached without SSH."""
     (tmp_path / "node" / "media" / "sub").mkdir(parents=True)
     (tmp_path / "node" / "media" / "sub" / "a b.txt").write_text("from there")
@@ -39,10 +39,12 @@ def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Inside:
     monkeypatch.setattr(inside, "node_command", command)
     endpoints: dict[str, dict[str, Any]] = {name: {"scheme": "mysql"} for name in ("database", "database-slave")}
     given = environment()
-    return Inside(given, given.nodes[0], "shop-0-0", {"media": True}, {**endpoints, "redis": {"scheme": "redis"}})
+    return ApplicationClient(
+        given, given.nodes[0], "shop-0-0", {"media": True}, {**endpoints, "redis": {"scheme": "redis"}}
+    )
 
 
-def test_a_mount_comes_here_and_goes_there(here: Inside, tmp_path: Path) -> None:
+def test_a_mount_comes_here_and_goes_there(here: ApplicationClient, tmp_path: Path) -> None:
     names: list[str] = []
     assert here.download("media", tmp_path / "down", (), names.append) == 1
     assert (tmp_path / "down" / "sub" / "a b.txt").read_text() == "from there"
@@ -53,7 +55,7 @@ def test_a_mount_comes_here_and_goes_there(here: Inside, tmp_path: Path) -> None
     assert here.download("media", tmp_path / "less", ("sub",), names.append) == 1
 
 
-def test_a_mount_is_copied_without_what_must_stay(here: Inside, tmp_path: Path) -> None:
+def test_a_mount_is_copied_without_what_must_stay(here: ApplicationClient, tmp_path: Path) -> None:
     source, target = tmp_path / "node" / "media", tmp_path / "other"
     target.mkdir()
     for name in ("customer/id.jpg", "sub/customer/kept", "jo@shop.de.txt", "logo@2x.png"):
@@ -68,7 +70,7 @@ def test_a_mount_is_copied_without_what_must_stay(here: Inside, tmp_path: Path) 
         here.copy_mount("media", other, [], lambda _name: True)
 
 
-def test_a_command_that_fails_is_told_with_what_it_said(here: Inside) -> None:
+def test_a_command_that_fails_is_told_with_what_it_said(here: ApplicationClient) -> None:
     said: list[str] = []
     here.run("echo done", said.append)
     with pytest.raises(RemoteError, match=r"`false` on node-1: it gave no reason \(exit code 1\)"):
@@ -77,7 +79,7 @@ def test_a_command_that_fails_is_told_with_what_it_said(here: Inside) -> None:
 
 
 def test_sql_is_run_to_the_first_statement_that_is_refused(
-    here: Inside, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    here: ApplicationClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     client = NodeCommand(("sh", "-c", f"head -c 3 >{tmp_path}/taken; echo ERROR 1064 at line 1 >&2; exit 1"))
     monkeypatch.setattr(inside, "node_command", lambda *_words, **_options: client)
@@ -89,12 +91,12 @@ def test_sql_is_run_to_the_first_statement_that_is_refused(
 @pytest.mark.parametrize("name", ["app/etc", "/app/app/etc", "app/etc/", "/app/etc"])
 def test_a_mount_is_named_below_the_root_or_whole(name: str) -> None:
     given = environment()
-    found = Inside(given, given.nodes[0], "shop-0-0", {"app/etc": True, "etc": True}, {})
+    found = ApplicationClient(given, given.nodes[0], "shop-0-0", {"app/etc": True, "etc": True}, {})
     assert found.need_mount(name) == ("/app/etc" if name == "/app/etc" else "/app/app/etc")
 
 
 def test_what_does_not_come_is_told_in_the_words_of_the_node(
-    here: Inside, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    here: ApplicationClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     failing = on_a_node(["sh", "-c", "echo Connection refused >&2; exit 255"])
     monkeypatch.setattr(inside, "node_command", lambda *_words, **_options: failing)
@@ -106,7 +108,7 @@ def test_what_does_not_come_is_told_in_the_words_of_the_node(
         here.dump("database", io.BytesIO(), lambda _count: None)
 
 
-def test_what_is_not_there_is_named_before_anything_is_done(here: Inside, tmp_path: Path) -> None:
+def test_what_is_not_there_is_named_before_anything_is_done(here: ApplicationClient, tmp_path: Path) -> None:
     with pytest.raises(InputError, match="no mount src; it has media"):
         here.download("src", tmp_path, (), str)
     with pytest.raises(InputError, match="is no folder"):
@@ -115,7 +117,7 @@ def test_what_is_not_there_is_named_before_anything_is_done(here: Inside, tmp_pa
         here.client("redis", terminal=False)
 
 
-def test_a_dump_is_read_where_nothing_is_written(here: Inside, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_dump_is_read_where_nothing_is_written(here: ApplicationClient, monkeypatch: pytest.MonkeyPatch) -> None:
     asked: list[list[str]] = []
 
     def command(_node: object, words: list[str], **_options: object) -> NodeCommand:
@@ -128,7 +130,9 @@ def test_a_dump_is_read_where_nothing_is_written(here: Inside, monkeypatch: pyte
     assert target.getvalue() == b"dumped\n" and asked[0][2:5] == ["database", "dump", "database-slave"]
 
 
-def test_without_rsync_all_files_are_sent(here: Inside, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_rsync_all_files_are_sent(
+    here: ApplicationClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("trivet.operations.upload.SERVER", "no-such-rsync")
     (tmp_path / "up").mkdir()
     (tmp_path / "up" / "a").touch()

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from trivet.changes.run.directories import journals_directory
-from trivet.changes.run.events import Noted, ProbeBegan, ProbeSeen, Reported, RunBegan, StepEnded
+from trivet.changes.run.events import Noted, ProbeProgress, ProbeStarted, Reported, RunStarted, StepEnded
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.model import Environment, Node
 from trivet.model.application import Application
@@ -109,7 +109,7 @@ def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def scale_out(listener: Any, *, fails: bool) -> str:
     """What the engine of web nodes tells and leaves."""
-    listener(RunBegan(JOURNAL, "scale-out of shop-web-1"))
+    listener(RunStarted(JOURNAL, "scale-out of shop-web-1"))
     change = {"kind": "scale-out", "nodes": ["shop-web-1"], "web_nodes_before": 0, "web_nodes_after": 1}
     step = {"node": "shop-web-1", "nodes": ["shop-web-1"], "step": "create"}
     plan = {"environment": "shop", "change": change, "nodes": [{"name": "shop-web-1"}], "steps": [{"step": "create"}]}
@@ -158,7 +158,7 @@ def test_the_report_of_a_scale_out_has_the_figures(fails: bool) -> None:
     assert document["probe"]["total"]["requests"] == 100
     assert document["change"]["outcome"] == ("halted" if fails else "done")
     assert document["change"]["web_nodes_after"] == 1
-    assert [type(event) for event in events] == [ProbeBegan, RunBegan, StepEnded, ProbeSeen, Reported]
+    assert [type(event) for event in events] == [ProbeStarted, RunStarted, StepEnded, ProbeProgress, Reported]
 
 
 @pytest.mark.parametrize("fails", [False, True])
@@ -184,7 +184,7 @@ def test_without_a_probe_the_report_has_no_figures(fails: bool) -> None:
     events: list[Any] = []
     with pytest.raises(ChangeHalted) if fails else nullcontext():
         measure.reported(ENVIRONMENT, lambda listener: scale_out(listener, fails=fails), listener=events.append)
-    assert [type(event) for event in events] == [RunBegan, StepEnded, Reported]
+    assert [type(event) for event in events] == [RunStarted, StepEnded, Reported]
     document = json.loads(Path(events[-1].json).read_text())
     assert document["probe"] is None
     assert document["change"]["outcome"] == ("halted" if fails else "done")
@@ -204,19 +204,19 @@ def test_of_two_changes_beside_one_probe_each_leaves_its_report() -> None:
     events: list[Any] = []
 
     def both(listener: Any) -> None:
-        listener(RunBegan("20200101-000000-first", "resize"))
+        listener(RunStarted("20200101-000000-first", "resize"))
         scale_out(listener, fails=False)
 
     measure.reported(ENVIRONMENT, both, listener=events.append)
     kinds = [type(event) for event in events]
-    assert kinds == [RunBegan, Noted, RunBegan, StepEnded, Reported], "the first has no journal here, and says so"
+    assert kinds == [RunStarted, Noted, RunStarted, StepEnded, Reported], "the first has no journal here, and says so"
 
 
 def test_a_report_that_cannot_be_written_hides_nothing() -> None:
     events: list[Any] = []
 
     def without_journal(listener: Any) -> str:
-        listener(RunBegan("20200101-000000-nobody", "resize"))
+        listener(RunStarted("20200101-000000-nobody", "resize"))
         return "made"
 
     assert measure.reported(ENVIRONMENT, without_journal, listener=events.append) == "made"

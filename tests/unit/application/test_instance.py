@@ -31,7 +31,7 @@ from trivet.node.services.application.instance import Instance, Mount
 from trivet.node.services.application.releases import Store
 from trivet.node.services.application.schedule import Cron
 from trivet.node.specs.application import INSTANCES, RELEASES, SOCKETS
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 
 RELEASE = "shop-0123456789ab"
 GIVEN = Instance(
@@ -133,7 +133,7 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Store:
     for term, folder in ((RELEASES, "releases"), (INSTANCES, "instances")):
         object.__setattr__(term, "default", tmp_path / folder)
         monkeypatch.setattr(releases, "RELEASES", RELEASES)
-    config = NodeConfig("test", "node-1", 1, "192.0.2.11", "eth0", (), terms=Terms({"files_mount": str(mount)}))
+    config = NodeConfig("test", "node-1", 1, "192.0.2.11", "eth0", (), terms=SettingValues({"files_mount": str(mount)}))
     return Store(config)
 
 

@@ -12,10 +12,10 @@ from typing import Self
 from trivet.changes.run.events import Event
 from trivet.chaos.dependencies import Pace, Parts
 from trivet.chaos.record import Record
-from trivet.chaos.scenario import Aim, Ground
+from trivet.chaos.scenario import FaultInjector, Targets
 from trivet.chaos.timeline import Look, Sighting
 from trivet.node.health.facts import ClusterFacts
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.probe import ProbeReport
 from trivet.probe.report import Figures, Gap, Latency, Mark, Orders
 from trivet.probe.workloads.demo import DEMO
@@ -56,7 +56,7 @@ class FakeGround:
     forgotten: int = 0
     table: str = "trivet_chaos_lab"
     bridge: str = "trivet9"
-    terms: Terms = field(default_factory=Terms)
+    terms: SettingValues = field(default_factory=SettingValues)
 
     def on(self, node: str, script: str, *, seconds: float = 60.0) -> str:
         self.done.append(f"{node}: {script}")
@@ -231,14 +231,14 @@ class World:
         self.clock.planned.append((self.clock.now + seconds, lambda: self.ground.set_broken(broken)))
 
 
-def breaks(ground: Ground, _aim: Aim) -> None:
+def breaks(ground: FaultInjector, _aim: Targets) -> None:
     """An injection after which the verdict is broken."""
     assert isinstance(ground, FakeGround)
     ground.done.append("inject")
     ground.set_broken(True)
 
 
-def mends(ground: Ground, _aim: Aim) -> None:
+def mends(ground: FaultInjector, _aim: Targets) -> None:
     """An act after which it is healthy."""
     assert isinstance(ground, FakeGround)
     ground.done.append("heal")

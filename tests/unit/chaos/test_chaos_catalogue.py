@@ -13,7 +13,7 @@ import pytest
 from tests.unit.chaos.fake_lab import NODES, FakeClock, FakeGround
 from trivet.chaos.faults.catalogue import FAULTS
 from trivet.chaos.faults.files import SPLIT
-from trivet.chaos.scenario import Aim, Scenario, Where
+from trivet.chaos.scenario import Scenario, Targets, Where
 from trivet.chaos.scenarios import catalogue, chosen
 from trivet.chaos.scenarios.network import between, ruleset
 from trivet.chaos.targets import aim_at
@@ -75,8 +75,8 @@ UNITS = {
 }
 
 
-def aim(scenario: Scenario) -> Aim:
-    return Aim(NODES, ()) if scenario.where is Where.ALL else Aim(NODES[1:2], (NODES[0], NODES[2]))
+def aim(scenario: Scenario) -> Targets:
+    return Targets(NODES, ()) if scenario.where is Where.ALL else Targets(NODES[1:2], (NODES[0], NODES[2]))
 
 
 def by_name(name: str) -> Scenario:
@@ -154,8 +154,8 @@ def test_units_that_are_broken_are_written_by_roles() -> None:
 
 def test_a_frozen_glusterd_leaves_its_bricks_alone() -> None:
     ground = FakeGround(FakeClock())
-    by_name("freeze-glusterd").inject(ground, Aim(("lab-1",), ()))
-    by_name("freeze-nginx").inject(ground, Aim(("lab-1",), ()))
+    by_name("freeze-glusterd").inject(ground, Targets(("lab-1",), ()))
+    by_name("freeze-nginx").inject(ground, Targets(("lab-1",), ()))
     assert "--kill-whom=main" in ground.done[0] and "--kill-whom=all" in ground.done[1]
 
 
@@ -166,7 +166,7 @@ def test_a_partition_is_between_ports_of_the_bridge_alone() -> None:
     ]
     assert len(between([["a"], ["b"], ["c"]])) == 6
     ground = FakeGround(FakeClock())
-    by_name("loss").inject(ground, Aim(("lab-2",), ("lab-1", "lab-3")))
+    by_name("loss").inject(ground, Targets(("lab-2",), ("lab-1", "lab-3")))
     assert (
         'iifname { "veth-lab-2" } oifname { "veth-lab-1", "veth-lab-3" } numgen random mod 100 < 30' in ground.done[0]
     )

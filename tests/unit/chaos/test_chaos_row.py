@@ -11,7 +11,7 @@ import pytest
 
 from tests.unit.chaos.fake_lab import URLS, figures, report
 from trivet.chaos.load import acknowledged
-from trivet.chaos.result import Row, customers_of, missed, row_of, skipped_row
+from trivet.chaos.result import ScenarioResult, customers_of, missed, row_of, skipped_row
 from trivet.chaos.scenario import Goal, Scenario, Where, possible
 from trivet.chaos.table import COLUMNS, cells, markdown, merged, read_rows, write
 from trivet.chaos.timeline import Detected, Look, Recovered, Sighting, detected, recovered, settled
@@ -113,7 +113,7 @@ def test_a_contract_without_orders_is_not_judged_by_them() -> None:
     row = row_of(SCENARIO, "now", ("lab-1",), customers, None, Recovered(6.0, alone=True))
     shown = dict(zip(COLUMNS, cells(row), strict=True))
     assert shown["without orders"] == shown["orders lost"] == "–"
-    assert Row.from_dict(row.to_dict()) == row
+    assert ScenarioResult.from_dict(row.to_dict()) == row
 
 
 def test_goals_that_are_missed_are_named() -> None:
@@ -135,12 +135,16 @@ def test_a_human_whom_the_rule_wants_is_told_a_command() -> None:
     assert mute.missed == ("the verdict names no command for the human",)
 
 
-def some_rows() -> list[Row]:
+def some_rows() -> list[ScenarioResult]:
     customers = customers_of(report(), URLS, ("lab-1",), [])
     good = row_of(SCENARIO, "now", ("lab-1",), customers, Detected(1.04, "haproxy"), Recovered(6.0, alone=True))
     bad = row_of(SCENARIO, "now", ("lab-1",), customers, None, None, ("broken: a|b; next: c",), left=True)
     clock = Scenario("clock-off", "resources", "the clock", Where.QUIET, lambda _g, _a: None)
-    return [good, Row.from_dict({**bad.to_dict(), "scenario": "stop-x"}), skipped_row(clock, "now", "one clock")]
+    return [
+        good,
+        ScenarioResult.from_dict({**bad.to_dict(), "scenario": "stop-x"}),
+        skipped_row(clock, "now", "one clock"),
+    ]
 
 
 def test_the_table() -> None:
@@ -161,7 +165,7 @@ def test_rows_come_back_from_json_and_are_replaced_one_by_one(tmp_path: Path) ->
     assert read_rows(path) == []
     table = write(path, some_rows(), "lab")
     assert table.name == "chaos.md" and read_rows(path) == some_rows()
-    fresh = Row.from_dict({**some_rows()[0].to_dict(), "at": "later"})
+    fresh = ScenarioResult.from_dict({**some_rows()[0].to_dict(), "at": "later"})
     rows = merged(read_rows(path), [fresh], ["clock-off", "kill-x", "stop-x"])
     assert [(row.scenario, row.at) for row in rows] == [("clock-off", "now"), ("kill-x", "later"), ("stop-x", "now")]
 
@@ -182,6 +186,6 @@ def test_orders_are_read_from_the_probes_events(tmp_path: Path) -> None:
 
 
 def test_a_scenario_that_was_not_run_has_kept_no_goal() -> None:
-    kept = Row("kill-x", "services", "kill -9 of x", "0 failed", "now")
+    kept = ScenarioResult("kill-x", "services", "kill -9 of x", "0 failed", "now")
     rows = [kept, replace(kept, missed=("3 failed",)), replace(kept, skipped="the lab has no x")]
     assert table_of(rows).title == "1 of 2 kept their goal; 1 not possible in this lab"

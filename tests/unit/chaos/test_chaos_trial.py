@@ -12,8 +12,8 @@ import pytest
 from tests.unit.chaos.fake_lab import NODES, SICK, World, breaks, mends
 from trivet.chaos.events import Injecting, RowMade, ScenarioBegan, Undone
 from trivet.chaos.record import Record
-from trivet.chaos.result import Row
-from trivet.chaos.scenario import Aim, Ground, Scenario, Where
+from trivet.chaos.result import ScenarioResult
+from trivet.chaos.scenario import FaultInjector, Scenario, Targets, Where
 from trivet.chaos.scenarios import catalogue
 from trivet.chaos.suite import Suite
 from trivet.chaos.table import cells
@@ -29,7 +29,7 @@ def world(tmp_path: Path) -> World:
     return World(tmp_path)
 
 
-def run(world: World, *scenarios: Scenario) -> list[Row]:
+def run(world: World, *scenarios: Scenario) -> list[ScenarioResult]:
     return list(Suite("lab", world.parts, world.events.append).run(scenarios))
 
 
@@ -44,12 +44,12 @@ def test_an_injection_lasts_its_time_and_is_undone(world: World) -> None:
     assert world.record.found() is None
     assert [type(event) for event in world.events] == [ScenarioBegan, Injecting, Undone, RowMade]
     assert [event.to_dict()["event"] for event in world.events] == ["scenario", "injecting", "undone", "row"]
-    assert Row.from_dict(world.events[-1].to_dict()) == row
+    assert ScenarioResult.from_dict(world.events[-1].to_dict()) == row
     assert event_line(world.events[1]) == f"  breaking {', '.join(NODES)}"
 
 
 def test_what_heals_itself_counts_from_the_injection(world: World) -> None:
-    def inject(ground: Ground, aim: Aim) -> None:
+    def inject(ground: FaultInjector, aim: Targets) -> None:
         breaks(ground, aim)
         world.after(12, broken=False)
 
@@ -74,7 +74,7 @@ def test_a_human_who_is_expected_is_no_miss(world: World) -> None:
 
 
 def test_a_scenario_that_broke_nothing_misses_its_goal_and_the_next_one_runs(world: World) -> None:
-    def breaks_nothing(ground: Ground, aim: Aim) -> None:
+    def breaks_nothing(ground: FaultInjector, aim: Targets) -> None:
         raise NotBroken("a took it all: its disk is not full")
 
     rows = run(world, Scenario("disk", "resources", "a disk full", Where.ALL, breaks_nothing, mends, lasts=20), STOP)
@@ -107,7 +107,7 @@ def test_only_what_ran_out_is_a_row_of_figures(
     scenario = next(found for found in catalogue() if found.name == name)
     monkeypatch.setattr(world.ground, "on", lambda _node, _script, *, seconds=60.0: said)
     with contextlib.nullcontext() if broken else pytest.raises(NotBroken, match=re.escape(said.strip())):
-        scenario.inject(world.ground, Aim(NODES[:1], NODES[1:]))
+        scenario.inject(world.ground, Targets(NODES[:1], NODES[1:]))
 
 
 def test_a_row_is_given_before_the_suite_is_halted(world: World) -> None:
@@ -135,7 +135,7 @@ def test_a_scenario_that_the_lab_cannot_have_is_a_row_with_its_reason(world: Wor
 
 @pytest.mark.parametrize("error", [KeyboardInterrupt(), GridError("no"), RuntimeError("defect")])
 def test_an_injection_that_is_cut_off_is_undone(world: World, error: BaseException) -> None:
-    def half(ground: Ground, aim: Aim) -> None:
+    def half(ground: FaultInjector, aim: Targets) -> None:
         breaks(ground, aim)
         raise error
 
@@ -151,7 +151,7 @@ def test_ctrl_c_while_it_lasts_undoes_it(world: World, seconds: float) -> None:
     def interrupt() -> None:
         raise KeyboardInterrupt
 
-    def inject(ground: Ground, aim: Aim) -> None:
+    def inject(ground: FaultInjector, aim: Targets) -> None:
         breaks(ground, aim)
         world.clock.planned.append((world.clock.now + seconds, interrupt))
 
@@ -164,7 +164,7 @@ def test_ctrl_c_while_a_kill_is_waited_for_mends_it(world: World) -> None:
     def interrupt() -> None:
         raise KeyboardInterrupt
 
-    def inject(ground: Ground, aim: Aim) -> None:
+    def inject(ground: FaultInjector, aim: Targets) -> None:
         breaks(ground, aim)
         world.clock.planned.append((world.clock.now + 10, interrupt))
 
@@ -174,16 +174,16 @@ def test_ctrl_c_while_a_kill_is_waited_for_mends_it(world: World) -> None:
 
 
 def test_an_undoing_that_fails_leaves_the_note(world: World) -> None:
-    def fails(_ground: Ground, _aim: Aim) -> None:
+    def fails(_ground: FaultInjector, _aim: Targets) -> None:
         raise GridError("nft: no such table")
 
     with pytest.raises(GridError):
         run(world, Scenario("partition-1-2", "network", "x", Where.ALL, breaks, fails, lasts=20))
-    assert world.record.found() == ("partition-1-2", Aim(NODES, ()))
+    assert world.record.found() == ("partition-1-2", Targets(NODES, ()))
 
 
 def test_what_a_killed_run_left_is_undone_first(world: World) -> None:
-    world.record.note("partition-1-2", Aim(NODES[:1], NODES[1:]))
+    world.record.note("partition-1-2", Targets(NODES[:1], NODES[1:]))
     Suite("lab", world.parts).undo_left()
     assert world.ground.done == ["nft delete table bridge trivet_chaos_lab"]
     assert world.record.found() is None

@@ -13,7 +13,7 @@ from typer.testing import CliRunner
 from tests.unit.environments import environment
 from trivet.cli import db
 from trivet.errors import InputError
-from trivet.machines.app_access.application import Inside
+from trivet.machines.app_access.application import ApplicationClient
 
 
 @pytest.fixture
@@ -26,10 +26,10 @@ def loaded(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[bytes]:
     monkeypatch.setattr("trivet.operations.application.located", lambda name: replace(given, name=name))
     monkeypatch.setattr(
         "trivet.api.data.enter",
-        lambda found, _node, **_options: Inside(found, found.nodes[0], "shop-0", {}, relationships),
+        lambda found, _node, **_options: ApplicationClient(found, found.nodes[0], "shop-0", {}, relationships),
     )
-    monkeypatch.setattr(Inside, "load", lambda _self, _relationship, lines: taken.extend(lines))
-    monkeypatch.setattr(Inside, "ask", lambda *_arguments: "table\titem\ntable\tsale\n")
+    monkeypatch.setattr(ApplicationClient, "load", lambda _self, _relationship, lines: taken.extend(lines))
+    monkeypatch.setattr(ApplicationClient, "ask", lambda *_arguments: "table\titem\ntable\tsale\n")
     return taken
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from tests.unit.environments import environment
 from trivet.api import Environment
-from trivet.cli.probe import Beside
+from trivet.cli.probe import ProbeOptions
 from trivet.model.application import Application
 from trivet.paths import collection_root
 
@@ -23,12 +23,12 @@ def test_no_example_orders_in_production():
 @pytest.mark.parametrize(
     ("probe", "default", "warns"),
     [
-        (Beside(5), "magento", True),
-        (Beside(5), None, True),
-        (Beside(5, "magento"), "pages", True),
-        (Beside(5, "pages"), "magento", False),
-        (Beside(5), "pages", False),
-        (Beside(), "magento", False),
+        (ProbeOptions(5), "magento", True),
+        (ProbeOptions(5), None, True),
+        (ProbeOptions(5, "magento"), "pages", True),
+        (ProbeOptions(5, "pages"), "magento", False),
+        (ProbeOptions(5), "pages", False),
+        (ProbeOptions(), "magento", False),
     ],
 )
 def test_the_prompt_says_when_the_probe_orders(probe, default, warns):

@@ -7,24 +7,24 @@ from typing import Any
 
 import pytest
 
-from trivet.changes.backup.restore import Aim, Wish
+from trivet.changes.backup.restore import RestoreScope, RestoreTarget
 from trivet.errors import InputError
 from trivet.node.services.backup.catalogue import LATEST
 from trivet.operations.restore import RestoreRequest, moment_of, validated
 
 
-def wish(**options: Any) -> Wish:
+def wish(**options: Any) -> RestoreTarget:
     return validated(RestoreRequest(**options))
 
 
 @pytest.mark.parametrize(
     ("options", "aim"),
     [
-        ({"database": "shop"}, Aim.DATABASE),
-        ({"database": "shop", "into": "old"}, Aim.BESIDE),
-        ({"database": "shop", "into": "old", "tables": ("orders",)}, Aim.BESIDE),
-        ({"files": "/media"}, Aim.FILES),
-        ({"everything": True, "to": "2026-11-30 14:03:20"}, Aim.EVERYTHING),
+        ({"database": "shop"}, RestoreScope.DATABASE),
+        ({"database": "shop", "into": "old"}, RestoreScope.BESIDE),
+        ({"database": "shop", "into": "old", "tables": ("orders",)}, RestoreScope.BESIDE),
+        ({"files": "/media"}, RestoreScope.FILES),
+        ({"everything": True, "to": "2026-11-30 14:03:20"}, RestoreScope.EVERYTHING),
     ],
 )
 def test_the_options_say_what_is_restored(options: Any, aim: Any) -> None:

@@ -14,7 +14,7 @@ from trivet.cli.status import shown
 from trivet.errors import InputError
 from trivet.model import Environment, Node
 from trivet.node.health.findings import AS_IT_SHOULD_BE, Finding, State
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 ENVIRONMENT = Environment(
     name="shop",
@@ -34,7 +34,7 @@ BROKEN = Finding("search", "shop-1", State.BROKEN, "opensearch does not run", "j
 def lines_of(*findings: Finding, colours: bool = False) -> list[str]:
     """What stands below the table."""
     console = Console(file=io.StringIO(), width=200, color_system="standard" if colours else None)
-    console.print(shown(ENVIRONMENT, Verdict("shop", ("shop-1",), (), findings)))
+    console.print(shown(ENVIRONMENT, HealthReport("shop", ("shop-1",), (), findings)))
     text = console.file.getvalue()  # type: ignore[attr-defined]
     return [line.rstrip() for line in text.splitlines()][text[: text.rindex("\u2518")].count("\n") + 1 :]
 
@@ -60,7 +60,7 @@ def test_a_note_is_dimmed_and_a_fault_is_not() -> None:
 
 
 def test_notes_keep_an_environment_healthy() -> None:
-    assert Verdict("shop", ("shop-1",), (), (WELL, WAITS)).state is State.HEALTHY
+    assert HealthReport("shop", ("shop-1",), (), (WELL, WAITS)).state is State.HEALTHY
 
 
 def test_an_environment_that_nobody_knows_is_unknown_to_a_monitor() -> None:

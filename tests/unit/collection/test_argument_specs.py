@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import SETTINGS, settings_of
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -32,7 +32,7 @@ def contracts_default(name: str, value: Any) -> Any:
     if asked is None or asked[1].startswith("trivet_"):
         return value
     assert asked[1] == name, "a role's default asks for the setting of its own name"
-    return settings_of(Terms())[name]
+    return settings_of(SettingValues())[name]
 
 
 def options(role: str) -> dict[str, Any]:

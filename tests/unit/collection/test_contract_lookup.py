@@ -11,7 +11,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import init_plugin_loader
 from ansible.template import Templar, trust_as_template
 
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import for_roles
 from trivet.paths import collections_path
 
@@ -32,7 +32,7 @@ def looked_up(words: str = "'redis_cache_port'", **variables: Any) -> Any:
 
 def test_without_a_variable_the_contracts_default_holds() -> None:
     assert looked_up() == 6380
-    assert value("lookup('trivet.commerce.contract')") == for_roles(Terms())
+    assert value("lookup('trivet.commerce.contract')") == for_roles(SettingValues())
 
 
 def test_a_variable_of_the_setting_is_taken_wherever_it_is_set() -> None:

@@ -15,8 +15,8 @@ from trivet.changes.deploy.plan import (
     ROLLBACK_STEPS,
     Data,
     DeployPlan,
+    DeployProgress,
     DeployStep,
-    Standing,
     earlier_agents,
     left_behind,
     other_change,
@@ -67,7 +67,7 @@ def test_a_plan_survives_its_journal() -> None:
 @given(REACHED, st.booleans())
 def test_whoever_goes_on_does_every_step_that_is_left(reached: tuple[DeployStep, bool], ended: bool) -> None:
     step, held = reached
-    standing = Standing.of(lines_until(step, held, ended=ended))
+    standing = DeployProgress.of(lines_until(step, held, ended=ended))
     left = standing.remaining(DEPLOY_STEPS)
     assert set(DEPLOY_STEPS) - standing.ended <= set(left) | {DeployStep.HOLD, DeployStep.RELEASE}
     # Requests that were let go when the runner died wait again before the schema or the switch is touched.
@@ -79,7 +79,7 @@ def test_whoever_goes_on_does_every_step_that_is_left(reached: tuple[DeployStep,
 @given(REACHED, st.booleans())
 def test_it_may_be_undone_until_a_node_may_have_taken_it(reached: tuple[DeployStep, bool], ended: bool) -> None:
     step, held = reached
-    standing = Standing.of(lines_until(step, held, ended=ended))
+    standing = DeployProgress.of(lines_until(step, held, ended=ended))
     assert standing.may_be_undone == (DEPLOY_STEPS.index(step) < DEPLOY_STEPS.index(DeployStep.RECORD))
 
 
@@ -130,5 +130,5 @@ def test_a_node_of_an_earlier_trivet_is_converged_first() -> None:
 
 def test_a_journal_without_the_step_runtime_resumes_where_it_ended() -> None:
     lines = [{"kind": kind, "step": step} for step in ("ship", "prepare") for kind in ("begin", "end")]
-    assert Standing.of(lines).remaining(DEPLOY_STEPS)[0] == DeployStep.ASK
-    assert Standing.of(lines[:2]).remaining(DEPLOY_STEPS)[0] == DeployStep.RUNTIME
+    assert DeployProgress.of(lines).remaining(DEPLOY_STEPS)[0] == DeployStep.ASK
+    assert DeployProgress.of(lines[:2]).remaining(DEPLOY_STEPS)[0] == DeployStep.RUNTIME

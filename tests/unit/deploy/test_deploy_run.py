@@ -12,14 +12,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.deploy.test_deploy_plan import PLAN
-from trivet.changes.deploy.plan import DEPLOY_STEPS, DeployStep, Standing
-from trivet.changes.deploy.run import DeployRun, Work
+from trivet.changes.deploy.plan import DEPLOY_STEPS, DeployProgress, DeployStep
+from trivet.changes.deploy.run import DeployContext, DeployRun
 from trivet.changes.deploy.steps import DeploySteps
 from trivet.changes.deploy.wait import Decision
 from trivet.changes.run.events import unheard
 from trivet.changes.run.journal import Journal
 from trivet.changes.run.lease import HeldLease
-from trivet.changes.run.steps import ChangeUnderWay
+from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped
 
@@ -110,10 +110,12 @@ class Held:
 
 def run(world: World, journal: Lines, stop: StopRequest | None = None) -> DeployRun:
     """One runner: begins, or goes on from the journal."""
-    under_way = ChangeUnderWay(cast(HeldLease, Held()), cast(Journal, journal), unheard, stop or StopRequest())
-    standing = Standing.of(journal.lines)
+    under_way = StepContext(cast(HeldLease, Held()), cast(Journal, journal), unheard, stop or StopRequest())
+    standing = DeployProgress.of(journal.lines)
     fake = cast(DeploySteps, world)
-    made = DeployRun(PLAN, Work(composed=cast(Any, Composed()), release=cast(Any, Composed())), under_way, fake, list)
+    made = DeployRun(
+        PLAN, DeployContext(composed=cast(Any, Composed()), release=cast(Any, Composed())), under_way, fake, list
+    )
     made.held = standing.held
     made.through(standing.remaining(DEPLOY_STEPS))
     return made

@@ -18,7 +18,7 @@ from trivet.errors import InputError
 from trivet.machines.doctor import Examination, refuse
 from trivet.machines.doctor.collect import relay_trouble
 from trivet.machines.doctor.examine import LOOK
-from trivet.machines.doctor.facts import Listener, Machine, Room
+from trivet.machines.doctor.facts import DiskSpace, Listener, Machine
 from trivet.machines.doctor.gateway import judged
 from trivet.machines.doctor.rules import RULES, Problem, Site, problems_of
 from trivet.model import Balancer, Environment, Node
@@ -72,8 +72,8 @@ def test_nothing_is_found_where_nothing_is_wrong() -> None:
         ({"addresses": {"eth0": ("10.0.0.12/29",)}}, "10.0.0.21, 10.0.0.22, 10.0.0.23 cannot move to it"),
         ({"answering": ("10.0.0.22",)}, "10.0.0.22 answers already"),
         ({"clock_ahead_seconds": -90.0}, "clock is 90 s behind"),
-        ({"rooms": {"/var": Room(900, 50.0)}}, "/var has 900 MiB left"),
-        ({"rooms": {"/var": Room(9000, 91.0)}}, "91 % full"),
+        ({"rooms": {"/var": DiskSpace(900, 50.0)}}, "/var has 900 MiB left"),
+        ({"rooms": {"/var": DiskSpace(9000, 91.0)}}, "91 % full"),
         ({"brick_is_mounted": False}, "on the root file system, in /srv"),
         ({"half_installed": ("mariadb-server",)}, "half installed: mariadb-server"),
         ({"apt_check": "E: Unmet dependencies"}, "apt is broken: E: Unmet"),
@@ -119,7 +119,7 @@ def test_a_debian_that_the_inventory_does_not_say_is_told_with_the_setting() -> 
         ({"proxies": {"http_proxy": "http://10.9.9.9"}}, "to a proxy: http_proxy", "no_proxy"),
         ({"tmp_noexec": True}, "noexec", "remount,exec /tmp"),
         ({"tcp_forwarding": "no"}, "AllowTcpForwarding no", "sshd_config"),
-        ({"rooms": {"/var": Room(9000, 91.0)}, "is_set_up": True}, "91 % full", "df -h /var"),
+        ({"rooms": {"/var": DiskSpace(9000, 91.0)}, "is_set_up": True}, "91 % full", "df -h /var"),
     ],
 )
 def test_what_is_worth_knowing_stops_nothing(differs: dict[str, Any], reason: str, command: str) -> None:

@@ -25,7 +25,7 @@ from trivet.branches import certificate, release_cache
 from trivet.branches.grid_hosts import Members
 from trivet.branches.state import Registry
 from trivet.changes.deploy.compose import compose
-from trivet.changes.deploy.plan import DeployPlan, DeployStep, Standing
+from trivet.changes.deploy.plan import DeployPlan, DeployProgress, DeployStep
 from trivet.changes.deploy.source import Source
 from trivet.changes.report.write import write_report
 from trivet.changes.rollout.progress import Progress
@@ -137,7 +137,7 @@ def test_lab(stored) -> None:
 @opens("labs/old/chaos.json", "labs/old/scenarios.json")
 def test_chaos_records(stored) -> None:
     lab = stored / "labs/old"
-    assert record.Record(lab).found() == ("kill-nginx", record.Aim(("old-1",), ("old-2",)))
+    assert record.Record(lab).found() == ("kill-nginx", record.Targets(("old-1",), ("old-2",)))
     rows = [row.to_dict() for row in table.read_rows(lab / "scenarios.json")]
     assert is_whole({"lab": "old", "rows": rows}, lab / "scenarios.json")
 
@@ -327,7 +327,11 @@ def test_journals(stored, tmp_path, monkeypatch) -> None:
     assert Progress.of(resize).touched == ("node-2", "node-3")
     plan = DeployPlan.from_dict(deploy[0]["plan"])
     assert plan.instance == "shop-0123456789ab-01234567"
-    assert Standing.of(deploy).remaining(plan.steps)[:3] == [DeployStep.HOLD, DeployStep.SWITCH, DeployStep.RELEASE]
+    assert DeployProgress.of(deploy).remaining(plan.steps)[:3] == [
+        DeployStep.HOLD,
+        DeployStep.SWITCH,
+        DeployStep.RELEASE,
+    ]
     for records, error in ((deploy, "the node does not respond"), (resize, "the node does not start")):
         assert error in write_report(records, tmp_path, probe=None).html.read_text()
 

@@ -21,7 +21,7 @@ from trivet.node.magento.inputs import Inputs
 from trivet.node.services.application import collect, php
 from trivet.node.services.application.cron.state import CronState, LastRun
 from trivet.node.services.application.facts import ApplicationFacts
-from trivet.node.specs.registry import Terms
+from trivet.node.specs.registry import SettingValues
 from trivet.release.project import check
 
 ENCRYPTION_KEY = "eb661493a4604b31d60f06ff9c6e617c"
@@ -39,7 +39,7 @@ def test_secrets_of_the_backup_store(stored) -> None:
 @opens("node/php-fpm")
 def test_php_settings(stored, monkeypatch) -> None:
     monkeypatch.setattr(php, "INVENTORY_FILE", path := stored / "node/php-fpm/inventory.json")
-    assert is_whole(php.InventoryPhp.read(Stub(terms=Terms())), path)
+    assert is_whole(php.InventoryPhp.read(Stub(terms=SettingValues())), path)
 
 
 @opens("volume")

@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from trivet import errors
-from trivet.changes.run.events import RunBegan, StepBegan
+from trivet.changes.run.events import RunStarted, StepStarted
 from trivet.chaos.scenarios import chosen
 from trivet.machines.ansible import load_environment, names, sources
 from trivet.machines.ansible.settings import ansible_environment, program
@@ -108,9 +108,9 @@ def test_every_verb_of_a_former_role_leads_to_one_of_today(role: str) -> None:
 
 
 def test_a_listener_reads_events_as_dictionaries() -> None:
-    began = RunBegan("j", "restart", {"nodes": []})
+    began = RunStarted("j", "restart", {"nodes": []})
     assert (began["event"], began.get("node"), "nodes" in began) == ("plan", None, True)
-    assert json.dumps({**StepBegan("drain", "a")}) == '{"event": "step begins", "step": "drain", "node": "a"}'
+    assert json.dumps({**StepStarted("drain", "a")}) == '{"event": "step begins", "step": "drain", "node": "a"}'
 
 
 def test_errors_are_caught_by_their_former_names() -> None:

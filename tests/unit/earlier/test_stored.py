@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from tests.unit.earlier.fixtures import data, has, lines
-from tests.unit.rotation.simulation import Handle, World
+from tests.unit.rollout.simulation import Handle, World
 from trivet.branches.grid_hosts import Members
 from trivet.branches.state import Registry
 from trivet.changes.rollout.progress import Progress

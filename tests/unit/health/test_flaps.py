@@ -14,7 +14,7 @@ from trivet.node.health.facts import HostFacts
 from trivet.node.health.findings import State
 from trivet.node.health.flaps import flapping
 from trivet.node.services.host import restarts
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.registry import CONTRACTS
 from trivet.node.status.assess import assess
 
@@ -127,7 +127,7 @@ def test_what_has_got_over_its_falls_does_not_flap(state: str, ages: tuple[float
 def test_the_verdict_names_every_unit_that_flaps(service: str, unit: str) -> None:
     fallen = change(healthy(), "node-2.host.falls", {unit: (NOW - 40.0, NOW - 20.0, NOW - 2.0)})
     fallen = change(fallen, f"node-2.host.units.{unit}", "activating")
-    verdict = assess(expectation(terms=Terms({f"{service}_enabled": True})), fallen)
+    verdict = assess(expectation(terms=SettingValues({f"{service}_enabled": True})), fallen)
     [finding] = [item for item in verdict.problems if "over and over" in item.reason]
     assert (finding.service, finding.node, finding.state) == (service, "node-2", State.BROKEN)
     assert finding.reason == f"{unit} falls over and over: 3 starts in 41 s"

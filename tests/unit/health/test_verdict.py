@@ -17,7 +17,7 @@ from trivet.node.services.files.facts import Peer
 from trivet.node.services.proxy.facts import Certificate, ProxiesFacts, ProxyServer
 from trivet.node.services.redis.facts import RedisInstance
 from trivet.node.services.web.facts import Page
-from trivet.node.status.assess import Verdict, assess
+from trivet.node.status.assess import HealthReport, assess
 
 HEALTHY, BUSY, UNKNOWN, BROKEN = State.HEALTHY, State.BUSY, State.UNKNOWN, State.BROKEN
 DRAIN = Drain(owner="rotation", reason="upscale to 12", since=NOW, expires=NOW + 600)
@@ -26,7 +26,7 @@ DRAIN = Drain(owner="rotation", reason="upscale to 12", since=NOW, expires=NOW +
 FULL = Disk(free_percent=3.0, free_mib=200, free_inodes_percent=90.0)
 
 
-def judged(facts: Facts, changes: dict[str, Any], count: int = 3) -> Verdict:
+def judged(facts: Facts, changes: dict[str, Any], count: int = 3) -> HealthReport:
     """The verdict after some changes, each ``node-1.database.state`` style."""
     for path, value in changes.items():
         facts = change(facts, path, value)
@@ -655,7 +655,7 @@ def test_every_flag_left_behind_names_its_owner_its_end_and_the_next_command(
     assert found[0].next_command.startswith("trivet clean ")
 
 
-def without_drains(verdict: Verdict) -> State:
+def without_drains(verdict: HealthReport) -> State:
     """How it would stand without what a drain flag alone causes."""
     return replace(verdict, findings=tuple(item for item in verdict.findings if not item.by_drain)).state
 
@@ -790,7 +790,7 @@ def test_a_server_that_a_proxy_does_not_know_is_broken() -> None:
 def test_a_verdict_survives_json() -> None:
     verdict = judged(healthy(), {"node-3": Unreachable("gone"), "node-1.web.direct": Page(status=500)})
     data = json.loads(json.dumps(verdict.to_dict()))
-    assert Verdict.from_dict(data) == verdict
+    assert HealthReport.from_dict(data) == verdict
     assert data["state"] == "broken"
     assert data["exit_code"] == 2
     assert data["nodes"]["node-2"]["web"] == "healthy"

@@ -10,7 +10,7 @@ import pytest
 
 from tests.unit.health import clusters
 from trivet.node.health.config import NodeConfig
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.external import NoAnswer
 from trivet.node.health.facts import Drain, IdentityFacts, NodeFacts, Unreachable, by_name
 from trivet.node.health.findings import State
@@ -20,13 +20,13 @@ from trivet.node.services.files.facts import FilesFacts
 from trivet.node.services.gateway.facts import GatewayFacts
 from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
 from trivet.node.services.web.facts import Page, WebFacts
-from trivet.node.status.assess import Verdict, assess
+from trivet.node.status.assess import HealthReport, assess
 from trivet.node.status.collect import collect_node
 
 WEB = "web-1"
 
 
-def expected(in_service: bool = True) -> Expectation:
+def expected(in_service: bool = True) -> DesiredState:
     return clusters.expectation(web_nodes=(NodeExpectation(WEB, "10.0.0.31", in_service=in_service),))
 
 
@@ -64,13 +64,13 @@ def with_web(known: bool = True) -> clusters.Facts:
     return facts
 
 
-def judged(path: str, new: Any, *, node: str = WEB) -> Verdict:
+def judged(path: str, new: Any, *, node: str = WEB) -> HealthReport:
     facts = with_web()
     facts[node] = clusters.change(facts[node], path, new)
     return assess(expected(), facts)
 
 
-def problems(verdict: Verdict) -> list[tuple[str, str | None, State]]:
+def problems(verdict: HealthReport) -> list[tuple[str, str | None, State]]:
     return [(item.service, item.node, item.state) for item in verdict.problems]
 
 

@@ -12,7 +12,7 @@ from trivet.errors import InputError
 from trivet.model import Environment
 from trivet.model.application import Application
 from trivet.node.specs import database
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 
 
 def listing(count: int = 3, **overrides: Any) -> dict[str, Any]:
@@ -102,7 +102,7 @@ def test_bad_values_are_named(override: dict[str, Any], words: str) -> None:
 
 
 def test_settings_of_the_services_are_the_inventorys() -> None:
-    assert environment(listing()).terms == Terms()
+    assert environment(listing()).terms == SettingValues()
     assert environment(listing(database_port=3407)).terms[database.PORT] == 3407
 
 
@@ -114,7 +114,7 @@ def test_a_node_with_a_port_of_its_own_is_refused() -> None:
     # A version may differ while it is changed.
     del data["_meta"]["hostvars"]["node-2"]["nginx_port"]
     data["_meta"]["hostvars"]["node-2"]["php_fpm_version"] = "8.4"
-    assert environment(data).terms == Terms()
+    assert environment(data).terms == SettingValues()
 
 
 def test_the_error_names_the_file() -> None:

@@ -19,7 +19,7 @@ import pytest
 
 from trivet.push import webhook
 from trivet.push.settings import Project
-from trivet.push.webhook import Follower, Receiver, Word, bring
+from trivet.push.webhook import Follower, PushEvent, Receiver, bring
 
 SECRET = "a secret of the project"
 ZEROS = "0" * 40
@@ -186,18 +186,18 @@ def test_branches_come_at_once_and_each_in_order() -> None:
     project, done = Project("shop", {}, ()), list[str]()
     first, go = threading.Event(), threading.Event()
 
-    def slow(_project: Project, word: Word) -> None:
+    def slow(_project: Project, word: PushEvent) -> None:
         if word.branch == "slow":
             first.set()
             assert go.wait(10)
         done.append(f"{word.branch} {word.by}")
 
     follower = Follower(slow)
-    follower.take(project, Word("slow", "1"))
+    follower.take(project, PushEvent("slow", "1"))
     assert first.wait(10)
     for number in ("2", "3", "4"):
-        follower.take(project, Word("slow", number))
-    follower.take(project, Word("other", "1"))
+        follower.take(project, PushEvent("slow", number))
+    follower.take(project, PushEvent("other", "1"))
     until(lambda: done == ["other 1"])
     go.set()
     until(lambda: done == ["other 1", "slow 1", "slow 4"])

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from trivet.changes.run.events import Noted, Progressed, StepBegan, StepEnded
+from trivet.changes.run.events import Noted, Progressed, StepEnded, StepStarted
 from trivet.paths import collection_root
 from trivet.push.messages import Deploying, configuration, routes
 from trivet.release.project import check
@@ -15,19 +15,19 @@ def test_the_steps_of_a_deploy_have_the_platforms_words() -> None:
     told: list[str] = []
     tell = Deploying("store", told.append)
     for event in (
-        StepBegan("ship"),
+        StepStarted("ship"),
         Progressed("n1", "/: 200 in 5 ms"),
-        StepBegan("hold"),
-        StepBegan("hook"),
+        StepStarted("hold"),
+        StepStarted("hook"),
         Progressed("n1", "upgrading"),
         StepEnded("hook", 1.0),
-        StepBegan("warm"),
+        StepStarted("warm"),
         Progressed("n2", "/: 200 in 5 ms"),
-        StepBegan("switch"),
-        StepBegan("release"),
-        StepBegan("post-deploy"),
+        StepStarted("switch"),
+        StepStarted("release"),
+        StepStarted("post-deploy"),
         Noted("W: the hook failed"),
-        StepBegan("verdict"),
+        StepStarted("verdict"),
     ):
         tell(event)
     assert told == [

@@ -7,7 +7,7 @@ import pytest
 
 from trivet.machines.remote.observe import _facts
 from trivet.machines.remote.result import RemoteResult
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.facts import Unreachable
 from trivet.node.status.assess import assess
 
@@ -25,5 +25,5 @@ def test_a_node_without_an_agent_is_told_as_not_set_up(shell: str) -> None:
     answered = _facts(RemoteResult("node-1", 127, "", shell), 1.0, 2.0)
     assert isinstance(answered, Unreachable) and not answered.is_set_up
     silent = {"node-1": answered}
-    verdict = assess(Expectation("shop", (NodeExpectation("node-1", "192.0.2.1"),)), silent)
+    verdict = assess(DesiredState("shop", (NodeExpectation("node-1", "192.0.2.1"),)), silent)
     assert "trivet converge shop" in [finding.next_command for finding in verdict.findings]

@@ -19,7 +19,7 @@ import pytest
 from trivet.errors import InputError, RemoteError
 from trivet.machines.remote import Nodes, node_command, session, tunnels
 from trivet.machines.remote.login import ssh_command
-from trivet.model import Door, Environment, Node
+from trivet.model import Environment, ExecTransport, Node
 
 ENVIRONMENT = Environment(
     name="test",
@@ -397,8 +397,8 @@ def test_a_node_with_a_door_is_entered_by_its_program(tmp_path: Path, ssh: Calla
     program = tmp_path / "enter"
     program.write_text('#!/bin/sh\necho "$1 $2"; shift 2; exec "$@"\n')
     program.chmod(0o755)
-    here = Node("app", 1, "192.0.2.9", door=Door((str(program),)))
-    there = Node("app", 1, "192.0.2.9", door=Door((str(program),), ENVIRONMENT.nodes[0]))
+    here = Node("app", 1, "192.0.2.9", door=ExecTransport((str(program),)))
+    there = Node("app", 1, "192.0.2.9", door=ExecTransport((str(program),), ENVIRONMENT.nodes[0]))
     with Nodes(ENVIRONMENT) as nodes:
         assert nodes.run(here, ["printf", "%s", "a 'b'"]).output == "a 'b'"
         assert not log.exists()

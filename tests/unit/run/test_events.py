@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from trivet.changes.run import events
-from trivet.changes.run.events import Event, RunBegan, StepBegan, StepEnded
+from trivet.changes.run.events import Event, RunStarted, StepEnded, StepStarted
 from trivet.cli.progress import event_line
 
 KINDS = [kind for kind in vars(events).values() if isinstance(kind, type) and issubclass(kind, Event) and kind != Event]
@@ -35,7 +35,7 @@ def test_an_event_is_json_with_its_kind_and_what_applies(event: Event) -> None:
     data = json.loads(json.dumps(event.to_dict()))
     assert data["event"] == event.kind
     assert None not in data.values()
-    if not isinstance(event, RunBegan):
+    if not isinstance(event, RunStarted):
         given_fields = {item.name for item in fields(event) if getattr(event, item.name) is not None}
         assert set(data) == {"event", *given_fields}
 
@@ -54,12 +54,12 @@ def test_kinds_have_names_of_their_own() -> None:
     ("event", "data", "line"),
     [
         (
-            RunBegan("20301201-one", "resize to size 12", {"environment": "shop", "refusals": []}),
+            RunStarted("20301201-one", "resize to size 12", {"environment": "shop", "refusals": []}),
             {"event": "plan", "environment": "shop", "refusals": [], "journal": "20301201-one"},
             "resize to size 12; journal 20301201-one",
         ),
-        (StepBegan("stop", "n1"), {"event": "step begins", "step": "stop", "node": "n1"}, "n1: stop …"),
-        (StepBegan("admit"), {"event": "step begins", "step": "admit"}, "admit …"),
+        (StepStarted("stop", "n1"), {"event": "step begins", "step": "stop", "node": "n1"}, "n1: stop …"),
+        (StepStarted("admit"), {"event": "step begins", "step": "admit"}, "admit …"),
         (StepEnded("stop", 4.21), {"event": "step ends", "step": "stop", "seconds": 4.21}, "stop done in 4.2 s"),
     ],
 )

@@ -12,7 +12,7 @@ import pytest
 
 from tests.unit.runtime.test_places import SETS
 from trivet.errors import InputError
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.release.project import Project, check
 from trivet.release.project.variables import for_php
 from trivet.release.runtime.access import Login, ServiceAccess, accesses
@@ -40,7 +40,7 @@ def made(project: Project, custom: dict[str, str] | None = None, **logins: Login
         environment="production",
         project_id="fernweh",
         tree="9851a01",
-        services=accesses(project, application, Terms(), known),
+        services=accesses(project, application, SettingValues(), known),
         domains=["shop.example"],
         custom=custom or {},
     )
@@ -92,7 +92,7 @@ def test_the_replica_of_a_cache_has_the_name_of_either_backend(tmp_path: Path) -
     for name, text in written.items():
         (tmp_path / name).write_text(text, encoding="utf-8")
     project = check(tmp_path)
-    found = accesses(project, project.applications[0], Terms(), {})
+    found = accesses(project, project.applications[0], SettingValues(), {})
     assert {name: access.port for name, access in found.items()} == {
         "valkey": 6370,
         "valkey-slave": 6371,
@@ -103,7 +103,7 @@ def test_the_replica_of_a_cache_has_the_name_of_either_backend(tmp_path: Path) -
 
 def test_replicas_sessions_and_named_endpoints() -> None:
     project = check(SETS / "04-platform-names")
-    found = accesses(project, project.applications[0], Terms(), {("store", "read"): Login("reader", "r")})
+    found = accesses(project, project.applications[0], SettingValues(), {("store", "read"): Login("reader", "r")})
     assert {name: access.port for name, access in found.items()} == {
         "database": 3306,
         "database-slave": 3304,
@@ -119,7 +119,7 @@ def test_replicas_sessions_and_named_endpoints() -> None:
 def test_an_application_may_be_an_endpoint() -> None:
     project = check(SETS / "05-shop-and-storefront")
     storefront = project.applications[1]
-    assert accesses(project, storefront, Terms(), {}) == {
+    assert accesses(project, storefront, SettingValues(), {}) == {
         "backend": ServiceAccess("mymagento", "http", "php:8.1", "http", "127.0.0.1", 8080)
     }
 

@@ -16,7 +16,15 @@ import pytest
 from typer.testing import CliRunner
 
 from trivet.changes.rollout.plan import Refusal
-from trivet.changes.run.events import Listener, ProbeBegan, ProbeSeen, Reported, RunBegan, StepBegan, StepEnded
+from trivet.changes.run.events import (
+    Listener,
+    ProbeProgress,
+    ProbeStarted,
+    Reported,
+    RunStarted,
+    StepEnded,
+    StepStarted,
+)
 from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling import ScalePlan, ScaleReport
 from trivet.changes.scaling.record import Progress, WebHost
@@ -54,8 +62,8 @@ class World:
     def applied(self, listener: Listener, stop: StopRequest) -> Callable[[ScalePlan | None], ScaleReport]:
         def apply(shown: ScalePlan | None) -> ScaleReport:
             self.agreed.append(shown)
-            listener(RunBegan("20261124-120000-one", PLAN.purpose, PLAN.to_dict()))
-            listener(StepBegan("create"))
+            listener(RunStarted("20261124-120000-one", PLAN.purpose, PLAN.to_dict()))
+            listener(StepStarted("create"))
             self.during(stop)
             if stop.by:
                 raise ChangeStopped(f"stopped by {stop.by}", "trivet scale-out shop --web 1")
@@ -81,9 +89,9 @@ class World:
         partial: Any,
     ) -> Any:
         self.rates.append(rate)
-        listener(ProbeBegan(rate, contract or "demo", ("http://192.0.2.21",), "/probes/one.jsonl"))
+        listener(ProbeStarted(rate, contract or "demo", ("http://192.0.2.21",), "/probes/one.jsonl"))
         result = work(listener)
-        listener(ProbeSeen(50, 0, 12))
+        listener(ProbeProgress(50, 0, 12))
         listener(Reported("/reports/one.html", "/reports/one.json"))
         return SimpleNamespace(ok=self.ok, to_json=lambda: {"ok": self.ok}), result
 

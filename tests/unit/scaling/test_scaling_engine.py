@@ -18,7 +18,7 @@ import pytest
 
 from trivet.changes.rollout.change import Change, Kind
 from trivet.changes.run import base
-from trivet.changes.run.events import Noted, Progressed, Reported, RunBegan, StepBegan, StepEnded
+from trivet.changes.run.events import Noted, Progressed, Reported, RunStarted, StepEnded, StepStarted
 from trivet.changes.run.report import ReportWriter
 from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling import ScaleIn, ScaleOut, engine
@@ -30,7 +30,7 @@ from trivet.model import Environment, Node, Size
 from trivet.model.size import size_named
 from trivet.node.agent.journal import merge, state_of, summary
 from trivet.node.health.findings import Finding, State
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 OUT = ["create", "let_in", "configure", "gate", "enter", "verdict"]
 IN = ["drain", "tell_proxies", "remove", "tell_members", "verdict"]
@@ -211,7 +211,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(base, "Nodes", FakeNodes)
     for module in (engine, scaling_journal):
         monkeypatch.setattr(
-            module, "observe", lambda _nodes: Observation({}, Verdict("shop", nodes, (), made.findings))
+            module, "observe", lambda _nodes: Observation({}, HealthReport("shop", nodes, (), made.findings))
         )
     monkeypatch.setattr(engine, "NodeJournals", FakeJournals)
     # As in life, no two runs have one process: their journals would have one name.
@@ -249,8 +249,8 @@ def test_new_nodes_are_used_only_after_their_gate(world: World) -> None:
     ]
     assert list(report.steps) == ["create", "admit", "configure", "gate", "enter", "verdict"]
     assert [type(event) for event in events if not isinstance(event, Progressed)] == [
-        RunBegan,
-        *[StepBegan, StepEnded] * 6,
+        RunStarted,
+        *[StepStarted, StepEnded] * 6,
     ]
 
 
@@ -538,7 +538,7 @@ def test_a_scale_out_that_was_killed_before_its_last_line_adds_no_more_nodes(rec
     assert (plan.names, plan.steps, plan.continued) == (first.plan.names, (), True)
     report = out(world, 2, listener=events.append)
     assert world.steps == ["lease for scale-out of shop-web-1, shop-web-2", "lease back"]
-    assert [type(event) for event in events] == [Noted, Noted, RunBegan]
+    assert [type(event) for event in events] == [Noted, Noted, RunStarted]
     assert "the scale-out of shop-web-1, shop-web-2 was done by an earlier run" in events[0].text
     assert (report.plan.names, report.steps, report.journal) == (first.plan.names, first.steps, first.journal)
     assert [(host.name, host.progress) for host in world.record.hosts] == [
@@ -591,7 +591,7 @@ def test_a_report_is_left_however_it_ends(error: BaseException | None, world: Wo
     document = json.loads(Path(told.json).read_text())
     assert document["change"]["kind"] == "scale-out"
     assert document["change"]["outcome"] == ("done" if error is None else "halted")
-    (journal,) = [event.journal for event in events if isinstance(event, RunBegan)]
+    (journal,) = [event.journal for event in events if isinstance(event, RunStarted)]
     assert journal == max(world.journals["shop-1"])
 
 
@@ -600,7 +600,7 @@ def test_asked_to_stop_it_stops_after_the_step_that_runs(asked: str, world: Worl
     stop = StopRequest()
 
     def listen(event: Any) -> None:
-        if isinstance(event, StepBegan) and event.step == "admit":
+        if isinstance(event, StepStarted) and event.step == "admit":
             stop.by = "SIGINT" if asked == "by a signal" else ""
             world.stop = None if asked == "by a signal" else "colleague@desk:1"
 

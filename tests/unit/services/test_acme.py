@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.agent_views import CLOCK, healthy, view
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.services.acme.facts import AcmeFacts
 from trivet.node.services.acme.record import Record
 from trivet.node.services.acme.repair import symptoms
@@ -28,7 +28,7 @@ def test_it_is_due_with_a_third_left_and_taken_only_while_it_lasts() -> None:
 )
 def test_a_renewal_that_fails_alerts_and_blocks_nothing(facts: AcmeFacts, told: int) -> None:
     nodes = {name: node.having(facts) for name, node in healthy().items()}
-    expected = Expectation("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
+    expected = DesiredState("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
     assert [item.is_note for item in findings(Cluster(expected, nodes))] == [True] * told
     assert [item.remedy for item in symptoms(view(nodes, "n1"))] == [None] * told
 

@@ -14,7 +14,7 @@ from trivet.node.services.backup.catalogue import (
     Backup,
     Database,
     Files,
-    Proof,
+    Verification,
     backup_of,
     before,
     due,
@@ -31,7 +31,7 @@ HOUR = 3600.0
 def backup(age_hours: float, *, good: bool | None = True, keep: str = "") -> Backup:
     """One that was made so many hours ago."""
     began = NOW - age_hours * HOUR
-    proof = None if good is None else Proof(at=began + 1000, good=good, seconds=9.0)
+    proof = None if good is None else Verification(at=began + 1000, good=good, seconds=9.0)
     database = Database(snapshot=f"d{age_hours}", bytes=1, added=1, version="10.11", counts={"shop.orders": 3})
     files = Files(snapshot=f"f{age_hours}", number=1, bytes=1, added=1, root="/srv/shared")
     return Backup(f"{age_hours}", "production", "n2", began, began + 60, database, files, keep, proof=proof)
@@ -100,7 +100,7 @@ def test_the_newest_is_proven_next_unless_it_was_tried() -> None:
 
 
 def test_proofs_belong_to_their_backups() -> None:
-    damaged = Proof(at=NOW, good=False, seconds=1.0, problems=("shop.orders: 2 instead of 3 rows",))
+    damaged = Verification(at=NOW, good=False, seconds=1.0, problems=("shop.orders: 2 instead of 3 rows",))
     listed = with_proofs([backup(1, good=None), backup(7, good=None)], {"7": damaged})
     assert [item.id for item in listed] == ["7", "1"]
     assert [item.proof for item in listed] == [damaged, None]

@@ -12,7 +12,7 @@ import pytest
 
 from trivet.node.common.errors import AgentError
 from trivet.node.services.backup import make, stored
-from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Proof
+from trivet.node.services.backup.catalogue import DAY, Backup, Database, Files, Verification
 from trivet.node.services.backup.settings import Settings
 from trivet.node.services.backup.shared_state import PROVEN, UNPROVEN
 from trivet.node.services.backup.store import Snapshot
@@ -54,7 +54,7 @@ class Store:
         made = Backup(name, "production", "n2", began, began + 60, database, files)
         self.add(name, "manifest", json.dumps(made.to_dict()), days)
         if proven:
-            self.add(name, "proof", json.dumps(asdict(Proof(at=began, good=True, seconds=9.0))), days)
+            self.add(name, "proof", json.dumps(asdict(Verification(at=began, good=True, seconds=9.0))), days)
 
     def everything(self) -> tuple[list[Snapshot], tuple[str, ...]]:
         return [item for item in self.parts if item.id not in self.unread], self.unread

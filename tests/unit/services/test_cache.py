@@ -10,7 +10,7 @@ import pytest
 from tests.unit.agent_views import healthy, stopped, view
 from trivet.node.common.symptom import Remedy
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.facts import NodeFacts, ServiceFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.cache.facts import CacheFacts, edges_away
@@ -55,7 +55,7 @@ def test_a_log_says_when_it_has_forgotten() -> None:
     ],
 )
 def test_the_verdict_tells_why_nothing_is_kept(cache: CacheFacts, state: State, words: str) -> None:
-    expected = Expectation("test", (NodeExpectation("n1", "192.0.2.1"),))
+    expected = DesiredState("test", (NodeExpectation("n1", "192.0.2.1"),))
     (found,) = findings(Cluster(expected, {"n1": NodeFacts(node="n1", services=by_name(cache))}))
     assert found.state is state and words in found.reason and found.next_command
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from trivet.node.specs import database, files, redis, search, web
-from trivet.node.specs.contract import Contract, Listen, Machines, Peer, Port, Switch, Terms, Unit
+from trivet.node.specs.contract import Contract, Listen, Machines, Peer, Port, SettingValues, Switch, Unit
 from trivet.node.specs.registry import BACKENDS, CONTRACTS, HOLDS, SERVICES, drainable, opened, terms_of
 
 FOLDER = Path(__file__).parents[3] / "src/trivet/node/services"
@@ -35,7 +35,7 @@ def test_every_backend_has_a_name_of_its_own() -> None:
 def test_what_an_agent_check_asks_about_is_a_service_that_can_be_drained_or_a_primary() -> None:
     # A drained Solr hands over by itself.
     asked = {backend.asks for name, backend in BACKENDS.items() if name != "solr"}
-    assert asked == {*drainable(Terms()), redis.PRIMARY_ROLE} - {"solr"}
+    assert asked == {*drainable(SettingValues()), redis.PRIMARY_ROLE} - {"solr"}
 
 
 @pytest.mark.parametrize("term", ALL_TERMS, ids=lambda term: term.name)
@@ -46,7 +46,7 @@ def test_every_default_fits_and_is_told(term: Port) -> None:
 
 def test_without_settings_the_defaults_hold() -> None:
     terms = terms_of({"trivet_size": "12"})
-    assert terms == Terms()
+    assert terms == SettingValues()
     assert terms[redis.CACHE_PORT] == 6380
     assert terms[files.MOUNT] == Path("/srv/shared")
 
@@ -132,15 +132,15 @@ def test_the_firewall_opens_what_the_contracts_say() -> None:
 def test_a_unit_may_be_named_by_a_setting() -> None:
     unit = Unit(name=search.ENGINE)
     assert terms_of({"search_engine": "elasticsearch"}).unit_name(unit) == "elasticsearch"
-    assert Terms().unit_name(Unit(name="nginx", machines=Machines.ALL)) == "nginx"
+    assert SettingValues().unit_name(Unit(name="nginx", machines=Machines.ALL)) == "nginx"
 
 
 def test_a_service_that_an_environment_does_not_have_takes_no_port() -> None:
     switch = Switch(name="queue_enabled", default=False, what="a queue", setting=True)
     port = replace(database.PORT, name="queue_port")
     queue = Contract(service="queue", ports=(port,), enabled=switch)
-    assert Terms.of({}, [*CONTRACTS, queue]).present([queue]) == ()
+    assert SettingValues.of({}, [*CONTRACTS, queue]).present([queue]) == ()
     with pytest.raises(ValueError, match="database_port and queue_port are both 3307"):
-        Terms.of({"queue_enabled": True}, [*CONTRACTS, queue])
+        SettingValues.of({"queue_enabled": True}, [*CONTRACTS, queue])
     with pytest.raises(ValueError, match="queue_enabled is 'yes'; it takes true or false"):
-        Terms.of({"queue_enabled": "yes"}, [*CONTRACTS, queue])
+        SettingValues.of({"queue_enabled": "yes"}, [*CONTRACTS, queue])

@@ -17,12 +17,12 @@ from tests.unit.agent_views import healthy, view
 from trivet.node.common.errors import AgentError
 from trivet.node.common.symptom import Remedy, View
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.health.facts import ServiceFacts
 from trivet.node.health.findings import State
 from trivet.node.services.dns import publish, wire
-from trivet.node.services.dns.address_selection import DEAD_SECONDS, Judge
+from trivet.node.services.dns.address_selection import DEAD_SECONDS, AddressSelector
 from trivet.node.services.dns.challenges import name_of
 from trivet.node.services.dns.facts import DnsFacts
 from trivet.node.services.dns.probes import on_interface
@@ -40,7 +40,7 @@ class World:
     """Three judges that hear one another, and a clock."""
 
     def __init__(self) -> None:
-        self.judges = {node: Judge(node, NODES, GATEWAYS, ["far"]) for node in NODES}
+        self.judges = {node: AddressSelector(node, NODES, GATEWAYS, ["far"]) for node in NODES}
         self.finds = {node: {gateway, "far"} for node, gateway in zip(NODES, GATEWAYS, strict=True)}
         self.cut: list[set[str]] = []
         self.now = 1000.0
@@ -116,7 +116,7 @@ def test_one_node_that_reaches_an_address_is_enough_and_none_at_all_empties_noth
 
 
 def test_a_watcher_that_begins_or_stood_still_judges_nothing_at_once() -> None:
-    assert Judge("n1", ["n1"], GATEWAYS, []).decide(0.0) == DnsFacts(follows="n1")
+    assert AddressSelector("n1", ["n1"], GATEWAYS, []).decide(0.0) == DnsFacts(follows="n1")
     world = World()
     woken = world.judges["n1"].decide(world.now + 60)
     assert woken.answers == ALL and not woken.writes
@@ -255,7 +255,7 @@ def test_the_verdict_halts_a_change_for_a_dead_daemon_alone(
     facts: DnsFacts, state: State, words: str, count: int
 ) -> None:
     nodes = {name: node.having(facts) for name, node in healthy().items()}
-    expected = Expectation("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
+    expected = DesiredState("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
     found = list(findings(Cluster(expected, nodes)))
     assert len(found) == count
     assert all(item.state is state and words in item.reason and item.next_command for item in found)

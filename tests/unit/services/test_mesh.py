@@ -6,7 +6,7 @@ from __future__ import annotations
 import pytest
 
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.facts import NodeFacts, Unreachable, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.mesh.collect import unheard
@@ -31,7 +31,7 @@ def judged(**said: MeshFacts | Unreachable) -> list[tuple[str | None, State, str
         mesh = said.get(name.replace("-", "_"), MeshFacts(unit="active"))
         facts[name] = mesh if isinstance(mesh, Unreachable) else NodeFacts(node=name, services=by_name(mesh))
     nodes = tuple(NodeExpectation(name, address) for name, address in NODES.items())
-    return [(item.node, item.state, item.reason) for item in findings(Cluster(Expectation("test", nodes), facts))]
+    return [(item.node, item.state, item.reason) for item in findings(Cluster(DesiredState("test", nodes), facts))]
 
 
 def test_a_machine_that_hears_all_is_well() -> None:

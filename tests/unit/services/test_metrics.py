@@ -11,7 +11,7 @@ from tests.unit.agent_views import healthy, leased, unit, view
 from trivet.node.agent.repair import Policy, decide
 from trivet.node.common.symptom import Remedy, View
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.facts import NodeFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.metrics.alert_rules import Match
@@ -42,7 +42,7 @@ def seen(name: str, *, lease: bool = False, **said: MetricsFacts) -> View:
     ],
 )
 def test_nothing_of_metrics_keeps_a_change_from_being_made(facts: MetricsFacts) -> None:
-    expected = Expectation("test", (NodeExpectation("n1", "192.0.2.1"),))
+    expected = DesiredState("test", (NodeExpectation("n1", "192.0.2.1"),))
     (found,) = findings(Cluster(expected, {"n1": NodeFacts(node="n1", services=by_name(facts))}))
     assert found.state is State.HEALTHY and found.is_note
 

@@ -12,11 +12,11 @@ from trivet.errors import InputError
 from trivet.machines.ansible import secrets
 from trivet.model import Environment, Node
 from trivet.node.specs import registry
-from trivet.node.specs.contract import Contract, Switch, Terms
+from trivet.node.specs.contract import Contract, SettingValues, Switch
 
 SWITCH = Switch(name="letters_enabled", default=False, what="whether there are letters", setting=True, changeable=True)
 LETTERS = Contract(service="letters", enabled=SWITCH, secrets=("letters_password",))
-ON = Terms({"letters_enabled": True})
+ON = SettingValues({"letters_enabled": True})
 
 
 @pytest.fixture(autouse=True)
@@ -30,7 +30,7 @@ def plain_vault(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(secrets, "_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text)
 
 
-def environment(folder: Path, terms: Terms) -> Environment:
+def environment(folder: Path, terms: SettingValues) -> Environment:
     node = Node("node-1", 1, "192.0.2.1")
     return Environment("test", folder, (node,), ("192.0.2.21",), "6", "shop.example", terms=terms)
 
@@ -42,18 +42,18 @@ def known(folder: Path) -> dict[str, str]:
 
 
 def test_it_is_there_only_where_its_switch_is_on() -> None:
-    assert "letters" not in registry.present(Terms())
-    assert registry.present(ON) == (*registry.present(Terms()), "letters")
-    assert "letters_password" not in registry.secrets_of(Terms())
+    assert "letters" not in registry.present(SettingValues())
+    assert registry.present(ON) == (*registry.present(SettingValues()), "letters")
+    assert "letters_password" not in registry.secrets_of(SettingValues())
     assert "letters_password" in registry.secrets_of(ON)
 
 
 @pytest.mark.usefixtures("plain_vault")
 def test_its_secret_comes_when_it_is_turned_on(tmp_path: Path) -> None:
-    assert secrets.ensure_secrets(environment(tmp_path, Terms()))
+    assert secrets.ensure_secrets(environment(tmp_path, SettingValues()))
     before = known(tmp_path)
     assert "letters_password" not in before
-    secrets.check_secrets(environment(tmp_path, Terms()))
+    secrets.check_secrets(environment(tmp_path, SettingValues()))
     with pytest.raises(InputError, match="letters_password"):
         secrets.check_secrets(environment(tmp_path, ON))
     assert secrets.ensure_secrets(environment(tmp_path, ON))

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.facts import Drain, HostFacts, NodeFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.proxy.facts import ProxiesFacts, ProxyServer
@@ -34,7 +34,7 @@ def judged(drains: tuple[str, ...] = (), **brokers: RabbitmqFacts) -> list[tuple
         host = HostFacts(drains={"rabbitmq": Drain(owner="run")} if name in drains else {})
         facts[name] = NodeFacts(node=name, services=by_name(broker, ProxiesFacts(servers=SERVERS)), host=host)
     nodes = tuple(NodeExpectation(name, f"192.0.2.{number}") for number, name in enumerate(NODES, 1))
-    cluster = Cluster(Expectation("test", nodes), facts)
+    cluster = Cluster(DesiredState("test", nodes), facts)
     return [(item.node, item.state, item.reason) for item in findings(cluster)]
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from trivet.node.health.cluster import Cluster
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.facts import NodeFacts, by_name
 from trivet.node.health.findings import State
 from trivet.node.services.solr import leader_lock
@@ -75,6 +75,6 @@ def test_a_node_takes_its_own_turn_back_at_once_after_a_crash(tmp_path: Path) ->
     ],
 )
 def test_the_verdict_tells_a_hand_over_from_a_failure(first: SolrFacts, second: SolrFacts, states: list[State]) -> None:
-    expected = Expectation("test", (NodeExpectation("n1", "192.0.2.1"), NodeExpectation("n2", "192.0.2.2")))
+    expected = DesiredState("test", (NodeExpectation("n1", "192.0.2.1"), NodeExpectation("n2", "192.0.2.2")))
     facts = {name: NodeFacts(node=name, services=by_name(own)) for name, own in (("n1", first), ("n2", second))}
     assert [item.state for item in findings(Cluster(expected, facts))] == states

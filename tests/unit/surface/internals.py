@@ -14,7 +14,7 @@ from tests.unit.health.clusters import healthy
 from tests.unit.health.test_web_nodes import WEB, with_web
 from tests.unit.probe.shop_server import Fault, ShopServer
 from tests.unit.project.shops import shop as write_magento
-from tests.unit.rotation import simulation
+from tests.unit.rollout import simulation
 from trivet.changes.rollout.change import Step
 from trivet.changes.rollout.rotations import Rotations
 from trivet.chaos import run as chaos_run

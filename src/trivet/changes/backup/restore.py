@@ -16,7 +16,7 @@ from typing import Any
 from trivet.changes.backup.backups import ASK_SECONDS, Listing, named, need_backups, read_all, some_node
 from trivet.changes.deploy.steps import DeploySteps
 from trivet.changes.rollout.plan import Refusal
-from trivet.changes.run.events import Listener, Progressed, RunBegan, StepBegan, StepEnded
+from trivet.changes.run.events import Listener, Progressed, RunStarted, StepEnded, StepStarted
 from trivet.changes.run.tracked_run import Recorded, recorded
 from trivet.errors import ChangeHalted, InputError, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
@@ -34,7 +34,7 @@ JOIN_SECONDS = 6 * 3600.0
 HOOK = "post_deploy"
 
 
-class Aim(StrEnum):
+class RestoreScope(StrEnum):
     """What is restored."""
 
     BESIDE = "beside"
@@ -48,7 +48,7 @@ class Aim(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Wish:
+class RestoreTarget:
     """What an operator wants to have back.
 
     Attributes:
@@ -60,7 +60,7 @@ class Wish:
         into: the database or path that it goes to; empty for its own place.
     """
 
-    aim: Aim
+    aim: RestoreScope
     backup: str = ""
     moment: float | None = None
     database: str = ""
@@ -80,7 +80,7 @@ class RestorePlan:
     """
 
     environment: str
-    wish: Wish
+    wish: RestoreTarget
     backup: Backup
     steps: dict[str, str]
     customers: str
@@ -91,10 +91,10 @@ class RestorePlan:
     def purpose(self) -> str:
         """In words."""
         what = {
-            Aim.BESIDE: f"{self.wish.database} into {self.wish.into}",
-            Aim.DATABASE: f"database {self.wish.database}",
-            Aim.FILES: self.wish.path or "all shared files",
-            Aim.EVERYTHING: "everything",
+            RestoreScope.BESIDE: f"{self.wish.database} into {self.wish.into}",
+            RestoreScope.DATABASE: f"database {self.wish.database}",
+            RestoreScope.FILES: self.wish.path or "all shared files",
+            RestoreScope.EVERYTHING: "everything",
         }
         return f"restore of {what[self.wish.aim]} from {self.moment_words}"
 
@@ -121,7 +121,7 @@ class RestorePlan:
         }
 
 
-def plan(environment: Environment, wish: Wish) -> RestorePlan:
+def plan(environment: Environment, wish: RestoreTarget) -> RestorePlan:
     """What a restore would do now, and what refuses it. Touches nothing.
 
     Raises:
@@ -132,7 +132,7 @@ def plan(environment: Environment, wish: Wish) -> RestorePlan:
         return planned(environment, wish, _backup_for(environment, read_all(nodes), wish))
 
 
-def _backup_for(environment: Environment, there: Listing, wish: Wish) -> Backup:
+def _backup_for(environment: Environment, there: Listing, wish: RestoreTarget) -> Backup:
     """The backup that a restore begins with.
 
     Raises:
@@ -157,15 +157,15 @@ READ = "the backup is read, and made a database server of its own on one node"
 REPEAT = "the changes after it are repeated up to the moment"
 
 
-def planned(environment: Environment, wish: Wish, backup: Backup) -> RestorePlan:
+def planned(environment: Environment, wish: RestoreTarget, backup: Backup) -> RestorePlan:
     """The plan of a restore from a backup. Pure."""
     read = {"read": READ if wish.moment is None else f"{READ}; {REPEAT}"}
     kept = f"before_{backup.id.replace('-', '_')}"
     match wish.aim:
-        case Aim.BESIDE:
+        case RestoreScope.BESIDE:
             steps = {**read, "load": f"its tables go into the new database {wish.into}"}
             customers, kept = "nothing", ""
-        case Aim.DATABASE:
+        case RestoreScope.DATABASE:
             steps = {
                 **read,
                 "load": "its tables go into a database beside the live one",
@@ -173,13 +173,13 @@ def planned(environment: Environment, wish: Wish, backup: Backup) -> RestorePlan
                 "refresh": "the post-deploy hook runs, workers and crons go on, and kept pages are purged",
             }
             customers, kept = "requests wait for some seconds", f"database {kept}"
-        case Aim.FILES:
+        case RestoreScope.FILES:
             steps = {"files": "they are read from the store; what is there under the name is kept beside"}
             customers, kept = "nothing", f"*.before-{backup.id}" if wish.path and not wish.into else ""
             if wish.path.strip("/") == solr.COPY and not wish.into:
                 steps = {"files": "Solr's cores are read from the store, and Solr starts anew with them"}
                 customers, kept = "requests to Solr wait meanwhile", f"{solr.LIVE}/before"
-        case Aim.EVERYTHING:
+        case RestoreScope.EVERYTHING:
             steps = {
                 **read,
                 "stop": "crons and workers end, and MariaDB on all nodes",
@@ -231,12 +231,12 @@ class Restore:
         """
         began = time.monotonic()
         with Nodes(self._environment) as nodes, recorded(nodes, "restore", self._plan.purpose) as run:
-            self._listener(RunBegan(run.journal, self._plan.purpose, self._plan.to_dict()))
+            self._listener(RunStarted(run.journal, self._plan.purpose, self._plan.to_dict()))
             acts = {
-                Aim.BESIDE: self._beside,
-                Aim.DATABASE: self._in_place,
-                Aim.FILES: self._files,
-                Aim.EVERYTHING: self._everything,
+                RestoreScope.BESIDE: self._beside,
+                RestoreScope.DATABASE: self._in_place,
+                RestoreScope.FILES: self._files,
+                RestoreScope.EVERYTHING: self._everything,
             }
             acts[self._wish.aim](nodes, run)
             self._report.seconds = round(time.monotonic() - began, 1)
@@ -343,7 +343,7 @@ class Restore:
         self._tell(node.name, f"{' '.join(words)}: done")
 
     def _step(self, name: str, work: Callable[[], None]) -> None:
-        self._listener(StepBegan(name))
+        self._listener(StepStarted(name))
         began = time.monotonic()
         work()
         self._report.steps[name] = round(time.monotonic() - began, 1)

@@ -25,7 +25,7 @@ from trivet.machines.remote import Nodes, node_command
 from trivet.machines.scratch import EXCHANGE, ScratchDatabase, scratch_database
 from trivet.model import Environment, Node
 from trivet.node.agent import archive
-from trivet.node.services.backup.catalogue import Backup, Proof, backup_of
+from trivet.node.services.backup.catalogue import Backup, Verification, backup_of
 from trivet.node.services.backup.restic_errors import BUSY
 
 AGENT, MANIFEST = "agent.pyz", "manifest.json"
@@ -43,7 +43,7 @@ MEMORY_MIB = 768
 Say = Callable[[str], None]
 
 
-def prove(environment: Environment, name: str, say: Say) -> tuple[Backup, Proof]:
+def prove(environment: Environment, name: str, say: Say) -> tuple[Backup, Verification]:
     """Restore a backup, look into it, and note what became of it.
 
     Args:
@@ -59,7 +59,7 @@ def prove(environment: Environment, name: str, say: Say) -> tuple[Backup, Proof]
         return backup, _proven(nodes, backup, say)
 
 
-def prove_next(environment: Environment, say: Say) -> tuple[Backup, Proof] | None:
+def prove_next(environment: Environment, say: Say) -> tuple[Backup, Verification] | None:
     """The same for the newest backup, unless it was tried already."""
     need_backups(environment)
     with Nodes(environment) as nodes:
@@ -70,7 +70,7 @@ def prove_next(environment: Environment, say: Say) -> tuple[Backup, Proof] | Non
         return backup, _proven(nodes, backup, say)
 
 
-def _proven(nodes: Nodes, backup: Backup, say: Say) -> Proof:
+def _proven(nodes: Nodes, backup: Backup, say: Say) -> Verification:
     node = some_node(nodes)
     label, image = f"proof of {backup.id}", verification_image(nodes.environment, backup)
     with scratch_database(say, memory_mib=MEMORY_MIB, label=label, image=image) as server:
@@ -86,7 +86,7 @@ def _proven(nodes: Nodes, backup: Backup, say: Say) -> Proof:
             say(f"asking the application of {backup.id} for its health page")
             page = json.loads(server.run([*EXAMINER, "page"], timeout=EXAMINE_SECONDS))
     problems = (*database["problems"], *files["problems"], *page["problems"])
-    proof = Proof(
+    proof = Verification(
         at=time.time(),
         good=not problems,
         seconds=round(database["seconds"] + files["seconds"], 1),

@@ -8,7 +8,7 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.database import SERIES
 from trivet.release.build import Release
 from trivet.release.runtime.magento import FILES, check_built
@@ -18,7 +18,7 @@ ROOT = "app"
 SECONDS = 300.0
 
 
-def check_database(release: Release, terms: Terms, where: str) -> None:
+def check_database(release: Release, terms: SettingValues, where: str) -> None:
     """Refuse a release of Magento that does not take the MariaDB of an environment.
 
     Args:

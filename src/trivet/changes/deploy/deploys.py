@@ -15,11 +15,11 @@ from trivet.changes.deploy.plan import (
     DeployPlan,
 )
 from trivet.changes.deploy.planner import Planner, recorded
-from trivet.changes.deploy.run import DeployReport, Work
+from trivet.changes.deploy.run import DeployContext, DeployReport
 from trivet.changes.deploy.runner import DeployRunner
-from trivet.changes.deploy.source import Opened, Source
+from trivet.changes.deploy.source import CheckedProject, Source
 from trivet.changes.rollout.rotations import refuse
-from trivet.changes.run.base import OnNodes
+from trivet.changes.run.base import Operation
 from trivet.changes.run.journal import Journal
 from trivet.changes.run.lease import lease_holder
 from trivet.errors import InputError
@@ -30,7 +30,7 @@ ASKED = ("journal", "lease", "proxy", "release")
 """Commands of the agents that are loaded before requests may wait for one."""
 
 
-class Deploys(OnNodes):
+class Deploys(Operation):
     """The deploys of an environment.
 
     Args:
@@ -76,7 +76,7 @@ class Deploys(OnNodes):
             raise InputError("; ".join(item.reason for item in refusals), refusals[0].next_command)
 
     def composed(
-        self, opened: Opened, release: Release, custom: Mapping[str, str], beside: Sequence[Release] = ()
+        self, opened: CheckedProject, release: Release, custom: Mapping[str, str], beside: Sequence[Release] = ()
     ) -> Composed:
         """What the release runs with here.
 
@@ -97,7 +97,9 @@ class Deploys(OnNodes):
             beside=tuple(zip(opened.beside, beside, strict=True)),
         )
 
-    def plan(self, opened: Opened, release: Release, composed: Composed, *, leave_data: bool = False) -> DeployPlan:
+    def plan(
+        self, opened: CheckedProject, release: Release, composed: Composed, *, leave_data: bool = False
+    ) -> DeployPlan:
         """What a deploy would do now, and what refuses it. Touches nothing.
 
         Args:
@@ -119,7 +121,7 @@ class Deploys(OnNodes):
             refusals = (*self._planner(nodes).refusals(), *no_room((release, *composed.beside), listed, plan.nodes))
             plan = replace(plan, before=recorded(listed), refusals=refusals)
             refuse(plan)
-            return self._runner(nodes).begin(lease, plan, Work(composed, release))
+            return self._runner(nodes).begin(lease, plan, DeployContext(composed, release))
 
     def rollback(self, instance: str = "") -> DeployReport:
         """Go back to the instance that served before, or to a named one, without a deploy hook.
@@ -134,7 +136,7 @@ class Deploys(OnNodes):
             if broken_off is not None:
                 return self._runner(nodes).take_back(lease, broken_off)
             plan = self._planner(nodes).back(instance)
-            return self._runner(nodes).begin(lease, plan, Work())
+            return self._runner(nodes).begin(lease, plan, DeployContext())
 
     def resume(self) -> DeployReport:
         """Go on with the deploy that was broken off, from where its journal ends.

@@ -157,7 +157,7 @@ class DeployPlan:
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class DeployProgress:
     """How far a deploy has come, as its journal has it.
 
     Attributes:
@@ -183,7 +183,7 @@ class Standing:
         return not self.switched
 
     @classmethod
-    def of(cls, lines: Iterable[Mapping[str, Any]]) -> Standing:
+    def of(cls, lines: Iterable[Mapping[str, Any]]) -> DeployProgress:
         """Read a journal."""
         ended: set[DeployStep] = set()
         held: bool | None = None

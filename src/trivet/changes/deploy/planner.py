@@ -18,7 +18,7 @@ from trivet.changes.deploy.plan import (
     left_behind,
     other_change,
 )
-from trivet.changes.deploy.source import Opened
+from trivet.changes.deploy.source import CheckedProject
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.run.copies import NodeJournals
 from trivet.changes.run.journal import changes
@@ -66,7 +66,7 @@ class Planner:
             )
         return tuple(found)
 
-    def forward(self, opened: Opened, release: Release, composed: Composed, *, leave_data: bool) -> DeployPlan:
+    def forward(self, opened: CheckedProject, release: Release, composed: Composed, *, leave_data: bool) -> DeployPlan:
         """The plan of a deploy."""
         listed = self.listed()
         serving = tuple(node.name for node in self._environment.machines if node.in_service)

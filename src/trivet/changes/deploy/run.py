@@ -19,7 +19,7 @@ from trivet.changes.deploy.plan import (
 from trivet.changes.deploy.steps import DeploySteps, still_in_flight
 from trivet.changes.deploy.wait import Decision, expectation
 from trivet.changes.run.events import Noted
-from trivet.changes.run.steps import ChangeUnderWay
+from trivet.changes.run.steps import StepContext
 from trivet.errors import ChangeStopped, TrivetError
 from trivet.release.build import Release
 
@@ -58,7 +58,7 @@ class DeployReport:
 
 
 @dataclass(frozen=True, slots=True)
-class Work:
+class DeployContext:
     """What the steps of one deploy need. Without a release it is one that the nodes have."""
 
     composed: Composed | None = None
@@ -75,8 +75,8 @@ class DeployRun:
     def __init__(
         self,
         plan: DeployPlan,
-        work: Work,
-        under_way: ChangeUnderWay,
+        work: DeployContext,
+        under_way: StepContext,
         steps: DeploySteps,
         history: Callable[[], Sequence[Mapping[str, Any]]],
     ) -> None:

@@ -9,18 +9,18 @@ from trivet.changes.deploy.plan import (
     DEPLOY,
     ROLLBACK,
     DeployPlan,
+    DeployProgress,
     DeployStep,
-    Standing,
 )
-from trivet.changes.deploy.run import DeployReport, DeployRun, Work
+from trivet.changes.deploy.run import DeployContext, DeployReport, DeployRun
 from trivet.changes.deploy.steps import DeploySteps
 from trivet.changes.rollout.cluster_state import view_of
 from trivet.changes.rollout.priorities import core_priorities
 from trivet.changes.run.copies import NodeJournals
-from trivet.changes.run.events import LeaseTold, Listener, Noted, Progressed, RunBegan
+from trivet.changes.run.events import LeaseEvent, Listener, Noted, Progressed, RunStarted
 from trivet.changes.run.journal import Journal, changes
 from trivet.changes.run.lease import Lease
-from trivet.changes.run.steps import ChangeUnderWay, words
+from trivet.changes.run.steps import StepContext, words
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeStopped, InputError, LeaseHeld
 from trivet.machines.remote import Nodes, observe
@@ -49,7 +49,7 @@ class DeployRunner:
             purpose,
             patience=patience,
             at_once=True,
-            tell=lambda text: self._listener(LeaseTold(text)),
+            tell=lambda text: self._listener(LeaseEvent(text)),
         )
 
     def open_journal(self) -> Journal | None:
@@ -60,7 +60,7 @@ class DeployRunner:
                 return Journal.reopened(self._environment.label, item["id"], copies)
         return None
 
-    def begin(self, lease: Lease, plan: DeployPlan, work: Work) -> DeployReport:
+    def begin(self, lease: Lease, plan: DeployPlan, work: DeployContext) -> DeployReport:
         """Carry a plan out, with a new journal."""
         if self._stop.by:
             raise ChangeStopped(f"stopped by {self._stop.by} before anything was touched")
@@ -71,7 +71,7 @@ class DeployRunner:
     def resume(self, lease: Lease, journal: Journal) -> DeployReport:
         """Go on from where a journal ends."""
         plan = _plan_of(journal)
-        standing = Standing.of(journal.lines)
+        standing = DeployProgress.of(journal.lines)
         journal.write("resumed", majority=True, owner=self._owner)
         self._end_short_hold(standing)
         remaining = standing.remaining(plan.steps)
@@ -82,11 +82,11 @@ class DeployRunner:
                 f"the {plan.purpose} had changed nothing yet, and was taken back",
                 f"trivet deploy {self._environment.label} again",
             )
-        return self._run(lease, journal, plan, Work(), remaining, held=standing.held)
+        return self._run(lease, journal, plan, DeployContext(), remaining, held=standing.held)
 
     def take_back(self, lease: Lease, journal: Journal) -> DeployReport:
         """Take a deploy that was broken off back."""
-        plan, standing = _plan_of(journal), Standing.of(journal.lines)
+        plan, standing = _plan_of(journal), DeployProgress.of(journal.lines)
         journal.write("resumed", majority=True, owner=self._owner)
         self._end_short_hold(standing)
         if standing.may_be_undone or plan.before is None:
@@ -107,26 +107,26 @@ class DeployRunner:
         if standing.held:
             DeploySteps(self._environment, self._nodes, self._owner, self._tell).release()
         journal.write("rolled back", by=self._owner)
-        return self.begin(lease, back, Work())
+        return self.begin(lease, back, DeployContext())
 
     def _run(
         self,
         lease: Lease,
         journal: Journal,
         plan: DeployPlan,
-        work: Work,
+        work: DeployContext,
         remaining: list[DeployStep],
         *,
         held: bool | None,
     ) -> DeployReport:
-        self._listener(RunBegan(journal.id, plan.purpose, plan.to_dict()))
-        under_way = ChangeUnderWay(lease, journal, self._listener, self._stop)
+        self._listener(RunStarted(journal.id, plan.purpose, plan.to_dict()))
+        under_way = StepContext(lease, journal, self._listener, self._stop)
         with core_priorities(self._environment).lower_runner_priority():
             steps = DeploySteps(self._environment, self._nodes, self._owner, self._tell)
             run = DeployRun(plan, work, under_way, steps, lambda: changes(NodeJournals(self._nodes).summaries()))
             run.held = held
             try:
-                if not Standing.of(journal.lines).ended:
+                if not DeployProgress.of(journal.lines).ended:
                     journal.write("snapshot", **view_of(self._environment, observe(self._nodes)).to_line("before"))
                 run.through(remaining)
             except BaseException as error:
@@ -165,7 +165,7 @@ class DeployRunner:
             text = f"the deploy was taken back: {plan.before or 'what served before'} goes on serving"
         self._listener(Noted(text))
 
-    def _end_short_hold(self, standing: Standing) -> None:
+    def _end_short_hold(self, standing: DeployProgress) -> None:
         if standing.is_extending:
             DeploySteps(self._environment, self._nodes, self._owner, self._tell).release()
 

@@ -108,7 +108,7 @@ class Source:
         active_php: ActivePhp | None = None,
         build_variables: Mapping[str, str] | None = None,
         php_versions: Sequence[str] | None = None,
-    ) -> Iterator[Opened]:
+    ) -> Iterator[CheckedProject]:
         """The project with its files, checked against the environment. The options are those of ``check_for``.
 
         Raises:
@@ -136,7 +136,7 @@ class Source:
                 command = f"trivet project check {self.directory} --environment {environment.label}"
                 raise InputError(f"Invalid configuration files, aborting build: {project.errors[0].text}", command)
             chosen = main_application(environment, project, self.application)
-            yield Opened(tree, project, chosen, self.releases, self._beside(project, chosen, say))
+            yield CheckedProject(tree, project, chosen, self.releases, self._beside(project, chosen, say))
 
     def _beside(self, project: Project, chosen: Application, say: Say) -> tuple[Application, ...]:
         """The other applications that go live with the one that answers by default."""
@@ -160,7 +160,7 @@ class Source:
 
 
 @dataclass(frozen=True, slots=True)
-class Opened:
+class CheckedProject:
     """A checked project with its files.
 
     Attributes:

@@ -17,7 +17,7 @@ from trivet.changes.sync.exchange import Contents, drop, names_beside
 from trivet.changes.sync.server import Machine
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import LeaseHeld, RemoteError, TrivetError
-from trivet.machines.app_access.application import Inside
+from trivet.machines.app_access.application import ApplicationClient
 from trivet.node.common.sql import literal
 from trivet.signals import shielded
 
@@ -36,7 +36,7 @@ class Connection:
         relationship: Its name in the application's file.
     """
 
-    inside: Inside
+    inside: ApplicationClient
     relationship: str
 
     @property

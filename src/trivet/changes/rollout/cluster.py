@@ -15,7 +15,7 @@ from trivet.changes.rollout.agents import foreign_agents
 from trivet.changes.rollout.change import Change, Step
 from trivet.changes.rollout.cluster_state import View, view_of
 from trivet.changes.rollout.priorities import core_priorities
-from trivet.changes.rollout.status_cache import APART_SECONDS, Looks
+from trivet.changes.rollout.status_cache import APART_SECONDS, StatusCache
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.changes.rollout.tables import table_warnings
 from trivet.changes.run.copies import JournalCopies, NodeJournals
@@ -117,7 +117,7 @@ class LiveCluster:
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
         self._nodes = Nodes(environment)
-        self._looks = Looks(self._nodes)
+        self._looks = StatusCache(self._nodes)
         self._priorities = core_priorities(environment)
 
     def __enter__(self) -> LiveCluster:

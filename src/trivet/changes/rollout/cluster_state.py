@@ -27,7 +27,7 @@ from trivet.node.specs.debian import BOOKWORM
 from trivet.node.specs.gateway import MODE
 from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.node.specs.registry import differences
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 DATABASE_IN_SERVICE = ("Synced", "Donor/Desynced")
 
@@ -50,7 +50,7 @@ class View:
         php_packages: those that the releases on the nodes need.
     """
 
-    verdict: Verdict
+    verdict: HealthReport
     roles: Mapping[str, Roles]
     out_of_service: Mapping[str, str] = field(default_factory=dict)
     unreachable: frozenset[str] = frozenset()
@@ -93,7 +93,7 @@ class View:
         return {"when": when, "state": self.state.value, "findings": findings, "nodes": dict(self.machines)}
 
 
-def blocking(verdict: Verdict, drained: str | None) -> list[str]:
+def blocking(verdict: HealthReport, drained: str | None) -> list[str]:
     """Reasons why a rotation may not go on, in words; what is only the drain of ``drained`` does not block."""
     return [
         f"{finding.node or 'cluster'}: {finding.service}: {finding.reason}"
@@ -102,13 +102,13 @@ def blocking(verdict: Verdict, drained: str | None) -> list[str]:
     ]
 
 
-def apart_from(verdict: Verdict, services: Collection[str], node: str) -> Verdict:
+def apart_from(verdict: HealthReport, services: Collection[str], node: str) -> HealthReport:
     """The verdict without these services of a node, and without their clusters, which miss it."""
     kept = (item for item in verdict.findings if item.service not in services or item.node not in (node, None))
     return replace(verdict, findings=tuple(kept))
 
 
-def own_blocking(verdict: Verdict, node: str) -> list[str]:
+def own_blocking(verdict: HealthReport, node: str) -> list[str]:
     """Reasons on one node alone why it may not serve; neither its drain nor other nodes nor the whole cluster count."""
     return [
         f"{finding.node}: {finding.service}: {finding.reason}"
@@ -117,7 +117,7 @@ def own_blocking(verdict: Verdict, node: str) -> list[str]:
     ]
 
 
-def others_broken(verdict: Verdict, node: str) -> list[Finding]:
+def others_broken(verdict: HealthReport, node: str) -> list[Finding]:
     """What is broken on other nodes."""
     return [item for item in verdict.findings if item.node not in (None, node) and item.state is State.BROKEN]
 

@@ -25,7 +25,7 @@ from trivet.changes.rollout.upgrade import judge_upgrade
 from trivet.changes.run.events import Listener, Noted, Progressed, Replanned
 from trivet.changes.run.journal import Journal, StepTime, changes
 from trivet.changes.run.lease import HeldLease
-from trivet.changes.run.steps import ChangeUnderWay
+from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, TrivetError
 from trivet.model import Environment
@@ -260,7 +260,7 @@ class Engine:
     ) -> None:
         self._cluster = cluster
         self._environment = cluster.environment
-        self._under_way = ChangeUnderWay(lease, journal, listener, stop)
+        self._under_way = StepContext(lease, journal, listener, stop)
         self._journal = journal
         self._owner = owner
         self._listener = listener

@@ -15,7 +15,7 @@ from trivet.changes.rollout.cluster_state import View
 from trivet.changes.rollout.engine import Engine, Planner, RotationReport, check_input, current_step
 from trivet.changes.rollout.plan import Plan, PlannedNode, Refusing, words_of
 from trivet.changes.rollout.progress import Progress, progress_of
-from trivet.changes.run.events import LeaseTold, Listener, Progressed, Replanned, RunBegan, unheard
+from trivet.changes.run.events import LeaseEvent, Listener, Progressed, Replanned, RunStarted, unheard
 from trivet.changes.run.journal import Journal, bring_together, changes, rolled_back
 from trivet.changes.run.lease import HeldLease, run_owner
 from trivet.changes.run.report import write_report_of
@@ -286,7 +286,7 @@ class Rotations:
         begins_at = {"current": {"node": current[0], "step": current[1].value}} if current else {}
         journal.write("plan", majority=True, owner=self._owner, plan=plan.to_dict(), **begins_at)
         journal.write("snapshot", **cluster.view(recent=True).to_line("before"))
-        self._listener(RunBegan(journal.id, plan.change.purpose, plan.to_dict()))
+        self._listener(RunStarted(journal.id, plan.change.purpose, plan.to_dict()))
         engine = Engine(cluster, lease, journal, plan, self._owner, self._listener, self._stop)
         engine.run([node.name for node in plan.nodes], current)
         return engine.report
@@ -294,7 +294,7 @@ class Rotations:
     def _reopen(self, cluster: Cluster, lease: HeldLease, journal: Journal, progress: Progress) -> Engine:
         journal.write("resumed", majority=True, owner=self._owner)
         plan = self._plan_of(journal)
-        self._listener(RunBegan(journal.id, plan.change.purpose, plan.to_dict()))
+        self._listener(RunStarted(journal.id, plan.change.purpose, plan.to_dict()))
         return Engine(cluster, lease, journal, plan, self._owner, self._listener, self._stop)
 
     def _plan_of(self, journal: Journal) -> Plan:
@@ -385,7 +385,7 @@ class Rotations:
             engine.rotate(name, progress.abort_at(serves=name not in view.out_of_service))
 
     def _lease(self, cluster: Cluster, purpose: str, patience: bool = False) -> AbstractContextManager[HeldLease]:
-        return cluster.lease(self._owner, purpose, patience, lambda text: self._listener(LeaseTold(text)))
+        return cluster.lease(self._owner, purpose, patience, lambda text: self._listener(LeaseEvent(text)))
 
     def _teller(self, name: str) -> Callable[[str], None]:
         return lambda text: self._listener(Progressed(name, text))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A node's turn in a rotation, as the services of the node take part in it.
 
-What each service does is in :mod:`trivet.changes.rollout.services`, as a :class:`Turn`. In which order the
+What each service does is in :mod:`trivet.changes.rollout.services`, as a :class:`ServiceHooks`. In which order the
 services come is written here, by name: a rotation is the sum of these lines.
 """
 
@@ -80,7 +80,7 @@ class ClientCommands:
         return (self.service, "close", *self.arguments, "--up-to", str(newest), "--wait", str(seconds))
 
 
-class OnTurn:
+class NodeContext:
     """The node whose turn it is, and what its services may ask of the environment.
 
     Args:
@@ -275,7 +275,7 @@ class Upgrade:
     """Those that the kept releases need, such as ``php8.2-gmp``."""
 
 
-def _nothing(_on: OnTurn) -> None:
+def _nothing(_on: NodeContext) -> None:
     pass
 
 
@@ -283,12 +283,12 @@ def _no_objection(_upgrade: Upgrade) -> Iterable[Refusal | str]:
     return ()
 
 
-Act = Callable[[OnTurn], None]
+Act = Callable[[NodeContext], None]
 Judge = Callable[[Upgrade], Iterable[Refusal | str]]
 
 
 @dataclass(frozen=True, kw_only=True)
-class Turn:
+class ServiceHooks:
     """A service's part in the turn of a node. Each act raises TrivetError when it cannot be done; the rotation halts.
 
     Attributes:

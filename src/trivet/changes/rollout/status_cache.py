@@ -14,7 +14,7 @@ RECENT_SECONDS = 5.0
 """How long ago a look may have begun that counts as recent. Before anything of a node stops, it is looked at anew."""
 
 
-class Looks:
+class StatusCache:
     """Looks, and keeps the last one that asked every node everything."""
 
     def __init__(self, nodes: Nodes) -> None:

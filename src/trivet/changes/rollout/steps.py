@@ -25,12 +25,12 @@ from trivet.changes.rollout.service_hooks import (
     LOOK_AHEAD,
     UNDO,
     USED,
-    OnTurn,
+    NodeContext,
+    ServiceHooks,
     Tell,
-    Turn,
 )
 from trivet.changes.rollout.services.gateway import GatewayMove
-from trivet.changes.rollout.status_cache import Looks
+from trivet.changes.rollout.status_cache import StatusCache
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.ansible import PlaybookEvent, run_playbook
 from trivet.machines.doctor import Machine, look_at
@@ -43,7 +43,7 @@ from trivet.node.health.findings import State
 from trivet.node.services.parts import parts
 from trivet.node.specs.debian import RELEASES
 from trivet.node.specs.registry import SERVICES, drainable, present
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 SETTLE_SECONDS = 60.0
 # Requests end within it; what does not is looked at.
@@ -60,10 +60,10 @@ LOOK_SECONDS = 2.0
 # After its stop a node may get another machine, and another agent.
 AGENT_EXCHANGED = (Step.RESIZE, Step.PATCH, Step.UPGRADE, Step.REBOOT, Step.REPLACE, Step.START)
 
-TURNS = parts("turn", Turn, "trivet.changes.rollout.services.{folder}")
+SERVICE_HOOKS = parts("hooks", ServiceHooks, "trivet.changes.rollout.services.{folder}")
 
 
-class Patience:
+class Timeouts:
     """How long something may be wrong: long when it is busy, short when it is broken.
 
     Args:
@@ -108,7 +108,7 @@ class NodeSteps:
         self,
         environment: Environment,
         nodes: Nodes,
-        looks: Looks,
+        looks: StatusCache,
         node: Node,
         change: Change,
         owner: str,
@@ -123,9 +123,9 @@ class NodeSteps:
         self._change = change
         self._owner = owner
         self._tell = tell
-        self._on = OnTurn(environment, nodes, node, owner, tell, self._priorities)
+        self._on = NodeContext(environment, nodes, node, owner, tell, self._priorities)
         absent = {*SERVICES} - {*present(environment.terms)}
-        self._turns = {service: turn for service, turn in TURNS.items() if service not in absent}
+        self._turns = {service: turn for service, turn in SERVICE_HOOKS.items() if service not in absent}
         balancer = environment.balancer
         self._has_configured = False
         self._gateway = BalancerTurn(nodes, balancer, tell) if balancer else GatewayMove(nodes, owner, tell)
@@ -135,7 +135,7 @@ class NodeSteps:
         """Only when a step needs it: a restart of the services works without any."""
         return provider_for(self._environment, self._tell)
 
-    def _of(self, services: Sequence[str]) -> list[Turn]:
+    def _of(self, services: Sequence[str]) -> list[ServiceHooks]:
         """The turns of services, in their order, without those that the environment does not have."""
         return [self._turns[service] for service in services if service in self._turns]
 
@@ -340,7 +340,7 @@ class NodeSteps:
         """
         # Of a run that was broken off; the verdict would wait for it.
         self._gateway.settle(self._node)
-        patience = Patience(self._tell)
+        patience = Timeouts(self._tell)
         caught_up_at = 0.0
         whole = True
         while True:
@@ -364,10 +364,10 @@ class NodeSteps:
                 patience.spend(words[0], broken, f"{self._node.name} is not healthy", self._on.status_command)
                 time.sleep(LOOK_SECONDS)
 
-    def _look(self, heal_from: Node | None = None) -> Verdict:
+    def _look(self, heal_from: Node | None = None) -> HealthReport:
         return self._looks.look(heal_from).verdict
 
-    def _kept_out(self, verdict: Verdict) -> list[str]:
+    def _kept_out(self, verdict: HealthReport) -> list[str]:
         """What keeps the node from being used; when another was lost, only what is wrong on itself."""
         if others_broken(verdict, self._node.name):
             return own_blocking(verdict, self._node.name)
@@ -440,7 +440,7 @@ class NodeSteps:
         is_healthy = not blocking(apart_from(self._look(self._node), BEHIND, self._node.name), self._node.name)
         since = asked if is_healthy else None
         self._make_whole()
-        patience = Patience(self._tell)
+        patience = Timeouts(self._tell)
         while True:
             asked = time.monotonic()
             # The last look asks every node everything.

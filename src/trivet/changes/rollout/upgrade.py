@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.service_hooks import Upgrade
-from trivet.changes.rollout.steps import TURNS
+from trivet.changes.rollout.steps import SERVICE_HOOKS
 from trivet.model import Environment
 from trivet.node.specs.debian import RELEASES
 from trivet.node.specs.registry import SERVICES, present
@@ -37,7 +37,7 @@ def judge_upgrade(
         )
     before = RELEASES[min(releases.values(), key=order.index, default=release)]
     absent = {*SERVICES} - {*present(environment.terms)}
-    for service, turn in TURNS.items():
+    for service, turn in SERVICE_HOOKS.items():
         if service not in absent:
             yield from turn.judge_upgrade(Upgrade(environment, before, RELEASES[release], php_packages))
     yield "a node that is upgraded stays so: have a backup that is proven"

@@ -16,7 +16,7 @@ from trivet.machines.remote import Nodes
 from trivet.model import Environment
 
 
-class OnNodes:
+class Operation:
     """The verbs of one kind of change. As a context, all of them go over the same connections.
 
     Args:

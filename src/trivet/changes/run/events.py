@@ -31,7 +31,7 @@ class Event(Mapping[str, Any]):
 
 
 @dataclass(frozen=True, slots=True)
-class RunBegan(Event):
+class RunStarted(Event):
     """A change begins, or is gone on with.
 
     Attributes:
@@ -59,7 +59,7 @@ class Replanned(Event):
 
 
 @dataclass(frozen=True, slots=True)
-class StepBegan(Event):
+class StepStarted(Event):
     """A step begins.
 
     Attributes:
@@ -91,7 +91,7 @@ class Progressed(Event):
 
 
 @dataclass(frozen=True, slots=True)
-class LeaseTold(Event):
+class LeaseEvent(Event):
     """The lease of a dead runner is waited for, or was taken over."""
 
     kind: ClassVar[str] = "lease"
@@ -133,7 +133,7 @@ class Reported(Event):
 
 
 @dataclass(frozen=True, slots=True)
-class ProbeBegan(Event):
+class ProbeStarted(Event):
     """The probe begins to ask.
 
     Attributes:
@@ -150,7 +150,7 @@ class ProbeBegan(Event):
 
 
 @dataclass(frozen=True, slots=True)
-class ProbeSeen(Event):
+class ProbeProgress(Event):
     """What the probe saw up to here, after a step."""
 
     kind: ClassVar[str] = "live"

@@ -7,7 +7,7 @@ from types import TracebackType
 
 from trivet.changes.report import ReportFiles, write_report
 from trivet.changes.run.directories import journal_file, reports_directory
-from trivet.changes.run.events import Event, Listener, Noted, Reported, RunBegan
+from trivet.changes.run.events import Event, Listener, Noted, Reported, RunStarted
 from trivet.errors import TrivetError
 from trivet.node.agent.journal import parse
 from trivet.probe.report import ProbeReport
@@ -48,7 +48,7 @@ class ReportWriter:
 
     def __call__(self, event: Event) -> None:
         """Take an event of the change."""
-        if isinstance(event, RunBegan):
+        if isinstance(event, RunStarted):
             if self._journal not in (None, event.journal):
                 # A second change within one measurement: what the probe finds belongs to the last one.
                 self._write(None)

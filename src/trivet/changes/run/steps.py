@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from trivet.changes.run.events import Listener, StepBegan, StepEnded
+from trivet.changes.run.events import Listener, StepEnded, StepStarted
 from trivet.changes.run.journal import Journal
 from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.stop import StopRequest
@@ -20,7 +20,7 @@ from trivet.errors import LeaseHeld
 
 
 @dataclass(frozen=True, slots=True)
-class ChangeUnderWay:
+class StepContext:
     """What every step of a change is made with.
 
     Attributes:
@@ -67,7 +67,7 @@ class ChangeUnderWay:
             ChangeHalted: when they have not.
         """
         self.journal.write("begin", majority=majority, **_said(step, node, subject))
-        self.listener(StepBegan(step, node))
+        self.listener(StepStarted(step, node))
 
     def do(self, step: str, work: Callable[[], None], *, node: str | None = None, **subject: Any) -> float:
         """Do a step that was begun; seconds of wall clock. That it failed is written down before its error goes on."""

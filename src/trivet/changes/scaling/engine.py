@@ -17,12 +17,12 @@ from typing import Any
 from trivet.changes.rollout.plan import Refusal
 from trivet.changes.rollout.priorities import core_priorities
 from trivet.changes.rollout.rotations import refuse
-from trivet.changes.run.base import OnNodes
+from trivet.changes.run.base import Operation
 from trivet.changes.run.copies import NodeJournals
-from trivet.changes.run.events import LeaseTold, Listener, Noted, Progressed, RunBegan, unheard
+from trivet.changes.run.events import LeaseEvent, Listener, Noted, Progressed, RunStarted, unheard
 from trivet.changes.run.journal import Journal, changes
 from trivet.changes.run.lease import Lease
-from trivet.changes.run.steps import ChangeUnderWay
+from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
 from trivet.changes.scaling.journal import gone_through, open_journal, plan_of, rolling, seconds_of, snapshot
 from trivet.changes.scaling.plan import SCALE_IN, SCALE_OUT, InStep, OutStep, ScalePlan, plan_scale_in, plan_scale_out
@@ -83,12 +83,12 @@ class _Run:
 
     plan: ScalePlan
     record: Record
-    under_way: ChangeUnderWay
+    under_way: StepContext
     nodes: Nodes
     report: ScaleReport
 
 
-class _Scaling(OnNodes):
+class _Scaling(Operation):
     """What both directions share."""
 
     def __init__(
@@ -164,7 +164,7 @@ class _Scaling(OnNodes):
         if not continued:
             journal.write("snapshot", **snapshot(nodes.of(self._environment), "before"))
         self._listener(_began(plan, journal))
-        under_way = ChangeUnderWay(lease, journal, self._listener, self._stop)
+        under_way = StepContext(lease, journal, self._listener, self._stop)
         run = _Run(plan, record, under_way, nodes, ScaleReport(plan, journal.path))
         with under_way.halting(lambda: list(plan.names)):
             started = time.monotonic()
@@ -206,7 +206,7 @@ class _Scaling(OnNodes):
             self._owner,
             plan.purpose,
             patience=plan.continued,
-            tell=lambda text: self._listener(LeaseTold(text)),
+            tell=lambda text: self._listener(LeaseEvent(text)),
         )
 
     def _loaded(self) -> Environment:
@@ -277,9 +277,9 @@ class _Scaling(OnNodes):
             )
 
 
-def _began(plan: ScalePlan, journal: Journal) -> RunBegan:
+def _began(plan: ScalePlan, journal: Journal) -> RunStarted:
     begun = " (continued)" if plan.continued else ""
-    return RunBegan(journal.id, f"{plan.purpose}{begun}", plan.to_dict())
+    return RunStarted(journal.id, f"{plan.purpose}{begun}", plan.to_dict())
 
 
 class ScaleOut(_Scaling):

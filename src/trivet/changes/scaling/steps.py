@@ -17,7 +17,7 @@ from trivet.machines.remote import Nodes, observe
 from trivet.model import Environment, Node
 from trivet.node.health.findings import Finding, State
 from trivet.node.specs.web import NGINX_PORT
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 DRAIN_EXPIRES_SECONDS = 3600
 DRAINED_SECONDS = 60.0
@@ -99,7 +99,7 @@ class ScalingSteps:
         self._wait(lambda: self._first_wrong(self._wrong_with_new), GATE_SECONDS, "the new nodes to be well")
         self._wait(self._bad_page, USED_SECONDS, "real pages from the new nodes")
 
-    def _wrong_with_new(self, verdict: Verdict) -> Iterable[Finding]:
+    def _wrong_with_new(self, verdict: HealthReport) -> Iterable[Finding]:
         return (item for item in verdict.findings if item.node in self._names and not item.by_drain)
 
     def _bad_page(self) -> str:
@@ -211,11 +211,11 @@ class ScalingSteps:
 
         self._wait(unhealthy, HEALTHY_SECONDS, f"{self._environment.name} to be healthy")
 
-    def _wrong_with_rest(self, verdict: Verdict) -> Iterable[Finding]:
+    def _wrong_with_rest(self, verdict: HealthReport) -> Iterable[Finding]:
         gone = {node.name for node in self._environment.web_nodes if not node.in_service}
         return (item for item in verdict.findings if item.node not in gone)
 
-    def _first_wrong(self, select: Callable[[Verdict], Iterable[Finding]]) -> str:
+    def _first_wrong(self, select: Callable[[HealthReport], Iterable[Finding]]) -> str:
         found = wrong(select(observe(self._nodes).verdict))
         return found[0] if found else ""
 

@@ -12,7 +12,7 @@ from trivet.changes.sync.prefix import with_prefixes
 from trivet.changes.sync.schema import QUESTION, read
 from trivet.changes.sync.statements import steps, unruled
 from trivet.errors import InputError
-from trivet.machines.app_access.application import Inside, enter
+from trivet.machines.app_access.application import ApplicationClient, enter
 from trivet.machines.remote import Nodes
 from trivet.model import Environment
 from trivet.node.services.backup.catalogue import Backup
@@ -39,8 +39,8 @@ class SyncPlan:
         backup: whose database is brought; None for the one that serves.
     """
 
-    source: Inside
-    target: Inside
+    source: ApplicationClient
+    target: ApplicationClient
     relationship: str
     rules: Rules
     cleaned: bool

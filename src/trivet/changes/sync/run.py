@@ -23,7 +23,7 @@ from trivet.changes.sync.schema import broken_views
 from trivet.changes.sync.server import OnNode
 from trivet.changes.sync.target import TargetDatabase
 from trivet.errors import LeaseHeld, RemoteError, TrivetError
-from trivet.machines.app_access.application import DumpChoice, Inside, first
+from trivet.machines.app_access.application import ApplicationClient, DumpChoice, first
 from trivet.machines.app_access.streams import Sink
 from trivet.machines.remote import Nodes, observe
 from trivet.machines.scratch import ScratchDatabase, image_of, scratch_database
@@ -98,7 +98,7 @@ def writer_of(nodes: Nodes) -> Node:
     return nodes.environment.node(name) if name else first(nodes)
 
 
-def _name(inside: Inside, plan: SyncPlan) -> str:
+def _name(inside: ApplicationClient, plan: SyncPlan) -> str:
     return str(inside.relationships[plan.relationship]["path"])
 
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.chaos.faults.kinds import DATA, NO_FAILURE, Daemon, Faults, script
-from trivet.chaos.scenario import Aim, Goal, Ground, Scenario, Where
+from trivet.chaos.scenario import FaultInjector, Goal, Scenario, Targets, Where
 from trivet.node.specs.database import DATA_DIRECTORY
 
 REJOIN_SECONDS = 300.0
@@ -48,7 +48,7 @@ def damages() -> Iterator[Scenario]:
     )
 
 
-def _mend_database(ground: Ground, aim: Aim) -> None:
+def _mend_database(ground: FaultInjector, aim: Targets) -> None:
     marks = f"rm -f {DATABASE}/sst_in_progress {DATABASE}/wsrep_sst.pid {DATABASE}/grastate.dat"
     ground.on(aim.victim, f"systemctl stop mariadb; {marks}; systemctl start mariadb", seconds=REJOIN_SECONDS)
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.chaos.faults.kinds import DATA, FROZEN_SECONDS, SERVICES, STOPPED_SECONDS, Daemon, Faults
-from trivet.chaos.scenario import Act, Aim, Ground, Scenario, Where, possible
+from trivet.chaos.scenario import Act, FaultInjector, Scenario, Targets, Where, possible
 from trivet.node.services.files.collect import RUN_DIRECTORY
 from trivet.node.specs.files import BRICK, MOUNT, VOLUME
 
@@ -44,14 +44,14 @@ def damages() -> Iterator[Scenario]:
     )
 
 
-def _split(ground: Ground, aim: Aim) -> None:
+def _split(ground: FaultInjector, aim: Targets) -> None:
     ground.on(aim.victim, f"echo same >{ground.terms[MOUNT]}/{SPLIT_FILE}")
     for number, node in enumerate(aim.victims):
         words = f"{ground.terms[VOLUME]} {ground.terms[BRICK]} {SPLIT_FILE} {number}"
         ground.on(node, f"python3 - {words} <<'END'\n{SPLIT}END")
 
 
-def _choose(ground: Ground, aim: Aim) -> None:
+def _choose(ground: FaultInjector, aim: Targets) -> None:
     volume = ground.terms[VOLUME]
     ground.on(
         aim.victim,
@@ -77,24 +77,24 @@ def processes() -> Iterator[Scenario]:
     yield scenario("disable", "stop and disable of", _brick("TERM"))
 
 
-def _brick_pids(ground: Ground) -> str:
+def _brick_pids(ground: FaultInjector) -> str:
     return f"{RUN_DIRECTORY}/vols/{ground.terms[VOLUME]}/*.pid"
 
 
 def _brick(signal: str) -> Act:
-    def act(ground: Ground, aim: Aim) -> None:
+    def act(ground: FaultInjector, aim: Targets) -> None:
         # By its pid file: other system containers of the machine have bricks of the same name.
         ground.on(aim.victim, f"for file in {_brick_pids(ground)}; do kill -{signal} $(cat $file) || true; done")
 
     return act
 
 
-def _brick_starts(ground: Ground, aim: Aim) -> None:
+def _brick_starts(ground: FaultInjector, aim: Targets) -> None:
     ground.on(aim.victim, f"for file in {_brick_pids(ground)}; do kill -CONT $(cat $file) 2>/dev/null; done; true")
     ground.on(aim.victim, f"gluster volume start {ground.terms[VOLUME]} force")
 
 
-def _no_unit(_ground: Ground) -> str | None:
+def _no_unit(_ground: FaultInjector) -> str | None:
     return "a brick has no unit that could be disabled: glusterd starts it"
 
 

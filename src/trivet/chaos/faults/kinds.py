@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
-from trivet.chaos.scenario import Act, Aim, Goal, Ground, Scenario, Where
+from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, Where
 
 SERVICES, DATA = "services", "data"
 """Groups of scenarios that the services have a share in."""
@@ -61,7 +61,7 @@ class Faults:
 def script(command: str) -> Act:
     """A shell script on the victim."""
 
-    def act(ground: Ground, aim: Aim) -> None:
+    def act(ground: FaultInjector, aim: Targets) -> None:
         ground.on(aim.victim, command)
 
     return act

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.chaos.faults.kinds import DATA, Daemon, Faults, script
-from trivet.chaos.scenario import Act, Aim, Goal, Ground, Scenario, Where
+from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, Where
 from trivet.node.specs.host import NODE_FILE
 from trivet.node.specs.redis import DATA_DIRECTORY, ENGINE, INSTANCES
 
@@ -50,7 +50,7 @@ def damages() -> Iterator[Scenario]:
 def _second_primary(instance: str) -> Act:
     password = f"""python3 -c 'import json; print(json.load(open("{NODE_FILE.default}"))["redis_password"])'"""
 
-    def act(ground: Ground, aim: Aim) -> None:
+    def act(ground: FaultInjector, aim: Targets) -> None:
         port = ground.terms[INSTANCES[instance]]
         cli = f"{ground.terms[ENGINE]}-cli -p {port}"
         writes = (

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from trivet.chaos.delay import delay_begins, delay_ends, delay_obstacle
-from trivet.chaos.scenario import Aim, Ground, Scenario, Where
+from trivet.chaos.scenario import FaultInjector, Scenario, Targets, Where
 
 GROUP = "network"
 LASTS_SECONDS = 30.0
@@ -61,36 +61,36 @@ def _set(ports: Sequence[str]) -> str:
     return "{ " + ", ".join(f'"{port}"' for port in ports) + " }"
 
 
-def _apply(ground: Ground, rules: Sequence[str]) -> None:
+def _apply(ground: FaultInjector, rules: Sequence[str]) -> None:
     ground.host(["nft", "-f", "-"], stdin=ruleset(ground.table, rules))
 
 
-def _ports(ground: Ground, nodes: Sequence[str]) -> list[str]:
+def _ports(ground: FaultInjector, nodes: Sequence[str]) -> list[str]:
     return [ground.port(node) for node in nodes]
 
 
-def _cut_off(ground: Ground, aim: Aim) -> None:
+def _cut_off(ground: FaultInjector, aim: Targets) -> None:
     _apply(ground, between([_ports(ground, aim.victims), _ports(ground, aim.others)]))
 
 
-def _all_apart(ground: Ground, aim: Aim) -> None:
+def _all_apart(ground: FaultInjector, aim: Targets) -> None:
     _apply(ground, between([[port] for port in _ports(ground, aim.victims)]))
 
 
-def _lossy(ground: Ground, aim: Aim) -> None:
+def _lossy(ground: FaultInjector, aim: Targets) -> None:
     one_way = between(
         [_ports(ground, aim.victims), _ports(ground, aim.others)], f"numgen random mod 100 < {LOSS_PERCENT} drop"
     )[:1]
     _apply(ground, one_way)
 
 
-def _whole_again(ground: Ground, _aim: Aim) -> None:
+def _whole_again(ground: FaultInjector, _aim: Targets) -> None:
     ground.allowed(["nft", "delete", "table", "bridge", ground.table])
 
 
-def _late(ground: Ground, aim: Aim) -> None:
+def _late(ground: FaultInjector, aim: Targets) -> None:
     delay_begins(ground, aim.victim, DELAY_MILLISECONDS)
 
 
-def _in_time(ground: Ground, aim: Aim) -> None:
+def _in_time(ground: FaultInjector, aim: Targets) -> None:
     delay_ends(ground, aim.victim)

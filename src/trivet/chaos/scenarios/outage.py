@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.chaos.scenario import Aim, Goal, Ground, Scenario, Where
+from trivet.chaos.scenario import FaultInjector, Goal, Scenario, Targets, Where
 from trivet.node.specs.database import DATA_DIRECTORY
 
 GROUP = "outage"
@@ -55,29 +55,29 @@ def scenarios() -> Iterator[Scenario]:
     )
 
 
-def _stop_all(ground: Ground, aim: Aim) -> None:
+def _stop_all(ground: FaultInjector, aim: Targets) -> None:
     for node in aim.victims:
         ground.on(node, "systemctl stop mariadb", seconds=STOP_SECONDS)
 
 
-def _kill_all(ground: Ground, aim: Aim) -> None:
+def _kill_all(ground: FaultInjector, aim: Targets) -> None:
     for node in aim.victims:
         ground.on(node, KILL_AND_FORGET)
 
 
-def _stop_without_the_last(ground: Ground, aim: Aim) -> None:
+def _stop_without_the_last(ground: FaultInjector, aim: Targets) -> None:
     *others, last = aim.victims
     ground.power_off([last])
     for node in others:
         ground.on(node, "systemctl stop mariadb", seconds=STOP_SECONDS)
 
 
-def _power_on(ground: Ground, aim: Aim) -> None:
+def _power_on(ground: FaultInjector, aim: Targets) -> None:
     """With the missing member all have reported, and the agents do the rest."""
     ground.power_on(aim.victims)
 
 
-def _begin_anew(ground: Ground, aim: Aim) -> None:
+def _begin_anew(ground: FaultInjector, aim: Targets) -> None:
     """End every server that is left, however it hangs: the agents begin anew, with all positions known."""
     for node in aim.victims:
         ground.on(node, "systemctl kill --signal=KILL mariadb; systemctl stop mariadb", seconds=STOP_SECONDS)

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.chaos.scenario import Aim, Goal, Ground, Scenario, Where
+from trivet.chaos.scenario import FaultInjector, Goal, Scenario, Targets, Where
 
 GROUP = "power"
 OFF_SECONDS = 30.0
@@ -31,9 +31,9 @@ def _scenario(name: str, sentence: str, where: Where, goal: Goal) -> Scenario:
     return Scenario(name, GROUP, sentence, where, _off, _on, OFF_SECONDS, BACK_SECONDS, goal=goal)
 
 
-def _off(ground: Ground, aim: Aim) -> None:
+def _off(ground: FaultInjector, aim: Targets) -> None:
     ground.power_off(aim.victims)
 
 
-def _on(ground: Ground, aim: Aim) -> None:
+def _on(ground: FaultInjector, aim: Targets) -> None:
     ground.power_on(aim.victims)

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from trivet.chaos.scenario import Aim, Ground, Scenario, Where
+from trivet.chaos.scenario import FaultInjector, Scenario, Targets, Where
 from trivet.errors import NotBroken
 
 GROUP = "resources"
@@ -52,7 +52,7 @@ def scenarios() -> Iterator[Scenario]:
     )
 
 
-def _fill(ground: Ground, aim: Aim) -> None:
+def _fill(ground: FaultInjector, aim: Targets) -> None:
     ground.limit_disk(aim.victim, ROOM_MIB)
     said = ground.on(aim.victim, f"LC_ALL=C dd if=/dev/zero of={BALLAST} bs=1M count={MOST_MIB} 2>&1; true")
     if not any(words in said for words in FULL):
@@ -61,12 +61,12 @@ def _fill(ground: Ground, aim: Aim) -> None:
         )
 
 
-def _room(ground: Ground, aim: Aim) -> None:
+def _room(ground: FaultInjector, aim: Targets) -> None:
     ground.limit_disk(aim.victim, None)
     ground.on(aim.victim, f"rm -f {BALLAST}")
 
 
-def _eat(ground: Ground, aim: Aim) -> None:
+def _eat(ground: FaultInjector, aim: Targets) -> None:
     most_mib = 2 * ground.memory_mib(aim.victim)
     program = f"eaten = [b'x' * 2**24 for _ in range({most_mib // 16})]"
     command = (
@@ -79,14 +79,14 @@ def _eat(ground: Ground, aim: Aim) -> None:
         raise NotBroken(f"{aim.victim} was asked for {most_mib} MiB, but its memory was not exhausted: {said}")
 
 
-def _full_up(ground: Ground, aim: Aim) -> None:
+def _full_up(ground: FaultInjector, aim: Targets) -> None:
     ground.on(aim.victim, f"systemctl stop {EATER} 2>/dev/null; systemctl reset-failed {EATER} 2>/dev/null; true")
 
 
-def _restart_failed(ground: Ground, aim: Aim) -> None:
+def _restart_failed(ground: FaultInjector, aim: Targets) -> None:
     failed = "failed=$(systemctl list-units --failed --plain --no-legend --type=service | sed 's/ .*//')"
     ground.on(aim.victim, f"{failed}; systemctl reset-failed; systemctl restart mariadb $failed", seconds=LIMIT_SECONDS)
 
 
-def _nothing(_ground: Ground, _aim: Aim) -> None:
+def _nothing(_ground: FaultInjector, _aim: Targets) -> None:
     pass

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 
 from trivet.chaos.faults.catalogue import FAULTS
 from trivet.chaos.faults.kinds import FROZEN_SECONDS, SERVICES, STOPPED_SECONDS, Daemon
-from trivet.chaos.scenario import Act, Aim, Goal, Ground, Scenario, possible
+from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, possible
 
 GROUP = SERVICES
 
@@ -60,12 +60,12 @@ def _of_daemon(daemon: Daemon) -> Iterator[Scenario]:
     )
 
 
-def _absent(daemon: Daemon) -> Callable[[Ground], str | None]:
+def _absent(daemon: Daemon) -> Callable[[FaultInjector], str | None]:
     """Why a lab cannot have the scenario: it may do without the service."""
     patterns = " ".join(f"'{pattern}'" for pattern in daemon.units.split())
     look = f"systemctl list-unit-files --plain --no-legend {patterns} || true"
 
-    def obstacle(ground: Ground) -> str | None:
+    def obstacle(ground: FaultInjector) -> str | None:
         return None if ground.on(ground.nodes[0], look).strip() else f"the lab has no {daemon.title}"
 
     return obstacle if daemon.optional else possible
@@ -80,7 +80,7 @@ def _unit(daemon: Daemon, command: str) -> Act:
         f"{command}"
     )
 
-    def act(ground: Ground, aim: Aim) -> None:
+    def act(ground: FaultInjector, aim: Targets) -> None:
         ground.on(aim.victim, script, seconds=daemon.limit)
 
     return act

@@ -47,7 +47,7 @@ class DumpChoice:
     schema_only: bool = False
     options: tuple[str, ...] = ()
 
-    def words(self, inside: Inside, relationship: str) -> tuple[list[str], list[str]]:
+    def words(self, inside: ApplicationClient, relationship: str) -> tuple[list[str], list[str]]:
         """Options of ``mariadb-dump``, and the tables that it is limited to.
 
         Raises:
@@ -77,7 +77,7 @@ def _fitting(patterns: Sequence[str], known: Sequence[str], database: str) -> li
 
 
 @dataclass(frozen=True, slots=True)
-class Inside:
+class ApplicationClient:
     """The application that serves, as one node has it.
 
     Attributes:
@@ -203,7 +203,9 @@ class Inside:
         """
         fed(self.shell(words, terminal=False), [content], what)
 
-    def copy_mount(self, path: str, to: Inside, exclude: Sequence[str], wanted: Callable[[str], bool]) -> int:
+    def copy_mount(
+        self, path: str, to: ApplicationClient, exclude: Sequence[str], wanted: Callable[[str], bool]
+    ) -> int:
         """Copy the files of a mount into that of another environment; what is there of the same name is replaced.
 
         Args:
@@ -338,7 +340,7 @@ def _agent(application: str) -> list[str]:
     return [AGENT, "application", *(["--of", application] if application else [])]
 
 
-def enter(environment: Environment, node: str = "", *, mount: str = "", application: str = "") -> Inside:
+def enter(environment: Environment, node: str = "", *, mount: str = "", application: str = "") -> ApplicationClient:
     """The application that serves, by a node that answers.
 
     Args:
@@ -359,7 +361,7 @@ def enter(environment: Environment, node: str = "", *, mount: str = "", applicat
                 raise
             raise RemoteError(f"{chosen.name}: {NO_RELEASE}", f"trivet deploy {environment.label} DIR") from error
     mounts = {item["path"].removeprefix(f"{HOME}/"): bool(item["shared"]) for item in said["mounts"]}
-    found = Inside(environment, chosen, said["instance"], mounts, said["relationships"], application)
+    found = ApplicationClient(environment, chosen, said["instance"], mounts, said["relationships"], application)
     if mount and not node and len(environment.machines) > 1 and mounts.get(_within(mount)) is False:
         names = ", ".join(item.name for item in environment.machines)
         raise InputError(f"each node has a mount {mount} of its own: name one by --node ({names})")

@@ -21,7 +21,7 @@ from trivet.node.specs.files import BRICK
 from trivet.node.specs.host import NODE_FILE
 from trivet.release.runtime.mail import relay_of
 
-LOOK = Path(__file__).with_name("look.py")
+LOOK = Path(__file__).with_name("collect.py")
 LOOK_SECONDS = 120.0
 SHOWN = 5
 

@@ -21,7 +21,7 @@ class Listener:
 
 
 @dataclass(frozen=True, slots=True)
-class Room:
+class DiskSpace:
     """What a file system has left."""
 
     free_mib: int
@@ -54,7 +54,7 @@ class Machine:
     addresses: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     default_interface: str | None = None
     answering: tuple[str, ...] = ()
-    rooms: Mapping[str, Room] = field(default_factory=dict)
+    rooms: Mapping[str, DiskSpace] = field(default_factory=dict)
     tmp_noexec: bool = False
     brick_is_mounted: bool = True
     held: tuple[str, ...] = ()
@@ -91,7 +91,7 @@ class Machine:
             **{name: value for name, value in values.items() if name in known - {"addresses", "rooms", "listeners"}},
             clock_ahead_seconds=ahead,
             addresses={name: tuple(found) for name, found in said["addresses"].items()},
-            rooms={folder: Room(**room) for folder, room in said["rooms"].items()},
+            rooms={folder: DiskSpace(**room) for folder, room in said["rooms"].items()},
             listeners=tuple(Listener(**item) for item in said["listeners"]),
         )
 

@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from trivet.machines.remote.result import RemoteResult
 from trivet.machines.remote.ssh import Nodes
 from trivet.model.environment import Environment, Node
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.facts import NodeFacts, Unreachable
-from trivet.node.status.assess import Verdict, assess
+from trivet.node.status.assess import HealthReport, assess
 from trivet.node.status.facts import facts_from_dict
 
 # The collectors bound themselves to five seconds; SSH and a busy node come on top.
@@ -25,12 +25,12 @@ class Observation:
     """Facts by node name and the verdict on them, of one moment."""
 
     facts: dict[str, NodeFacts | Unreachable]
-    verdict: Verdict
+    verdict: HealthReport
 
 
-def expectation_of(environment: Environment) -> Expectation:
+def expectation_of(environment: Environment) -> DesiredState:
     """What the environment should look like."""
-    return Expectation(
+    return DesiredState(
         environment=environment.name,
         nodes=tuple(_expected(environment, node) for node in environment.nodes),
         web_nodes=tuple(_expected(environment, node) for node in environment.web_nodes),

@@ -29,7 +29,7 @@ MODULES = {
     "pause": "agent.pause",
     "resume": "agent.pause",
     "heal": "agent.heal",
-    "repair": "agent.act",
+    "repair": "agent.actions",
     "proxy": "services.proxy.command",
     "gateway": "services.gateway.command",
     "dns": "services.dns.command",

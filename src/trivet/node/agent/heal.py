@@ -141,7 +141,7 @@ class OwnFacts:
         return time.monotonic() - self.at
 
 
-class Looker:
+class FactCollector:
     """Collects this node's facts, one collection at a time, whoever asks."""
 
     def __init__(self, config: NodeConfig) -> None:
@@ -181,7 +181,7 @@ class Healer:
         self._data = data
         self._settings = settings
         self._channel = Channel(config, settings.secret, port)
-        self._looker = Looker(config)
+        self._looker = FactCollector(config)
         self._journal = EventJournal(places.events)
         self._pauses = FlagFiles(places.pause)
         self._vote = VoteFile(places.lease)

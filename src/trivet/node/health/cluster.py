@@ -7,10 +7,10 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
-from trivet.node.health.desired_state import Expectation, NodeExpectation
+from trivet.node.health.desired_state import DesiredState, NodeExpectation
 from trivet.node.health.facts import ClusterFacts, Drain, Flag, LeaseMode, NodeFacts, ServiceFacts, Unreachable, Vote
 from trivet.node.health.findings import Finding, State
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 
 COMING_OR_GOING = ("activating", "reloading", "deactivating")
 """States of a systemd unit that end by themselves."""
@@ -22,11 +22,11 @@ NOT_RUNNING = ("inactive", "failed", "masked")
 class Cluster:
     """Expectation and facts; all its answers are pure."""
 
-    expectation: Expectation
+    expectation: DesiredState
     facts: ClusterFacts
 
     @property
-    def terms(self) -> Terms:
+    def terms(self) -> SettingValues:
         """The environment's ports, paths and names."""
         return self.expectation.terms
 

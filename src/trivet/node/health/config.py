@@ -11,7 +11,7 @@ from typing import Any
 
 from trivet.node.health import formats
 from trivet.node.specs import database, files, gateway, host, redis, search
-from trivet.node.specs.contract import Machines, Terms
+from trivet.node.specs.contract import Machines, SettingValues
 from trivet.node.specs.registry import CONTRACTS, terms_of
 
 NODE_FILE = host.NODE_FILE.default
@@ -63,7 +63,7 @@ class NodeConfig:
     interface: str
     members: tuple[Member, ...]
     gateways: tuple[str, ...] = ()
-    terms: Terms = field(default_factory=Terms)
+    terms: SettingValues = field(default_factory=SettingValues)
     redis_password: str = ""
     domain: str = "localhost"
     health_page: str = "/"

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 
 
 @dataclass(frozen=True)
@@ -40,7 +40,7 @@ class Thresholds:
 
 
 @dataclass(frozen=True)
-class Expectation:
+class DesiredState:
     """An environment as it should be: three nodes, or one that has neither partners nor a Sentinel quorum.
 
     ``nodes`` are the members of the clusters; ``web_nodes`` run the web tier only and use what the others serve.
@@ -51,7 +51,7 @@ class Expectation:
     gateways: tuple[str, ...] = ()
     """Address number i is at home on node number i."""
     redis_instances: tuple[str, ...] = ("cache", "session")
-    terms: Terms = field(default_factory=Terms)
+    terms: SettingValues = field(default_factory=SettingValues)
     """The environment's ports, paths and names."""
     thresholds: Thresholds = field(default_factory=Thresholds)
     label: str = ""

@@ -3,7 +3,7 @@
 
 A *term* is one fact of a contract. A *setting* is a term that an operator may change in the inventory, for all nodes of
 an environment alike; its name is the variable's. Every other term is fixed: applications and clusters rely on it.
-:class:`Terms` has the values that hold in one environment.
+:class:`SettingValues` has the values that hold in one environment.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ class Term(Generic[T]):
     setting: bool = False
     changeable: bool = False
 
-    def default_in(self, terms: Terms) -> T:
+    def default_in(self, terms: SettingValues) -> T:
         """The default beside the other terms of an environment."""
         return self.default
 
@@ -162,7 +162,7 @@ class NameBy(Name):
     other: Name
     defaults: Mapping[str, str | Name]
 
-    def default_in(self, terms: Terms) -> str:
+    def default_in(self, terms: SettingValues) -> str:
         """The default that goes with the other name."""
         found = self.defaults[terms[self.other]]
         return found.default_in(terms) if isinstance(found, Name) else found
@@ -287,7 +287,7 @@ class Contract:
 
 
 @dataclass(frozen=True)
-class Terms:
+class SettingValues:
     """The values of all terms in one environment: ``terms[redis.CACHE_PORT]``.
 
     Attributes:
@@ -300,7 +300,7 @@ class Terms:
         return term.read(self.given[term.name]) if term.name in self.given else term.default_in(self)
 
     @classmethod
-    def of(cls, variables: Mapping[str, object], contracts: Iterable[Contract]) -> Terms:
+    def of(cls, variables: Mapping[str, object], contracts: Iterable[Contract]) -> SettingValues:
         """Take the settings from an inventory's variables or from ``node.json``.
 
         Raises:

@@ -26,7 +26,7 @@ from trivet.node.specs import (
     solr,
     web,
 )
-from trivet.node.specs.contract import FIRST_OUTGOING_PORT, Backend, Contract, Peer, Place, Port, Term, Terms
+from trivet.node.specs.contract import FIRST_OUTGOING_PORT, Backend, Contract, Peer, Place, Port, SettingValues, Term
 
 CONTRACTS: tuple[Contract, ...] = (
     gateway.CONTRACT,
@@ -54,7 +54,7 @@ HOLDS: dict[str, Port] = {name: backend.hold for name, backend in BACKENDS.items
 """Backends whose connections can be held, and the local port that stands in for them."""
 
 
-def service_of_unit(unit: str, terms: Terms) -> str:
+def service_of_unit(unit: str, terms: SettingValues) -> str:
     """The service that a unit belongs to; what is in no contract is the machine's."""
     owners = {terms.unit_name(item): contract.service for contract in CONTRACTS for item in contract.units}
     return owners.get(unit, host.CONTRACT.service)
@@ -63,16 +63,16 @@ def service_of_unit(unit: str, terms: Terms) -> str:
 SETTINGS: dict[str, Term[Any]] = {term.name: term for contract in CONTRACTS for term in contract.terms if term.setting}
 
 
-def terms_of(variables: Mapping[str, object]) -> Terms:
+def terms_of(variables: Mapping[str, object]) -> SettingValues:
     """The terms of an environment, from its inventory variables or from the ``settings`` of ``node.json``.
 
     Raises:
         ValueError: a setting does not fit, or two services would have the same port.
     """
-    return Terms.of(variables, CONTRACTS)
+    return SettingValues.of(variables, CONTRACTS)
 
 
-def terms_on(variables: Mapping[str, object], release: str | None) -> Terms:
+def terms_on(variables: Mapping[str, object], release: str | None) -> SettingValues:
     """The terms that hold on a node which runs a release of Debian, whatever the inventory says of all nodes.
 
     In the middle of an upgrade the nodes of an environment differ in it, and in all that follows from it.
@@ -86,7 +86,7 @@ def terms_on(variables: Mapping[str, object], release: str | None) -> Terms:
     return terms_of({**variables, host.DEBIAN_RELEASE.name: release} if release else variables)
 
 
-def settings_of(terms: Terms) -> dict[str, str | int]:
+def settings_of(terms: SettingValues) -> dict[str, str | int]:
     """The value of every setting by its name, as JSON and Ansible have it."""
     return {name: _plain(terms, term) for name, term in SETTINGS.items()}
 
@@ -112,33 +112,33 @@ def differences(variables: Mapping[str, object], recorded: Mapping[str, object])
     return {name: (wanted[name], value) for name, value in actual.items() if wanted[name] != value}
 
 
-def present(terms: Terms) -> tuple[str, ...]:
+def present(terms: SettingValues) -> tuple[str, ...]:
     """The services that the environment has, in the order in which they are told."""
     return tuple(contract.service for contract in terms.present(CONTRACTS))
 
 
-def drainable(terms: Terms) -> tuple[str, ...]:
+def drainable(terms: SettingValues) -> tuple[str, ...]:
     """What ``drain all`` drains. A gateway can be drained only behind a balancer: addresses are moved instead."""
     balanced = terms[gateway.MODE] == gateway.BALANCER
     return tuple(service for service in DRAINABLE if balanced or service != gateway.CONTRACT.service)
 
 
-def secrets_of(terms: Terms) -> tuple[str, ...]:
+def secrets_of(terms: SettingValues) -> tuple[str, ...]:
     """The secrets that a service of the environment needs, beside those that every environment has."""
     return tuple(name for contract in terms.present(CONTRACTS) for name in contract.secrets)
 
 
-def opened(terms: Terms, peer: Peer, protocol: str = "tcp") -> list[str]:
+def opened(terms: SettingValues, peer: Peer, protocol: str = "tcp") -> list[str]:
     """The ports that the firewall opens to somebody, as nftables writes them, in the order of the contracts."""
     return [terms.span(port) for port in terms.ports(CONTRACTS) if peer in port.peers and protocol in port.protocols]
 
 
-def reserved(terms: Terms) -> list[str]:
+def reserved(terms: SettingValues) -> list[str]:
     """The ports that no outgoing connection may take, as the kernel writes them."""
     return [terms.span(port) for port in terms.ports(CONTRACTS) if (port.last or terms[port]) >= FIRST_OUTGOING_PORT]
 
 
-def for_roles(terms: Terms) -> dict[str, Any]:
+def for_roles(terms: SettingValues) -> dict[str, Any]:
     """Everything that a role may ask for, as the lookup plugin ``trivet.commerce.contract`` gives it.
 
     Every term by its name (a range of ports as the firewall writes it), and
@@ -163,13 +163,13 @@ def for_roles(terms: Terms) -> dict[str, Any]:
     }
 
 
-def _plain(terms: Terms, term: Term[Any]) -> str | int:
+def _plain(terms: SettingValues, term: Term[Any]) -> str | int:
     if isinstance(term, Port) and term.last is not None:
         return terms.span(term)
     value: Any = terms[term]
     return str(value) if isinstance(term, Place) else value
 
 
-def _backend(terms: Terms, backend: Backend) -> dict[str, str | int]:
+def _backend(terms: SettingValues, backend: Backend) -> dict[str, str | int]:
     ports = {"servers": backend.servers, "local": backend.local, "hold": backend.hold}
     return {"asks": backend.asks, **{name: terms[port] for name, port in ports.items() if port}}

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from trivet.node.health.cluster import Cluster, Rules
-from trivet.node.health.desired_state import Expectation
+from trivet.node.health.desired_state import DesiredState
 from trivet.node.health.facts import ClusterFacts
 from trivet.node.health.findings import AS_IT_SHOULD_BE, Finding, State, worst
 from trivet.node.health.flaps import flapping, journal_of
@@ -19,7 +19,7 @@ RULES = parts("rules", Rules)
 
 
 @dataclass(frozen=True)
-class Verdict:
+class HealthReport:
     """How it stands with an environment."""
 
     environment: str
@@ -66,7 +66,7 @@ class Verdict:
     def _about(self, service: str, node: str | None) -> Iterator[Finding]:
         return (item for item in self.findings if item.service == service and item.node == node)
 
-    def apart_from_drains(self) -> Verdict:
+    def apart_from_drains(self) -> HealthReport:
         """The same without what a drain flag alone causes: how it would stand if the flags were gone."""
         return replace(self, findings=tuple(item for item in self.findings if not item.by_drain))
 
@@ -83,7 +83,7 @@ class Verdict:
         }
 
     @classmethod
-    def from_dict(cls, data: Mapping[str, Any]) -> Verdict:
+    def from_dict(cls, data: Mapping[str, Any]) -> HealthReport:
         """Read what :meth:`to_dict` gave; what follows from the findings is worked out anew.
 
         Raises:
@@ -98,7 +98,7 @@ class Verdict:
         )
 
 
-def assess(expectation: Expectation, facts: ClusterFacts) -> Verdict:
+def assess(expectation: DesiredState, facts: ClusterFacts) -> HealthReport:
     """Judge an environment.
 
     Args:
@@ -108,7 +108,7 @@ def assess(expectation: Expectation, facts: ClusterFacts) -> Verdict:
     cluster = Cluster(expectation, facts)
     services = present(expectation.terms)
     findings = tuple(dict.fromkeys(finding for service in services for finding in _of_service(cluster, service)))
-    return Verdict(
+    return HealthReport(
         environment=expectation.environment,
         nodes=tuple(node.name for node in expectation.machines),
         unreachable=tuple(cluster.unreachable()),

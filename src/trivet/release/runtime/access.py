@@ -10,7 +10,7 @@ from typing import Any
 
 from trivet.errors import InputError
 from trivet.node.specs import rabbitmq, web
-from trivet.node.specs.contract import Port, Terms
+from trivet.node.specs.contract import Port, SettingValues
 from trivet.node.specs.registry import BACKENDS
 from trivet.release.project.application import Application, Relationship
 from trivet.release.project.check import Project
@@ -97,7 +97,7 @@ Reach = Callable[[Relationship, Service], tuple[str, int]]
 """Host and port at which an application finds what it relates to."""
 
 
-def on_node(terms: Terms) -> Reach:
+def on_node(terms: SettingValues) -> Reach:
     """Where a node's applications find services: at the proxy of the node itself."""
     return lambda item, service: (HOST, terms[_port(item, service)])
 
@@ -105,7 +105,7 @@ def on_node(terms: Terms) -> Reach:
 def accesses(
     project: Project,
     application: Application,
-    terms: Terms,
+    terms: SettingValues,
     logins: Mapping[tuple[str, str], Login],
     reach: Reach | None = None,
     applications: Mapping[str, str] | None = None,
@@ -179,7 +179,7 @@ def _access(
     project: Project,
     application: Application,
     item: Relationship,
-    terms: Terms,
+    terms: SettingValues,
     logins: Mapping[tuple[str, str], Login],
     reach: Reach,
     applications: Mapping[str, str],
@@ -235,7 +235,7 @@ def _port(item: Relationship, service: Service) -> Port:
     return port
 
 
-def _path(application: Application, item: Relationship, service: Service, terms: Terms) -> str | None:
+def _path(application: Application, item: Relationship, service: Service, terms: SettingValues) -> str | None:
     if service.type == "solr":
         return f"solr/{core_of(service.configuration, item.endpoint)}"
     if service.type == "rabbitmq":

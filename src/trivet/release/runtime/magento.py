@@ -17,7 +17,7 @@ from xml.etree import ElementTree
 from trivet.errors import InputError
 from trivet.model.package_sources import DATABASE_SOURCE, preset_has_series
 from trivet.node.specs.application import BUILT
-from trivet.node.specs.contract import Switch, Terms
+from trivet.node.specs.contract import SettingValues, Switch
 from trivet.node.specs.database import SERIES
 from trivet.node.specs.debian import RELEASES
 from trivet.release.project.shop.versions import ALLOW_UNLISTED
@@ -55,7 +55,7 @@ class Taken:
     replaced: bool = False
 
 
-def check_built(release: Path, terms: Terms, where: str) -> None:
+def check_built(release: Path, terms: SettingValues, where: str) -> None:
     """Refuse a Magento whose commands would refuse the MariaDB of the nodes. Anything else than a Magento passes.
 
     Args:

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 
 from trivet.errors import InputError
 from trivet.node.specs import database, redis, search, solr
-from trivet.node.specs.contract import Terms
+from trivet.node.specs.contract import SettingValues
 from trivet.node.specs.debian import RELEASES, Release, release_where
 from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.release.project.services import DATABASES, Service
@@ -20,13 +20,13 @@ SUFFIX = "-persistent"
 """Of the types of Redis and Valkey that keep their data."""
 
 
-def check_versions(services: Iterable[Service], terms: Terms, where: str) -> None:
+def check_versions(services: Iterable[Service], terms: SettingValues, where: str) -> None:
     """Raise the first error of :func:`too_new`."""
     for error in too_new(services, terms, where):
         raise error
 
 
-def too_new(services: Iterable[Service], terms: Terms, where: str) -> Iterator[InputError]:
+def too_new(services: Iterable[Service], terms: SettingValues, where: str) -> Iterator[InputError]:
     """An error for each service that is asked for in a newer version than there is.
 
     Args:
@@ -61,7 +61,7 @@ def _advice(service: Service, has: str, here: Release, newer: Release | None) ->
     return f"take nodes of Debian {newer.version} (docs/how-to/upgrade-debian.md), or {write}"
 
 
-def _served(service: Service, here: Release, terms: Terms) -> tuple[str, str]:
+def _served(service: Service, here: Release, terms: SettingValues) -> tuple[str, str]:
     """The program that answers for a service, and its version; that is empty where no version can be compared."""
     if service.type == "opensearch":
         return service.type, terms[search.VERSION] if terms[search.ENGINE] == service.type else ""

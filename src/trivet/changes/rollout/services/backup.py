@@ -3,13 +3,13 @@
 
 from __future__ import annotations
 
-from trivet.changes.rollout.service_hooks import OnTurn, Turn
+from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks
 from trivet.errors import RemoteError
 
 SECONDS = 150.0
 
 
-def step_aside(on: OnTurn) -> None:
+def step_aside(on: NodeContext) -> None:
     """End the backup of this node: what the store has of it need not be sent again."""
     try:
         stopped = on.agent("backup", "stop", timeout=SECONDS)["stopped"]
@@ -20,4 +20,4 @@ def step_aside(on: OnTurn) -> None:
         on.tell("the backup that was made here ends; another node makes it")
 
 
-TURN = Turn(drain=step_aside)
+HOOKS = ServiceHooks(drain=step_aside)

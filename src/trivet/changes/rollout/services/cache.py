@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
-from trivet.changes.rollout.service_hooks import Turn
+from trivet.changes.rollout.service_hooks import ServiceHooks
 from trivet.node.specs.cache import BACKEND
 
 # No `used_in`: the verdict after a turn waits for the cache.
-TURN = Turn(drained_in=(BACKEND.name,))
+HOOKS = ServiceHooks(drained_in=(BACKEND.name,))

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 
 from trivet.changes.rollout.plan import Refusal
-from trivet.changes.rollout.service_hooks import ClientCommands, OnTurn, Turn, Upgrade
+from trivet.changes.rollout.service_hooks import ClientCommands, NodeContext, ServiceHooks, Upgrade
 from trivet.errors import ChangeHalted
 from trivet.model.package_sources import DATABASE_SOURCE, missing_series
 from trivet.node.services.proxy.facts import WRITER_BACKEND
@@ -22,7 +22,7 @@ LOOKS, LOOK_SECONDS = 6, 0.2
 """How often and for how long the proxies are looked at after a move."""
 
 
-def hand_over(on: OnTurn) -> None:
+def hand_over(on: NodeContext) -> None:
     """Have another node be the writer, where this one is; refuse to cut whoever reads from it, too."""
     if on.every_agent("proxy", "states")[on.node.name]["writer"] == on.node.name:
         on.tell("handing over the database writer")
@@ -31,12 +31,12 @@ def hand_over(on: OnTurn) -> None:
         on.watched(CLIENTS)
 
 
-def note_clients(on: OnTurn) -> None:
+def note_clients(on: NodeContext) -> None:
     """Have the other nodes note who is connected: in their own turn they need not watch them age."""
     on.nodes.at_once(lambda node: on.nodes.asked(node, CLIENTS.watch(0), NOTE_SECONDS), on.others)
 
 
-def _move(on: OnTurn) -> None:
+def _move(on: NodeContext) -> None:
     """Move the writer until the proxies keep the new one.
 
     They tell one another whom connections stick to. What one of them said right before the move may reach another
@@ -53,7 +53,7 @@ def _move(on: OnTurn) -> None:
     )
 
 
-def _gone_back(on: OnTurn) -> str:
+def _gone_back(on: NodeContext) -> str:
     """The nodes whose proxies write to this node again, in words; empty when none does for a while."""
     for _ in range(LOOKS):
         states = on.every_agent("proxy", "states")
@@ -63,7 +63,7 @@ def _gone_back(on: OnTurn) -> str:
     return ""
 
 
-def _applied(on: OnTurn) -> str:
+def _applied(on: NodeContext) -> str:
     """Wait until every other node has applied all commits; the nodes that may be the writer then."""
     wanted = on.agent("database", "status")["last_committed"]
     arguments = ("database", "applied", str(wanted), "--wait", str(APPLIED_SECONDS))
@@ -76,7 +76,7 @@ def _applied(on: OnTurn) -> str:
     return ",".join(answers)
 
 
-def use_everywhere(on: OnTurn) -> None:
+def use_everywhere(on: NodeContext) -> None:
     """Have every proxy take any node as the writer again."""
     everyone = ",".join(node.name for node in on.environment.nodes)
     on.answering_agents("proxy", "release", WRITER_BACKEND, "--ready", everyone)
@@ -101,7 +101,7 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
         )
 
 
-TURN = Turn(
+HOOKS = ServiceHooks(
     sessions=("database",),
     hand_over=hand_over,
     drained_in=(WRITER_BACKEND, "db_reader"),

@@ -3,11 +3,11 @@
 
 from __future__ import annotations
 
-from trivet.changes.rollout.service_hooks import OnTurn, Turn
+from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks
 from trivet.errors import RemoteError
 
 
-def heal(on: OnTurn) -> None:
+def heal(on: NodeContext) -> None:
     """Heal the volume now instead of at its next crawl; the verdict says when nothing is left."""
     try:
         on.agent("files", "heal", "--timeout", "0", timeout=90)
@@ -15,4 +15,4 @@ def heal(on: OnTurn) -> None:
         on.tell(f"files: {error.message}")
 
 
-TURN = Turn(catch_up=heal)
+HOOKS = ServiceHooks(catch_up=heal)

@@ -13,7 +13,7 @@ from contextlib import suppress
 from functools import partial
 
 from trivet.changes.rollout.background import meanwhile
-from trivet.changes.rollout.service_hooks import Turn
+from trivet.changes.rollout.service_hooks import ServiceHooks
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Node
@@ -192,5 +192,5 @@ class GatewayMove:
             self._tell(f"the hand-over rules of {address} stay until they expire: {error.message}")
 
 
-TURN = Turn()
+HOOKS = ServiceHooks()
 """What it has to do is a step of its own."""

@@ -6,13 +6,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.changes.rollout.plan import Refusal
-from trivet.changes.rollout.service_hooks import OnTurn, Turn, Upgrade
+from trivet.changes.rollout.service_hooks import NodeContext, ServiceHooks, Upgrade
 from trivet.errors import RemoteError
 
 WAIT_SECONDS = 60.0
 
 
-def step_aside(on: OnTurn) -> None:
+def step_aside(on: NodeContext) -> None:
     """Hand the queues' leaders to other nodes, and close the clients' connections in AMQP's own words.
 
     Connections live for hours, so no proxy would ever find the node idle by itself.
@@ -21,7 +21,7 @@ def step_aside(on: OnTurn) -> None:
     on.tell(f"RabbitMQ: {answer['leaders']} queues handed over, {answer['connections']} connections sent on")
 
 
-def copy_queues(on: OnTurn) -> None:
+def copy_queues(on: NodeContext) -> None:
     """Take copies of the queues that were declared while the node was away; the verdict says whether any is missing."""
     try:
         on.agent("rabbitmq", "grow", timeout=120)
@@ -29,7 +29,7 @@ def copy_queues(on: OnTurn) -> None:
         on.tell(f"RabbitMQ: {error.message}")
 
 
-def take_part(on: OnTurn) -> None:
+def take_part(on: NodeContext) -> None:
     """Take clients again, and a share of the leaders."""
     on.agent("rabbitmq", "take-part", timeout=120)
 
@@ -47,7 +47,7 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal]:
         )
 
 
-TURN = Turn(
+HOOKS = ServiceHooks(
     drain=step_aside,
     drained_in=("rabbitmq",),
     catch_up=copy_queues,

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.changes.rollout.plan import Refusal
-from trivet.changes.rollout.service_hooks import DRAIN_EXPIRES_SECONDS, OnTurn, Turn, Upgrade
+from trivet.changes.rollout.service_hooks import DRAIN_EXPIRES_SECONDS, NodeContext, ServiceHooks, Upgrade
 from trivet.errors import ChangeHalted, RemoteError
 from trivet.node.services.search.command import SPREAD_SECONDS
 from trivet.node.specs.search import ENGINE, VERSION
@@ -14,14 +14,14 @@ from trivet.node.specs.search import ENGINE, VERSION
 PLACED_SECONDS = 6.0
 
 
-def keep_shards(on: OnTurn) -> None:
+def keep_shards(on: NodeContext) -> None:
     """Have the cluster make no copies anew of what is away, and write down what is not yet on disk."""
     mine = ("--owner", on.owner, "--expires", str(DRAIN_EXPIRES_SECONDS))
     on.agent("search", "allocation", "primaries", *mine, timeout=60)
     on.agent("search", "flush", timeout=120)
 
 
-def spread(on: OnTurn) -> None:
+def spread(on: NodeContext) -> None:
     """Have no index end with the node that was made since it is drained.
 
     Raises:
@@ -43,7 +43,7 @@ def spread(on: OnTurn) -> None:
         on.tell(f"new indices have a copy elsewhere by now: {', '.join(answer['indices'])}")
 
 
-def warm(on: OnTurn) -> None:
+def warm(on: NodeContext) -> None:
     """Have the engine answer searches while no customer's reach it, and the cluster place its shards again."""
     try:
         answer = on.agent("search", "warm", timeout=30)
@@ -56,7 +56,7 @@ def warm(on: OnTurn) -> None:
     on.agent("search", "allocation", "all", "--wait", str(PLACED_SECONDS), timeout=60)
 
 
-def place_shards(on: OnTurn) -> None:
+def place_shards(on: NodeContext) -> None:
     """Have the cluster place its shards again."""
     on.agent("search", "allocation", "all", timeout=60)
 
@@ -79,7 +79,7 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
         )
 
 
-TURN = Turn(
+HOOKS = ServiceHooks(
     drain=keep_shards,
     drained_in=("search",),
     before_stop=spread,

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from trivet.changes.rollout.service_hooks import Turn
+from trivet.changes.rollout.service_hooks import ServiceHooks
 from trivet.node.specs.solr import BACKEND
 
-TURN = Turn(drained_in=(BACKEND.name,))
+HOOKS = ServiceHooks(drained_in=(BACKEND.name,))

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from trivet.changes.rollout.plan import Refusal
-from trivet.changes.rollout.service_hooks import Turn, Upgrade
+from trivet.changes.rollout.service_hooks import ServiceHooks, Upgrade
 from trivet.model.package_sources import PHP_SOURCE, PRESETS
 from trivet.node.specs.php import NOT_IN_DEBIAN
 from trivet.node.specs.web import PHP_VERSION
@@ -48,4 +48,4 @@ def _unavailable(upgrade: Upgrade) -> list[str]:
     return sorted(unavailable)
 
 
-TURN = Turn(drained_in=("web",), used_in=("web",), judge_upgrade=judge_upgrade)
+HOOKS = ServiceHooks(drained_in=("web",), used_in=("web",), judge_upgrade=judge_upgrade)

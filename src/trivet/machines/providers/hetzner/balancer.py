@@ -19,7 +19,7 @@ from hcloud.networks import BoundNetwork
 from hcloud.servers import BoundServer
 
 from trivet.errors import InputError
-from trivet.machines.providers.hetzner.resources import Kind, Things
+from trivet.machines.providers.hetzner.resources import Kind, Resources
 from trivet.machines.providers.hetzner.settings import BALANCER_HOST
 from trivet.model.balancer import FAILURES, INTERVAL, TIMEOUT, Checks
 from trivet.model.environment import Environment
@@ -33,7 +33,7 @@ class LoadBalancer:
         InputError: the environment has gateway addresses.
     """
 
-    def __init__(self, things: Things, environment: Environment) -> None:
+    def __init__(self, things: Resources, environment: Environment) -> None:
         if environment.balancer is None:
             raise InputError(
                 f"{environment.inventory}: provider hetzner needs {MODE.name}: {BALANCER}; "

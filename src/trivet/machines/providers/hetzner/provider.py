@@ -19,7 +19,7 @@ from trivet.machines.providers.hetzner.cloud import Cloud
 from trivet.machines.providers.hetzner.folder import Folder, public_key
 from trivet.machines.providers.hetzner.login import make_ready
 from trivet.machines.providers.hetzner.removal import await_free_address, is_protected, remove
-from trivet.machines.providers.hetzner.resources import RESIZE_SECONDS, Kind, Things
+from trivet.machines.providers.hetzner.resources import RESIZE_SECONDS, Kind, Resources
 from trivet.machines.providers.hetzner.settings import FIRST_WEB_HOST, PREFIX, Settings
 from trivet.machines.providers.hetzner.shared_resources import Surroundings
 from trivet.machines.providers.progress import Tell, silent
@@ -44,7 +44,7 @@ class HetznerProvider:
         self.settings = Settings.of(environment)
         self.folder = Folder(environment.inventory)
         self._cloud = Cloud(self.settings.endpoint, self.folder.token(), self.folder.other_token, tell)
-        self.things = Things(self._cloud, self.settings)
+        self.things = Resources(self._cloud, self.settings)
         self.catalogue = Catalogue(self._cloud)
         self.surroundings = Surroundings(self.things, self.catalogue)
 

@@ -10,7 +10,7 @@ from typing import Any
 from hcloud.actions import BoundAction
 
 from trivet.errors import TrivetError
-from trivet.machines.providers.hetzner.resources import Kind, Things
+from trivet.machines.providers.hetzner.resources import Kind, Resources
 
 LOOSE_SECONDS = 180
 
@@ -27,7 +27,7 @@ class Thing:
         return f"{self.kind.word} {self.name}"
 
 
-def survey(things: Things) -> tuple[list[Thing], list[str]]:
+def survey(things: Resources) -> tuple[list[Thing], list[str]]:
     """What an environment has, in the order of its removal, and why it must not be removed. Touches nothing."""
     everything = {kind: things.everybodys(kind) for kind in Kind}
     own = [(kind, thing) for kind in Kind for thing in everything[kind] if things.is_own(thing)]
@@ -60,7 +60,7 @@ def _used_by(kind: Kind, user: Any, everything: Mapping[Kind, list[Any]]) -> Ite
             yield Kind.GROUP, user.placement_group.id
 
 
-def remove(things: Things, kind: Kind, name: str) -> None:
+def remove(things: Resources, kind: Kind, name: str) -> None:
     """Remove one of the environment's things for good. Harmless when there is none.
 
     Raises:
@@ -85,7 +85,7 @@ def remove(things: Things, kind: Kind, name: str) -> None:
     things.cloud.until(what, lambda: things.find(kind, name) is None)
 
 
-def await_free_address(things: Things, name: str) -> None:
+def await_free_address(things: Resources, name: str) -> None:
     """Wait until a server that was removed has let go of its address.
 
     Raises:
@@ -95,7 +95,7 @@ def await_free_address(things: Things, name: str) -> None:
     things.cloud.until(what, lambda: things.need(Kind.ADDRESS, name).assignee_id is None, LOOSE_SECONDS)
 
 
-def _loosen(things: Things, name: str) -> None:
+def _loosen(things: Resources, name: str) -> None:
     """Take a volume from a server that is gone. It comes loose by itself, as a rule."""
     what = f"detaching the volume {name}"
 

@@ -39,7 +39,7 @@ OF_A_NODE = (Kind.SERVER, Kind.VOLUME, Kind.ADDRESS)
 """They have the node's name. The others have the environment's."""
 
 
-class Things:
+class Resources:
     """Finds and makes what is an environment's."""
 
     def __init__(self, cloud: Cloud, settings: Settings) -> None:

@@ -12,7 +12,7 @@ from hcloud.placement_groups import BoundPlacementGroup
 from hcloud.ssh_keys import BoundSSHKey
 
 from trivet.machines.providers.hetzner.catalogue import Catalogue
-from trivet.machines.providers.hetzner.resources import Kind, Things
+from trivet.machines.providers.hetzner.resources import Kind, Resources
 
 EVERYBODY = ["0.0.0.0/0"]
 
@@ -20,7 +20,7 @@ EVERYBODY = ["0.0.0.0/0"]
 class Surroundings:
     """Gives each of them, made where it is missing."""
 
-    def __init__(self, things: Things, catalogue: Catalogue) -> None:
+    def __init__(self, things: Resources, catalogue: Catalogue) -> None:
         self._things = things
         self._catalogue = catalogue
         self._client = things.cloud.client

@@ -25,7 +25,7 @@ KEPT = (
 
 
 @dataclass(frozen=True)
-class Proof:
+class Verification:
     """What became of a backup that was restored to try it.
 
     Attributes:
@@ -109,7 +109,7 @@ class Backup:
     keep: str = ""
     instance: str | None = None
     manifest: str = ""
-    proof: Proof | None = None
+    proof: Verification | None = None
     php: str = ""
     extensions: tuple[str, ...] = ()
 
@@ -128,7 +128,7 @@ class Backup:
         return asdict(self)
 
 
-def backup_of(data: Mapping[str, Any], manifest: str = "", proof: Proof | None = None) -> Backup:
+def backup_of(data: Mapping[str, Any], manifest: str = "", proof: Verification | None = None) -> Backup:
     """Read what :meth:`Backup.to_dict` gave; keys that nobody knows here are passed over.
 
     Raises:
@@ -142,20 +142,20 @@ def backup_of(data: Mapping[str, Any], manifest: str = "", proof: Proof | None =
     return replace(found, manifest=manifest or found.manifest, proof=proof or found.proof)
 
 
-def proof_of(data: Mapping[str, Any]) -> Proof:
+def proof_of(data: Mapping[str, Any]) -> Verification:
     """Read a proof from JSON data.
 
     Raises:
         ValueError: it is none.
     """
     try:
-        found: Proof = decode(Proof, formats.BACKUP_PROOF.checked(dict(data)))
+        found: Verification = decode(Verification, formats.BACKUP_PROOF.checked(dict(data)))
     except TypeError as problem:
         raise ValueError(f"no proof of a backup: {problem}") from problem
     return found
 
 
-def with_proofs(backups: Iterable[Backup], proofs: Mapping[str, Proof | None]) -> list[Backup]:
+def with_proofs(backups: Iterable[Backup], proofs: Mapping[str, Verification | None]) -> list[Backup]:
     """The backups, the oldest first, each with what its last proof said; None where nobody can tell."""
     found = (replace(item, proof=proofs.get(item.id, item.proof)) for item in backups)
     return sorted(found, key=lambda item: item.began)

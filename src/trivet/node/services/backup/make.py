@@ -13,7 +13,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application import instance
 from trivet.node.services.backup import binary_logs
-from trivet.node.services.backup.catalogue import Backup, Proof, backup_of, last_proven, superfluous
+from trivet.node.services.backup.catalogue import Backup, Verification, backup_of, last_proven, superfluous
 from trivet.node.services.backup.database import copy_database, unreplicated
 from trivet.node.services.backup.files import copy_files
 from trivet.node.services.backup.restic_errors import Unread
@@ -93,7 +93,7 @@ def _runtime(config: NodeConfig, name: str | None) -> tuple[str, tuple[str, ...]
     return active.php or config.terms[PHP_VERSION], active.extensions
 
 
-def note_proof(config: NodeConfig, store: Store, name: str, proof: Proof) -> None:
+def note_proof(config: NodeConfig, store: Store, name: str, proof: Verification) -> None:
     """Keep what became of a backup that was tried."""
     backup = found(store, name)
     store.save(f"{PROOF}.json", json.dumps(asdict(proof)), {"backup": backup.id, "part": PROOF})
@@ -105,7 +105,7 @@ def note_proof(config: NodeConfig, store: Store, name: str, proof: Proof) -> Non
         notes.write(UNPROVEN, {"id": backup.id, "at": proof.at, "problems": list(proof.problems)})
 
 
-def _note_proven(notes: Notes, backup: Backup, proof: Proof) -> None:
+def _note_proven(notes: Notes, backup: Backup, proof: Verification) -> None:
     notes.write(PROVEN, {"id": backup.id, "began": backup.began, "at": proof.at, "seconds": proof.seconds})
 
 

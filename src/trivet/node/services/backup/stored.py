@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from trivet.node.common.atomic import replace_file
 from trivet.node.common.errors import AgentError
 from trivet.node.health import formats
-from trivet.node.services.backup.catalogue import Backup, Proof, backup_of, proof_of, with_proofs
+from trivet.node.services.backup.catalogue import Backup, Verification, backup_of, proof_of, with_proofs
 from trivet.node.services.backup.store import Snapshot, Store
 from trivet.node.specs.backup import DIRECTORY
 
@@ -98,9 +98,9 @@ def _gone(backup: Backup, parts: Sequence[Snapshot]) -> str:
     return " and ".join(what for what, id in needed.items() if not any(item.id.startswith(id) for item in parts))
 
 
-def _proofs(store: Store, parts: Sequence[Snapshot]) -> dict[str, Proof | None]:
+def _proofs(store: Store, parts: Sequence[Snapshot]) -> dict[str, Verification | None]:
     """The last proof of each backup; None where it cannot be read: the one before it may say what is not so."""
-    found: dict[str, Proof | None] = {}
+    found: dict[str, Verification | None] = {}
     for item in parts:
         if item.tags.get("part") == PROOF:
             found[item.tags["backup"]] = None

@@ -20,7 +20,7 @@ STALL_SECONDS = 1.5
 NEVER = -math.inf
 
 
-class Judge:
+class AddressSelector:
     """What one watcher knows. Moments are seconds of a monotonic clock.
 
     Args:

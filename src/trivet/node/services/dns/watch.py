@@ -17,7 +17,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.health.config import Member, NodeConfig
 from trivet.node.health.external import Deadline, NoAnswer
 from trivet.node.services.dns import challenges, probes, publish, wire
-from trivet.node.services.dns.address_selection import Judge
+from trivet.node.services.dns.address_selection import AddressSelector
 from trivet.node.services.dns.facts import DnsFacts
 from trivet.node.services.dns.settings import Settings
 from trivet.node.specs.dns import GDNSD, WATCHER_PORT
@@ -38,7 +38,7 @@ class Watcher:
     def __init__(self, config: NodeConfig, settings: Settings) -> None:
         self._config, self._settings = config, settings
         members = [member.name for member in sorted(config.members, key=lambda member: member.node_id)]
-        self._judge = Judge(config.name, members, settings.moving, settings.fixed, settings.edge_addresses)
+        self._judge = AddressSelector(config.name, members, settings.moving, settings.fixed, settings.edge_addresses)
         self._lock = threading.Lock()
         self._decided = DnsFacts()
         self._pace = publish.Pace()

@@ -7,8 +7,8 @@ import pytest
 from typer.main import get_command
 
 from trivet.cli.main import app
-from trivet.console_backend.action import Order
-from trivet.console_backend.environments import Place
+from trivet.console_backend.action import ActionRequest
+from trivet.console_backend.environments import EnvironmentView
 from trivet.console_backend.openid import scopes
 from trivet.model.action import Trait
 from trivet.model.action_table import FORMS, MERGE, ROLLBACK, VERBS
@@ -28,7 +28,7 @@ def test_the_command_takes_all_that_the_table_gives_it(name: str) -> None:
             for item in form.arguments
         }
         asked = form.planned and name not in (MERGE, ROLLBACK) and form.takes is not Trait.UNFINISHED
-        words = Order(name, Place("live", "shop", "main", "live"), form.checked(values)).words(
+        words = ActionRequest(name, EnvironmentView("live", "shop", "main", "live"), form.checked(values)).words(
             *(("--plan", "--json") if asked else ())
         )
         taken = command.make_context(name, words[len(name.split()) :]).params

@@ -21,7 +21,7 @@ from trivet.model import Environment, Size
 from trivet.model.size import size_named
 from trivet.node.agent.journal import merge, summary
 from trivet.node.health.findings import Finding, State
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 SERVICES = ("web", "database", "files")
 
@@ -265,7 +265,7 @@ class Handle:
             for name in NAMES
         }
         return View(
-            Verdict("test", NAMES, (), tuple(findings)),
+            HealthReport("test", NAMES, (), tuple(findings)),
             roles,
             out,
             frozenset(name for name, machine in self.world.machines.items() if not machine.powered),

@@ -13,14 +13,14 @@ from typing import Any, cast
 import pytest
 
 from tests.unit.environments import NAMES, environment
-from tests.unit.rotation.simulation import Handle, Killed, World, change_of
+from tests.unit.rollout.simulation import Handle, Killed, World, change_of
 from trivet.changes.rollout import engine
 from trivet.changes.rollout import rotations as rotations_module
 from trivet.changes.rollout.change import Change, Kind, Step
 from trivet.changes.rollout.cluster import Cluster
 from trivet.changes.rollout.engine import Planner
 from trivet.changes.rollout.rotations import Rotations
-from trivet.changes.run.events import Replanned, Reported, RunBegan, StepBegan, StepEnded
+from trivet.changes.run.events import Replanned, Reported, RunStarted, StepEnded, StepStarted
 from trivet.changes.run.report import ReportWriter
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, RemoteError
@@ -72,7 +72,7 @@ def test_one_node_after_the_other_and_the_writer_last() -> None:
         assert [line["kind"] for line in journal(world, name)] == kinds
         assert [line["seq"] for line in journal(world, name)] == list(range(1, len(kinds) + 1))
     assert report.lines == journal(world)
-    assert [type(event) for event in events] == [RunBegan, *[StepBegan, StepEnded] * 27]
+    assert [type(event) for event in events] == [RunStarted, *[StepStarted, StepEnded] * 27]
 
 
 def test_a_change_first_completes_the_nodes_copies_of_earlier_ones() -> None:
@@ -269,7 +269,7 @@ def test_what_differs_from_the_plan_that_was_agreed_to_is_said_first() -> None:
     rotations(world, events).apply(RESIZE, shown)
     first = [event for event in events if isinstance(event, Replanned)]
     assert first[0].reason == "the order is now node-1, node-3, node-2 and was node-2, node-3, node-1"
-    assert events.index(first[0]) < next(n for n, event in enumerate(events) if isinstance(event, StepBegan))
+    assert events.index(first[0]) < next(n for n, event in enumerate(events) if isinstance(event, StepStarted))
 
 
 @pytest.mark.parametrize("shown", [True, False])

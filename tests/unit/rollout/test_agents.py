@@ -11,7 +11,7 @@ from typing import Any, cast
 
 import trivet.node.agent
 from tests.unit.environments import environment
-from tests.unit.rotation.simulation import Handle, World, change_of
+from tests.unit.rollout.simulation import Handle, World, change_of
 from trivet.changes.rollout.agents import READ, foreign_agents
 from trivet.changes.rollout.change import Kind
 from trivet.changes.rollout.rotations import Rotations

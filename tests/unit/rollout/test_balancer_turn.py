@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from tests.unit.environments import NAMES, environment
-from tests.unit.rotation.simulation import change_of
+from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import balancer
 from trivet.changes.rollout.balancer import BalancerTurn
 from trivet.changes.rollout.change import Kind

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from trivet.changes.rollout import status_cache as looks_module
-from trivet.changes.rollout.status_cache import RECENT_SECONDS, Looks
+from trivet.changes.rollout.status_cache import RECENT_SECONDS, StatusCache
 
 
 class World:
@@ -37,7 +37,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 
 
 def made_looks() -> Any:
-    return Looks(None)  # type: ignore[arg-type]
+    return StatusCache(None)  # type: ignore[arg-type]
 
 
 def test_a_look_is_always_a_new_one(world: World) -> None:

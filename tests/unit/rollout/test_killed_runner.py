@@ -17,7 +17,7 @@ from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
 from tests.unit.environments import NAMES, environment
-from tests.unit.rotation.simulation import Handle, Killed, World, change_of
+from tests.unit.rollout.simulation import Handle, Killed, World, change_of
 from trivet.changes.rollout import engine
 from trivet.changes.rollout import rotations as rotations_module
 from trivet.changes.rollout.change import Change, Kind, Step

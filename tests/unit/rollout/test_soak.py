@@ -8,12 +8,12 @@ from collections.abc import Callable
 import pytest
 
 from tests.unit.environments import NAMES, environment
-from tests.unit.rotation.simulation import change_of
+from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import steps as steps_module
 from trivet.changes.rollout.change import Kind
 from trivet.changes.rollout.steps import SOAK_SECONDS, NodeSteps
 from trivet.node.health.findings import Finding, State
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 BUSY = Finding("search", "node-1", State.BUSY, "is recovering shards")
 BEHIND = (
@@ -55,11 +55,11 @@ class Soaked:
         self.now += seconds
         self._has_joined = True
 
-    def look(self, whole: bool) -> Verdict:
+    def look(self, whole: bool) -> HealthReport:
         asked = self.now - 1000.0
         self.looks.append((asked, whole))
         self.now += LOOK
-        return Verdict("test", NAMES, (), (BUSY,) * self._busy(asked) + (() if self._has_joined else BEHIND))
+        return HealthReport("test", NAMES, (), (BUSY,) * self._busy(asked) + (() if self._has_joined else BEHIND))
 
 
 def test_it_ends_with_a_look_at_everything_once_all_was_healthy_long_enough(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from tests.unit.environments import environment
-from tests.unit.rotation.simulation import change_of
+from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import steps as steps_module
 from trivet.changes.rollout.change import Kind
 from trivet.changes.rollout.priorities import OwnCores

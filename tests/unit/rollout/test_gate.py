@@ -9,14 +9,14 @@ from typing import Any
 import pytest
 
 from tests.unit.environments import NAMES, environment
-from tests.unit.rotation.simulation import change_of
+from tests.unit.rollout.simulation import change_of
 from trivet.changes.rollout import steps as steps_module
 from trivet.changes.rollout.change import Kind
 from trivet.changes.rollout.service_hooks import DRAIN_EXPIRES_SECONDS
 from trivet.changes.rollout.steps import BROKEN_SECONDS, GATE_SECONDS, NodeSteps
 from trivet.errors import ChangeHalted
 from trivet.node.health.findings import Finding, State
-from trivet.node.status.assess import Verdict
+from trivet.node.status.assess import HealthReport
 
 NODE = "node-2"
 DRAINED = Finding("web", NODE, State.BUSY, "drained by us", by_drain=True)
@@ -67,11 +67,11 @@ def gate(
     monkeypatch.setattr(steps_module, "time", clock)
     monkeypatch.setattr(steps_module, "provider_for", lambda *_args: None)
 
-    def look(_self: object, heal_from: object = None) -> Verdict:
+    def look(_self: object, heal_from: object = None) -> HealthReport:
         if looks is not None:
             looks.append(heal_from is None)
         left = findings if clock.now - began < well_after else ()
-        return Verdict("test", NAMES, (), (DRAINED, *left))
+        return HealthReport("test", NAMES, (), (DRAINED, *left))
 
     monkeypatch.setattr(NodeSteps, "_look", look)
     described = environment()

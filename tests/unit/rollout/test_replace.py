@@ -16,7 +16,7 @@ from trivet.changes.rollout import cluster, steps
 from trivet.changes.rollout.change import Change, Kind, Step
 from trivet.changes.rollout.cluster import LiveCluster
 from trivet.changes.rollout.priorities import CorePriorities
-from trivet.changes.rollout.status_cache import Looks
+from trivet.changes.rollout.status_cache import StatusCache
 from trivet.changes.rollout.steps import NodeSteps
 from trivet.errors import ChangeHalted, TrivetError
 from trivet.machines.doctor import Machine
@@ -113,7 +113,7 @@ def apply(world: World, change: Change, step: Step) -> None:
     nodes = cast(Nodes, world)
     priorities = cast(CorePriorities, world)
     told = world.told.append
-    NodeSteps(environment(), nodes, Looks(nodes), NODE, change, "operator", told, priorities).apply(step)
+    NodeSteps(environment(), nodes, StatusCache(nodes), NODE, change, "operator", told, priorities).apply(step)
 
 
 @pytest.mark.parametrize(
@@ -189,7 +189,7 @@ def test_a_restart_of_the_services_needs_no_provider(monkeypatch: pytest.MonkeyP
     live, restart = object.__new__(LiveCluster), Change(Kind.RESTART, (bare.nodes[0].name,))
     live._environment = bare
     live.check(restart.needs_machines)
-    NodeSteps(bare, cast(Nodes, None), cast(Looks, None), bare.nodes[0], restart, "owner", print)
+    NodeSteps(bare, cast(Nodes, None), cast(StatusCache, None), bare.nodes[0], restart, "owner", print)
     with pytest.raises(TrivetError, match="trivet_provider_command"):
         live.check(dataclasses.replace(restart, reboot=True).needs_machines)
 

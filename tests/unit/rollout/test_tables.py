@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any, cast
 
 from tests.unit.environments import environment
-from tests.unit.rotation.simulation import Handle, World, change_of
+from tests.unit.rollout.simulation import Handle, World, change_of
 from trivet.changes.rollout.change import Kind
 from trivet.changes.rollout.rotations import Rotations
 from trivet.changes.rollout.tables import table_warnings

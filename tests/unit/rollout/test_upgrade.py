@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.unit.environments import NAMES, environment
-from tests.unit.rotation.simulation import Handle, World, change_of
+from tests.unit.rollout.simulation import Handle, World, change_of
 from trivet.changes.rollout.change import Change, Kind, Step
 from trivet.changes.rollout.cluster_state import releases_of
 from trivet.changes.rollout.plan import Refusal
