@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 # A web node, from bare Debian to a serving nginx: the web tier, the client of the shared files, and a local HAProxy for the
-# application. Run by site.yml after the service nodes, and by `trivet scale-out` with --limit.
+# application. Run by site.yml after the service nodes, and by `trivet web scale-out` with --limit.
 
 - name: Bring every web node to what the inventory says
   hosts: trivet_web

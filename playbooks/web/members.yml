@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Tells the rest of the environment who belongs to it: names, firewall, who may mount the volume, and who may log in to the
-# database. Nothing else is touched. Run by `trivet scale-out` before a node is configured, by `trivet scale-in` after one has gone.
+# database. Nothing else is touched. Run by `trivet web scale-out` before a node is configured, by `trivet web scale-in` after one has gone.
 
 - name: Let web nodes in, or forget them
   hosts: trivet_nodes:trivet_web:!trivet_web_joining:!trivet_web_leaving

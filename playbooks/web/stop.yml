@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Stops the web tier of a drained web node that stays with its owner, and keeps it from starting with the machine.
-# Run by `trivet scale-in` with --limit.
+# Run by `trivet web scale-in` with --limit.
 
 - name: Stop the web node
   hosts: trivet_web

@@ -54,7 +54,7 @@ RUN = {
     "state": "done",
     "error": None,
 }
-NOTE = Finding("web", NODES[0], State.HEALTHY, "waits for a restart", "trivet restart staging")
+NOTE = Finding("web", NODES[0], State.HEALTHY, "waits for a restart", "trivet node restart staging")
 PLAN = {**plan()["plan"], "refusals": []}
 
 

@@ -81,7 +81,7 @@ def test_every_page_is_fit_for_everybody(stage: Stage, browser: Browser) -> None
 
 
 def test_the_slowest_route_says_why_after_one_click(stage: Stage, browser: Browser) -> None:
-    (stage.script / "first").write_text(f"next: trivet trace staging {REQUEST} --flame page.svg\n")
+    (stage.script / "first").write_text(f"next: trivet debug trace staging {REQUEST} --flame page.svg\n")
     with visiting(browser, stage.door.link("ben")) as ben:
         ben.press("Performance")
         assert "metrics_enabled: true" in ben.page.inner_text("main")

@@ -139,7 +139,7 @@ def test_a_merge_goes_to_production_and_is_rolled_back(grid: Grid, browser: Brow
         developer.press("Merge as planned", "button")
         developer.sees_done(PUSH_SECONDS)
         assert shown(grid.clone) == {text} and grid.clone.there() == commit
-        nodes = json.loads(grid.root(f"trivet releases {grid.clone.lab.name} --json"))["nodes"]
+        nodes = json.loads(grid.root(f"trivet release list {grid.clone.lab.name} --json"))["nodes"]
         developer.press("Health")
         expect(developer.page.locator("#verdict")).to_contain_text(next(iter(nodes.values()))["current"])
         go(developer, "production", "Roll back")

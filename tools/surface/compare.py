@@ -29,6 +29,9 @@ CONTAINERS = {"Sequence", "Iterable", "Mapping", "Collection"}
 CLASS = re.compile(r"\b[a-z_]+\.[A-Z]\w*")
 """A class of Trivet in a type, or at the beginning of a member's address."""
 
+RENAMED: dict[str, dict[str, str]] = json.loads(Path(__file__).with_name("renamed.json").read_text(encoding="utf-8"))
+"""By kind, the current names of things that `read.py` names after a class, a module or a row of the manual."""
+
 
 def main() -> int:
     """Compare two surfaces."""
@@ -56,6 +59,7 @@ def _read(path: Path) -> Surface:
 
 def losses(old: Surface, new: Surface) -> Iterator[str]:
     """One line for each thing that is gone or takes less."""
+    old = {(key if key in new else _current_address(*key)): item for key, item in old.items()}
     renamed = renames(old, new)
     lost = {key for key in old if key not in new and (key[0], _renamed(key[1], renamed)) not in new}
     for (kind, name), before in sorted(old.items()):
@@ -71,6 +75,11 @@ def losses(old: Surface, new: Surface) -> Iterator[str]:
             yield f"{word:<8} {kind} {name}: {rest}"
     yield from _moved_arguments(old, new)
     yield from _new_demands(old, new)
+
+
+def _current_address(kind: str, name: str) -> tuple[str, str]:
+    subject, colon, code = name.partition(":")
+    return kind, RENAMED.get(kind, {}).get(subject, subject) + colon + code
 
 
 def renames(old: Surface, new: Surface) -> dict[str, str]:

@@ -53,6 +53,7 @@ WORDS = {
     "--contract": "trivet.probe.workloads:CONTRACTS",
 }
 """Words that commands take as plain text, and what has them in the source: names, or objects with names."""
+EARLIER_PACKAGES = {"trivet.node.specs": "trivet.node.contracts", "trivet.probe.workloads": "trivet.probe.contracts"}
 COMPLETION = ("--install-completion", "--show-completion")
 """Typer's own options."""
 PLUGIN_KINDS = ("action", "filter", "inventory", "lookup", "modules", "test")
@@ -99,6 +100,16 @@ def inside(root: Path) -> int:
         line = json.dumps(item, ensure_ascii=False, sort_keys=True, default=str)
         print(line.replace(str(root), "$CHECKOUT").replace(str(Path.home()), "~"))
     return 0
+
+
+def _import(name: str) -> types.ModuleType:
+    """Import a module by its current name, or by the name that it has in an earlier checkout."""
+    try:
+        return importlib.import_module(name)
+    except ModuleNotFoundError as error:
+        if error.name not in EARLIER_PACKAGES:
+            raise
+        return importlib.import_module(name.replace(error.name, EARLIER_PACKAGES[error.name]))
 
 
 def _merged(one: Item, other: Item) -> Item:
@@ -179,7 +190,7 @@ def words(root: Path) -> Iterator[Item]:
     for command, place in WORDS.items():
         module, _, name = place.partition(":")
         with contextlib.suppress(ModuleNotFoundError):
-            known = getattr(importlib.import_module(module), name)
+            known = getattr(_import(module), name)
             for word in known() if callable(known) else known:
                 yield {"kind": "word", "name": f"{command} {getattr(word, 'name', word)}"}
 
@@ -540,7 +551,7 @@ def _verbs(root: Path, role: Path) -> list[str]:
 def settings(root: Path) -> Iterator[Item]:
     """Settings of the services that an inventory may have."""
     try:
-        registry = importlib.import_module("trivet.node.specs.registry")
+        registry = _import("trivet.node.specs.registry")
     except ModuleNotFoundError:
         return
     standard = registry.settings_of(registry.terms_of({}))

@@ -18,7 +18,7 @@ argument_specs:
       agent_observer_keys:
         description:
           - Public SSH keys of those who may see how the node is, and do nothing else there; for a machine of your monitoring.
-          - They log in as C(trivet-observer), whose shell only asks C(trivet-agent) what C(trivet status) and C(trivet events) ask. It gets
+          - They log in as C(trivet-observer), whose shell only asks C(trivet-agent) what C(trivet status) and C(trivet activity events) ask. It gets
             neither a terminal nor a tunnel.
         type: list
         elements: str

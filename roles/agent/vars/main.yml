@@ -18,7 +18,7 @@ __agent_files:
 
 # A login that may ask the agent, and nothing else: its shell takes no other word, and sudo says which questions.
 __agent_observer_home: /var/lib/trivet/observer
-# What `trivet status` and `trivet events` ask.
+# What `trivet status` and `trivet activity events` ask.
 __agent_observer_questions: [collect, collect --without-heal, events --since *, journal list, journal read *]
 __agent_observer_files:
   - {src: observer.sh.j2, dest: /usr/local/lib/trivet/observer, mode: "0755"}

@@ -4,4 +4,4 @@
   ansible.builtin.fail:
     msg: >-
       the verbs drain and undrain are `trivet-agent drain` and `trivet-agent undrain` now (docs/how-to/by-hand.md);
-      `trivet restart ENV --node {{ inventory_hostname }}` also hands over what the node holds
+      `trivet node restart ENV --node {{ inventory_hostname }}` also hands over what the node holds

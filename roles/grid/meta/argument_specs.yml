@@ -10,7 +10,7 @@ argument_specs:
       - It has Trivet of its own, the inventory of the environment, the vault password, and an SSH key that the nodes take.
     options: &options
       grid_packages:
-        description: Packages of the role. What builds need beside them, Incus among it, C(trivet build --prepare) installs.
+        description: Packages of the role. What builds need beside them, Incus among it, C(trivet release build --prepare) installs.
         type: list
         elements: str
         default: [ca-certificates, git, openssh-server, python3-venv, sudo]

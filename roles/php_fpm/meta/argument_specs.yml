@@ -52,7 +52,7 @@ argument_specs:
         type: int
         default: 10
       php_fpm_profile_one_in:
-        description: With C(metrics_enabled), one of so many requests is profiled. With 0, only those of C(trivet profile) are.
+        description: With C(metrics_enabled), one of so many requests is profiled. With 0, only those of C(trivet debug profile) are.
         type: int
         default: 100
       php_fpm_environment:

@@ -223,7 +223,9 @@ class Integration:
         with self.registry.turn(project, branch):
             found = self.sleeping.active(project, branch)
             if found.parent is None:
-                raise InputError(f"{branch} has no parent: it began without data", "trivet branch NAME PARENT")
+                raise InputError(
+                    f"{branch} has no parent: it began without data", "trivet environment create NAME PARENT"
+                )
             with self.registry.turn(project, found.parent):
                 origin = self.sleeping.active(project, found.parent)
                 if origin.debian != found.debian:
@@ -234,13 +236,13 @@ class Integration:
                 if origin.mariadb != found.mariadb:
                     raise InputError(
                         f"{branch} has MariaDB {found.mariadb}, and {origin.branch} has {origin.mariadb}",
-                        f"trivet environment delete {branch}, and trivet branch {branch} {origin.branch}",
+                        f"trivet environment delete {branch}, and trivet environment create {branch} {origin.branch}",
                     )
                 if origin.services != found.services:
                     raise InputError(
                         f"{branch} and {origin.branch} have different services: {', '.join(found.services)}; "
                         f"{', '.join(origin.services)}",
-                        f"trivet environment delete {branch}, and trivet branch {branch} {origin.branch}",
+                        f"trivet environment delete {branch}, and trivet environment create {branch} {origin.branch}",
                     )
                 self._replace_data(found, origin, say)
                 return found

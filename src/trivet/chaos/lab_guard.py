@@ -49,6 +49,6 @@ def lab_of(environment: Environment) -> LabState:
 
 def _refusal(environment: Environment, reason: str) -> InputError:
     return InputError(
-        f"{environment.label} is refused: trivet chaos breaks what it is given, and takes labs only; {reason}",
+        f"{environment.label} is refused: trivet test chaos breaks what it is given, and takes labs only; {reason}",
         "trivet lab up",
     )

@@ -51,5 +51,5 @@ class Record:
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError as error:
-                raise InputError(f"another trivet chaos runs on the lab of {self._file.parent}") from error
+                raise InputError(f"another trivet test chaos runs on the lab of {self._file.parent}") from error
             yield

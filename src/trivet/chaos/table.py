@@ -92,7 +92,9 @@ def read_rows(path: Path) -> list[ScenarioResult]:
     except FileNotFoundError:
         return []
     except (ValueError, TypeError, KeyError) as error:
-        raise InputError(f"{path} exists and is no table of trivet chaos ({error!r}): give another --output") from error
+        raise InputError(
+            f"{path} exists and is no table of trivet test chaos ({error!r}): give another --output"
+        ) from error
 
 
 def merged(

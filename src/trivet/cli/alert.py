@@ -11,17 +11,14 @@ from trivet.cli.output import output_for
 
 FAILED = 1
 
-app = typer.Typer(no_args_is_help=True, help="Alerts: whether they reach mail, Slack, Teams and your programs.")
 
-
-@app.command("test")
-def test(env: OnlyEnv, json: Json = False) -> None:
+def send_test_alert(env: OnlyEnv, json: Json = False) -> None:
     """Have every service node send a test alert to every receiver.
 
     The nodes know the receivers of the last converge. Exit code 1 when one has not taken its alert. A mail counts as
-    taken once it is in the node's queue: `trivet mail test` follows one to the relay.
+    taken once it is in the node's queue: `trivet test mail` follows one to the relay.
 
-    Example: trivet alert test production
+    Example: trivet test alert production
     """
     found, output = Environment.load(env).send_test_alert(), output_for(json)
     if json:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet autoscale``: web nodes come and go with the load."""
+"""``trivet web autoscale``: web nodes come and go with the load."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def autoscale(
     The load is what PHP's workers and processors say, and what they said at this time of the last two weeks. Nothing is
     done during another change. Run it with --watch as a service, where the provider's credentials are.
 
-    Example: trivet autoscale production --plan
+    Example: trivet web autoscale production --plan
     """
     output = output_for(json)
     if not watch:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet build``: a release of an application, on this machine."""
+"""``trivet release build``: a release of an application, on this machine."""
 
 from __future__ import annotations
 
@@ -75,11 +75,11 @@ def build(
 
     Examples:
 
-      trivet build ~/shop
+      trivet release build ~/shop
 
-      trivet build ~/shop --application storefront --variable env:BUILD_MODE=fast
+      trivet release build ~/shop --application storefront --variable env:BUILD_MODE=fast
 
-      COMPOSER_AUTH="$(cat auth.json)" trivet build ~/shop --secret COMPOSER_AUTH --json
+      COMPOSER_AUTH="$(cat auth.json)" trivet release build ~/shop --secret COMPOSER_AUTH --json
     """
     output = output_for(json)
     if prepare:

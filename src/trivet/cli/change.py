@@ -40,7 +40,7 @@ def upscale(
     """Resize the three nodes one after the other without downtime.
 
     Each node hands over its roles, is drained, stopped, resized, started, must pass its gate, and is used again. A gate
-    that does not pass halts the rotation; `trivet rotation resume` goes on, `trivet rotation rollback` takes it back.
+    that does not pass halts the rotation; `trivet rollout resume` goes on, `trivet rollout rollback` takes it back.
     SIZE may also be smaller. Press Ctrl-C once to stop at the next safe point, twice to stop after the current step.
 
     Example: trivet upscale production --size 12 --plan
@@ -67,7 +67,7 @@ def restart(
 
     `trivet status` shows which nodes wait. With --node or --all others are restarted too.
 
-    Example: trivet restart production --node production-2 --reboot
+    Example: trivet node restart production --node production-2 --reboot
     """
     environment = Environment.load(env)
     beside = ProbeOptions(probe, contract)
@@ -75,7 +75,7 @@ def restart(
         names = tuple(node or ()) or (tuple(item.name for item in environment.description.nodes) if every else ())
         names = names or rotations.pending_restart()
         if not names:
-            raise InputError(f"no node of {environment.name} waits for a restart", f"trivet restart {env} --all")
+            raise InputError(f"no node of {environment.name} waits for a restart", f"trivet node restart {env} --all")
         change = Change(ChangeKind.RESTART, names, reboot=reboot)
         make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
 
@@ -94,7 +94,7 @@ def patch(
     The packages are upgraded while no service of the node runs; a machine that asks for it is restarted. No package of
     the stack is ever restarted by its own installation.
 
-    Example: trivet patch production --plan
+    Example: trivet node patch production --plan
     """
     environment = Environment.load(env)
     names = tuple(node or ()) or tuple(item.name for item in environment.description.nodes)
@@ -119,7 +119,7 @@ def upgrade(
     pass its gate. Database writer and Redis primaries stay on nodes of the old release until the last one goes. What
     cannot run in two versions beside each other is refused before anything is touched. It cannot be taken back.
 
-    Example: trivet upgrade production --release trixie --plan
+    Example: trivet node upgrade production --release trixie --plan
     """
     environment = Environment.load(env)
     beside = ProbeOptions(probe, contract)
@@ -145,7 +145,7 @@ def replace(
     The provider removes the machine and makes a new one of the same name and address; it is set up from nothing, gets
     the data from the two others, and must pass its gate. What only the old machine had is lost.
 
-    Example: trivet replace production --node production-2
+    Example: trivet node replace production --node production-2
     """
     environment = Environment.load(env)
     beside = ProbeOptions(probe, contract)
@@ -222,7 +222,7 @@ def stoppable(output: Output, *, after_step: bool = False) -> Iterator[StopReque
     def heed(number: int, _frame: FrameType | None) -> None:
         name = signal.Signals(number).name
         if stop.at_once:
-            output.event("stopping", text=f"{name} once more: stopped at once; `trivet rotation status` says where")
+            output.event("stopping", text=f"{name} once more: stopped at once; `trivet rollout status` says where")
             raise KeyboardInterrupt
         if after_step:
             text = f"{name}: stopping after this step (again: at once)"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet chaos``: break a lab on purpose, and say what customers saw."""
+"""``trivet test chaos``: break a lab on purpose, and say what customers saw."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def chaos(
     Each scenario begins on a healthy lab, with real orders at a constant rate, is undone, and leaves a row. Ctrl-C
     undoes what is broken. Exit code: 0 every goal was kept; 1 one was missed; 2 refused, or the lab stayed unhealthy.
 
-    Example: trivet chaos lab kill-nginx --yes
+    Example: trivet test chaos lab kill-nginx --yes
     """
     output = output_for(json)
     wanted = chaos_scenarios(scenarios or ())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet clean``: what was left set on the nodes, and its removal."""
+"""``trivet lock clean``: what was left set on the nodes, and its removal."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def clean(
     Removes nothing while a run holds the lease. Exit code: 0 nothing is left; 1 with --plan, there is something;
     2 refused, a node was not reached, or something could not be removed.
 
-    Example: trivet clean production --plan
+    Example: trivet lock clean production --plan
     """
     output = output_for(json)
     environment = Environment.load(env)
@@ -52,7 +52,9 @@ def clean(
     cleaned = environment.clean(left, force=force)
     show_cleaned(output, cleaned)
     if cleaned.problems or cleaned.left:
-        raise TrivetError("; ".join(cleaned.problems) or "not everything was removed", f"trivet clean {env} --plan")
+        raise TrivetError(
+            "; ".join(cleaned.problems) or "not everything was removed", f"trivet lock clean {env} --plan"
+        )
 
 
 def _end(silent: dict[str, str], code: int) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All commands of ``trivet``, and where each is written. Only the module of the one that runs is imported."""
+"""The table of all ``trivet`` commands. Only the modules of the requested command are imported."""
 
 from __future__ import annotations
 
@@ -7,110 +7,163 @@ import ast
 import importlib
 import inspect
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import NamedTuple
+from types import MappingProxyType
+from typing import Any, NamedTuple
 
 import typer
 from typer.core import TyperCommand
 
 from trivet.cli.parsing import PlainCommand, PlainGroup
+from trivet.model.deprecated_commands import DEPRECATED_COMMANDS
 
-SET_UP = "Set up and look"
-MACHINES = "Change the machines"
-APPLICATION = "The application"
-DATA = "Data and backups"
-REPAIR = "Repair"
-MEASURE = "Measure"
+SETUP = "Setup"
+DEPLOYMENT = "Deployment"
+APPLICATION = "Application"
+DATA = "Data"
+BRANCHES = "Branches"
+CLUSTER = "Cluster"
+MONITORING = "Monitoring"
+MAINTENANCE = "Maintenance"
 
 
 class Command(NamedTuple):
-    """A function, or a ``typer.Typer`` of further commands."""
+    """A top-level command.
 
-    place: str
-    """``module.name`` in this package."""
-    panel: str
-    """The group of the help that lists it."""
-    hidden: bool = False
+    Attributes:
+        panel: its section in the help. Without one, the command is hidden.
+        target: ``module.name`` in this package, of a function or a ``typer.Typer``.
+        subcommands: the targets of further subcommands, by name.
+        summary: the help of a group that has no target.
+    """
+
+    panel: str | None
+    target: str = ""
+    subcommands: Mapping[str, str] = MappingProxyType({})
+    summary: str = ""
+
+
+def _group(panel: str, summary: str, **subcommands: str) -> Command:
+    return Command(panel, "", {name.replace("_", "-"): target for name, target in subcommands.items()}, summary)
 
 
 COMMANDS = {
-    "lab": Command("lab.app", SET_UP),
-    "init": Command("init.init", SET_UP),
-    "destroy": Command("destroy.destroy", SET_UP),
-    "doctor": Command("doctor.doctor", SET_UP),
-    "converge": Command("converge.converge", SET_UP),
-    "status": Command("status.status", SET_UP),
-    "console": Command("console.console", SET_UP),
-    "desk": Command("console.desk", APPLICATION, hidden=True),
-    "upscale": Command("change.upscale", MACHINES),
-    "restart": Command("change.restart", MACHINES),
-    "patch": Command("change.patch", MACHINES),
-    "upgrade": Command("change.upgrade", MACHINES),
-    "replace": Command("change.replace", MACHINES),
-    "scale-out": Command("scale.scale_out", MACHINES),
-    "scale-in": Command("scale.scale_in", MACHINES),
-    "autoscale": Command("autoscale.autoscale", MACHINES),
-    "deploy": Command("deploy.deploy", APPLICATION),
-    "rollback": Command("deploy.rollback", APPLICATION),
-    "redeploy": Command("deploy.redeploy", APPLICATION),
-    "releases": Command("deploy.list_releases", APPLICATION),
-    "branch": Command("environment.branch", APPLICATION),
-    "environment": Command("environment.app", APPLICATION),
-    "grid": Command("grid.app", APPLICATION),
-    "variable": Command("variable.app", APPLICATION),
-    "ssh": Command("app_access.ssh", APPLICATION),
-    "logs": Command("app_access.logs", APPLICATION),
-    "relationships": Command("app_access.relationships", APPLICATION),
-    "cron": Command("cron.app", APPLICATION),
-    "cache": Command("cache.app", APPLICATION),
-    "mail": Command("mail.app", APPLICATION),
-    "db": Command("db.app", DATA),
-    "mount": Command("mount.app", DATA),
-    "magento": Command("magento.app", DATA),
-    "sync": Command("sync.synchronize", DATA),
-    "backup": Command("backup.app", DATA),
-    "restore": Command("restore.restore", DATA),
-    "activity": Command("activity.app", APPLICATION),
-    "receive": Command("receive.receive_push", APPLICATION, hidden=True),
-    "rotation": Command("rollout.app", MACHINES),
-    "runs": Command("runs.runs", SET_UP),
-    "clean": Command("clean.clean", REPAIR),
-    "exclusive": Command("exclusive.exclusive", REPAIR),
-    "project": Command("project.app", APPLICATION),
-    "build": Command("build.build", APPLICATION),
-    "agent": Command("heal.app", REPAIR),
-    "events": Command("heal.events", SET_UP),
-    "recover": Command("heal.recover", REPAIR),
-    "metrics": Command("metrics.metrics", MEASURE),
-    "errors": Command("metrics.errors", MEASURE),
-    "trace": Command("metrics.trace", MEASURE),
-    "profile": Command("metrics.profile", MEASURE),
-    "alert": Command("alert.app", MEASURE),
-    "probe": Command("probe.probe", MEASURE),
-    "chaos": Command("chaos.chaos", MEASURE),
+    "init": Command(SETUP, "init.init"),
+    "doctor": Command(SETUP, "doctor.doctor"),
+    "converge": Command(SETUP, "converge.converge"),
+    "destroy": Command(SETUP, "destroy.destroy"),
+    "lab": Command(SETUP, "lab.app"),
+    "deploy": Command(DEPLOYMENT, "deploy.deploy"),
+    "redeploy": Command(DEPLOYMENT, "deploy.redeploy"),
+    "rollback": Command(DEPLOYMENT, "deploy.rollback"),
+    "project": Command(DEPLOYMENT, "project.app"),
+    "release": _group(DEPLOYMENT, "Build and list releases.", build="build.build", list="deploy.list_releases"),
+    "ssh": Command(APPLICATION, "app_access.ssh"),
+    "logs": Command(APPLICATION, "app_access.logs"),
+    "relationships": Command(APPLICATION, "app_access.relationships"),
+    "variable": Command(APPLICATION, "variable.app"),
+    "cron": Command(APPLICATION, "cron.app"),
+    "cache": Command(APPLICATION, "cache.app"),
+    "magento": Command(APPLICATION, "magento.app"),
+    "restore": Command(DATA, "restore.restore"),
+    "sync": Command(DATA, "sync.synchronize"),
+    "db": Command(DATA, "db.app"),
+    "mount": Command(DATA, "mount.app"),
+    "backup": Command(DATA, "backup.app"),
+    "environment": Command(BRANCHES, "environment.app", {"create": "environment.branch"}),
+    "grid": Command(BRANCHES, "grid.app"),
+    "upscale": Command(CLUSTER, "change.upscale"),
+    "node": _group(
+        CLUSTER,
+        "Resize, restart, patch, upgrade or replace nodes, one at a time.",
+        resize="change.upscale",
+        restart="change.restart",
+        patch="change.patch",
+        upgrade="change.upgrade",
+        replace="change.replace",
+    ),
+    "web": _group(
+        CLUSTER,
+        "Add and remove web nodes.",
+        scale_out="scale.scale_out",
+        scale_in="scale.scale_in",
+        autoscale="autoscale.autoscale",
+    ),
+    "rollout": Command(CLUSTER, "rollout.app"),
+    "status": Command(MONITORING, "status.status"),
+    "console": Command(MONITORING, "console.console"),
+    "metrics": Command(MONITORING, "metrics.metrics"),
+    "debug": _group(
+        MONITORING,
+        "Inspect application errors, request traces and profiles.",
+        errors="metrics.errors",
+        trace="metrics.trace",
+        profile="metrics.profile",
+    ),
+    "activity": Command(MONITORING, "activity.app", {"runs": "runs.runs", "events": "heal.events"}),
+    "recover": Command(MAINTENANCE, "heal.recover"),
+    "agent": Command(MAINTENANCE, "heal.app"),
+    "lock": _group(
+        MAINTENANCE,
+        "Run a program under the environment's lease, or remove stale flags.",
+        run="exclusive.exclusive",
+        clean="clean.clean",
+    ),
+    "test": _group(
+        MAINTENANCE,
+        "Run load tests and chaos tests, and send test mail and test alerts.",
+        probe="probe.probe",
+        chaos="chaos.chaos",
+        mail="mail.send_test_mail",
+        alert="alert.send_test_alert",
+    ),
+    # Internal: services and Git hooks on the grid machine run these.
+    "desk": Command(None, "console.desk"),
+    "receive": Command(None, "receive.receive_push"),
 }
 
 
-def add(app: typer.Typer, name: str) -> None:
-    """Import a command, and give it to the application."""
-    module, _, attribute = COMMANDS[name].place.partition(".")
-    _register(app, name, getattr(importlib.import_module(f"{__package__}.{module}"), attribute))
+def _alias(deprecated: str, current: str) -> tuple[str, Command]:
+    name, _, subcommand = current.partition(" ")
+    target = COMMANDS[name].subcommands[subcommand] if subcommand else COMMANDS[name].target
+    name, _, subcommand = deprecated.partition(" ")
+    return name, Command(None, subcommands={subcommand: target}) if subcommand else Command(None, target)
+
+
+COMMANDS |= dict(map(_alias, DEPRECATED_COMMANDS, DEPRECATED_COMMANDS.values()))
+
+
+def add(app: typer.Typer, name: str, subcommand: str | None = None) -> None:
+    """Import a command and register it. Of its listed subcommands, only ``subcommand`` is imported, if it is one."""
+    command = COMMANDS[name]
+    target = _load(command.target) if command.target else typer.Typer(help=command.summary, no_args_is_help=True)
+    for listed, function in command.subcommands.items():
+        requested = subcommand == listed or subcommand not in command.subcommands
+        if requested and listed not in {existing.name for existing in target.registered_commands}:
+            target.command(listed)(_load(function))
+    _register(app, name, target)
 
 
 def add_summary(app: typer.Typer, name: str) -> None:
-    """Give the application as much of a command as its own help lists, read from the source."""
-    module, _, attribute = COMMANDS[name].place.partition(".")
+    """Register only what the top-level help shows of a command, without importing its module."""
+    command = COMMANDS[name]
+    if command.panel is None:
+        return
+    if not command.target:
+        _register(app, name, typer.Typer(help=command.summary))
+        return
+    module, _, attribute = command.target.partition(".")
     source = Path(__file__).with_name(f"{module}.py").read_text(encoding="utf-8")
-    # One statement is parsed: all files whole take as long as the rest of the help.
+    # Parse one statement only: parsing whole files would double the time of the help.
     statement = re.search(rf"(?ms)^(def {attribute}\(|{attribute} = ).*?(?=^[^\s)]|\Z)", source)
     match ast.parse(statement[0] if statement else "").body:
         case [ast.FunctionDef() as function]:
 
-            def listed() -> None: ...
+            def placeholder() -> None: ...
 
-            listed.__doc__ = ast.get_docstring(function)
-            _register(app, name, listed)
+            placeholder.__doc__ = ast.get_docstring(function)
+            _register(app, name, placeholder)
         case [ast.Assign(value=ast.Call(keywords=keywords))]:
             text = next(keyword.value for keyword in keywords if keyword.arg == "help")
             beginning = text.values[0] if isinstance(text, ast.JoinedStr) else text
@@ -119,19 +172,20 @@ def add_summary(app: typer.Typer, name: str) -> None:
             add(app, name)
 
 
-def _register(app: typer.Typer, name: str, found: typer.Typer | Callable[..., object]) -> None:
-    command = COMMANDS[name]
-    if isinstance(found, typer.Typer):
-        app.add_typer(
-            _wrapped_by_terminal(found), name=name, cls=PlainGroup, hidden=command.hidden, rich_help_panel=command.panel
-        )
+def _load(target: str) -> Any:
+    module, _, attribute = target.partition(".")
+    return getattr(importlib.import_module(f"{__package__}.{module}"), attribute)
+
+
+def _register(app: typer.Typer, name: str, target: typer.Typer | Callable[..., object]) -> None:
+    panel = COMMANDS[name].panel
+    if isinstance(target, typer.Typer):
+        app.add_typer(_with_plain_help(target), name=name, cls=PlainGroup, hidden=not panel, rich_help_panel=panel)
     else:
-        app.command(name, cls=PlainCommand, help=_help(found), hidden=command.hidden, rich_help_panel=command.panel)(
-            found
-        )
+        app.command(name, cls=PlainCommand, help=_help(target), hidden=not panel, rich_help_panel=panel)(target)
 
 
-def _wrapped_by_terminal(commands: typer.Typer) -> typer.Typer:
+def _with_plain_help(commands: typer.Typer) -> typer.Typer:
     for command in commands.registered_commands:
         command.help = _help(command.callback)
         if command.cls in (None, TyperCommand):
@@ -139,10 +193,10 @@ def _wrapped_by_terminal(commands: typer.Typer) -> typer.Typer:
     for group in commands.registered_groups:
         group.cls = PlainGroup
         if group.typer_instance is not None:
-            _wrapped_by_terminal(group.typer_instance)
+            _with_plain_help(group.typer_instance)
     return commands
 
 
 def _help(function: object) -> str:
-    """Have a terminal break the lines: those of the source are longer than most terminals are wide."""
+    """Join the docstring's lines, so that the terminal wraps them at its own width."""
     return re.sub(r"(?<!\n)\n(?!\n|trivet )", " ", inspect.getdoc(function) or "")

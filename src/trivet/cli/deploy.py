@@ -37,7 +37,7 @@ def deploy(
         str, typer.Option(help="One application of the project alone. By default all of them go live together.")
     ] = "",
     release: Annotated[
-        str, typer.Option(metavar="ID", help="Deploy this release of `trivet build`; nothing is built.")
+        str, typer.Option(metavar="ID", help="Deploy this release of `trivet release build`; nothing is built.")
     ] = "",
     leave_data: Annotated[
         bool,
@@ -116,7 +116,7 @@ def _confirm_and_apply(
 
 def rollback(
     env: Env,
-    instance: Annotated[str, typer.Argument(metavar="[INSTANCE]", help="One that `trivet releases` lists.")] = "",
+    instance: Annotated[str, typer.Argument(metavar="[INSTANCE]", help="One that `trivet release list` lists.")] = "",
     yes: Yes = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
@@ -142,7 +142,7 @@ def rollback(
 def list_releases(env: OnlyEnv, json: Json = False) -> None:
     """Show the releases of each node, and which one serves.
 
-    Example: trivet releases production
+    Example: trivet release list production
     """
     environment = Environment.load(env)
     output = output_for(json)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet branch`` and ``trivet environment``: a branch of a project as an environment of its own."""
+"""``trivet environment create`` and ``trivet environment``: a branch of a project as an environment of its own."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def branch(
     stands still for a fraction of a second. The release of the parent is brought live in the copy, with its deploy
     hook. Git has the branch as well, at the parent's commit. Push to change it.
 
-    Example: trivet branch feature/checkout main
+    Example: trivet environment create feature/checkout main
     """
     output = output_for(json)
     _show(output, _branch(name, project).create(parent, listener=lines(output, "line")))

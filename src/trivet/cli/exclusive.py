@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet exclusive``: a program of the operator's under the environment's lease."""
+"""``trivet lock run``: a program of the operator's under the environment's lease."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def exclusive(
     unless you say --hands-off. The program ends with the lease, with Ctrl-C, SIGTERM, or your terminal.
     Exit code: the program's; 2 when it was refused or lost the lease, 130 when a signal ended it.
 
-    Example: trivet exclusive production --purpose "nightly backup" -- /usr/local/bin/backup --full
+    Example: trivet lock run production --purpose "nightly backup" -- /usr/local/bin/backup --full
     """
     output = output_for(False)
     # A program must not outlive the lease that it runs under.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet agent``, ``trivet events``, ``trivet recover``: the environment that repairs itself, and its operator."""
+"""``trivet agent``, ``trivet activity events``, ``trivet recover``: the environment that repairs itself, and its operator."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def events(
 
     Exit code 0; 2 when a node did not answer: then its events are missing.
 
-    Example: trivet events production --since 2h
+    Example: trivet activity events production --since 2h
     """
     output = output_for(json)
     timeline = Environment.load(env).events(time.time() - duration(since))

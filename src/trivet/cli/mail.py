@@ -13,11 +13,8 @@ from trivet.cli.output import output_for
 
 FAILED = 1
 
-app = typer.Typer(no_args_is_help=True, help="The messages that the shop sends: whether they leave.")
 
-
-@app.command("test")
-def test(
+def send_test_mail(
     env: OnlyEnv,
     to: Annotated[str, typer.Option(metavar="ADDRESS", help="Who gets the messages: you.")],
     node: Annotated[str, typer.Option(metavar="NODE", help="From this machine alone, and not from each.")] = "",
@@ -27,7 +24,7 @@ def test(
 
     Exit code 1 when the relay has not taken one. A message that waits is tried again for five days.
 
-    Example: trivet mail test production --to you@example.com
+    Example: trivet test mail production --to you@example.com
     """
     environment = Environment.load(env)
     output = output_for(json)

@@ -62,7 +62,7 @@ def application(words: Sequence[str] | None = None) -> typer.Typer:
         help=HELP,
     )
     if words and words[0] in COMMANDS:
-        add(app, words[0])
+        add(app, *words[:2])
         return app
     only_listed = words is not None and set(words) <= {"-h", "--help", "--version"}
     for name in COMMANDS:

@@ -75,7 +75,7 @@ def errors(env: OnlyEnv, since: Since = "1d", json: Json = False) -> None:
 
     These are PHP's fatal errors, and what Magento writes to exception.log. Errors of one class and line are a group.
 
-    Example: trivet errors production --since 2h
+    Example: trivet debug errors production --since 2h
     """
     _show(output_for(json), Environment.load(env).metrics.errors(int(duration(since))), text.errors)
 
@@ -91,7 +91,7 @@ def trace(
     Logs are searched for a day back. PHP's record is kept of requests that were slow, failed or profiled. Exit code 1
     when nothing is found.
 
-    Example: trivet trace production 0f8fad5b-d9cb-469f-a165-70867728950e
+    Example: trivet debug trace production 0f8fad5b-d9cb-469f-a165-70867728950e
     """
     _check_writable(flame)
     found = Environment.load(env).metrics.trace(request)
@@ -111,13 +111,13 @@ def profile(
 
     It takes a stack every millisecond, which makes that request slower by up to a quarter.
 
-    Example: trivet profile production /sale.html --flame sale.svg
+    Example: trivet debug profile production /sale.html --flame sale.svg
     """
     _check_writable(flame)
     found, output = Environment.load(env).metrics.profile(url), output_for(json)
     _show(output, found, text.request)
     if not (flame or json):
-        output.print(f"next: trivet trace {found['environment']} {found['id']} --flame page.svg")
+        output.print(f"next: trivet debug trace {found['environment']} {found['id']} --flame page.svg")
     _write(flame, found)
 
 
@@ -139,7 +139,7 @@ def _write(file: Path | None, found: dict[str, Any]) -> None:
         return
     if not (stacks := found["profile"]["stacks"]):
         raise InputError(
-            f"{file} was not written: there is no profile", f"trivet profile {found['environment']} URL makes one"
+            f"{file} was not written: there is no profile", f"trivet debug profile {found['environment']} URL makes one"
         )
     collapsed = (f"{stack} {milliseconds}\n" for stack, milliseconds in stacks.items())
     try:

@@ -28,7 +28,7 @@ def overview(found: Data) -> Parts:
     if found["errors"]:
         new = sum(item["new"] for item in found["errors"])
         yield ""
-        yield f"kinds of errors: {len(found['errors'])}, {new} of them new: trivet errors {found['environment']}"
+        yield f"kinds of errors: {len(found['errors'])}, {new} of them new: trivet debug errors {found['environment']}"
     yield from _problems(found)
 
 
@@ -38,7 +38,7 @@ def route(found: Data) -> Parts:
     yield from _profile(found["profile"])
     yield from _statements(found["statements"], "Slow statements during its slow requests, matched by time")
     if found["requests"]:
-        yield from _heading(f"Slow or failed requests; trivet trace {found['environment']} ID follows one")
+        yield from _heading(f"Slow or failed requests; trivet debug trace {found['environment']} ID follows one")
         yield _requests(found["requests"][:SHOWN])
     yield from _problems(found)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet probe``: measure the availability of a shop."""
+"""``trivet test probe``: measure the availability of a shop."""
 
 from __future__ import annotations
 
@@ -105,7 +105,7 @@ def probe(
 
     --capacity overloads the shop in its last step. Exit code 1 then means that even the first step was too much.
 
-    Example: trivet probe https://shop.example --contract pages --rate 5
+    Example: trivet test probe https://shop.example --contract pages --rate 5
     """
     output = output_for(json)
     settings = ProbeSettings(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet rotation``: what became of a rolling change, and the ways on and back."""
+"""``trivet rollout``: what became of a rolling change, and the ways on and back."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ NOT_OVER = 1
 def status(env: OnlyEnv, json: Json = False) -> None:
     """Show the unfinished change, or the last one.
 
-    Exit code: 0 when it is over, 1 when it is not. For everything that was done to ENV: trivet runs ENV.
+    Exit code: 0 when it is over, 1 when it is not. For everything that was done to ENV: trivet activity runs ENV.
 
-    Example: trivet rotation status production
+    Example: trivet rollout status production
     """
     output = output_for(json)
     found = Environment.load(env).rotations().status()
@@ -49,7 +49,7 @@ def status(env: OnlyEnv, json: Json = False) -> None:
 def history(env: OnlyEnv, json: Json = False) -> None:
     """List the changes that the nodes remember, the newest first.
 
-    Example: trivet rotation history production
+    Example: trivet rollout history production
     """
     output = output_for(json)
     found = Environment.load(env).rotations().history()
@@ -81,7 +81,7 @@ def report(
     Every change leaves its report by itself, with the probe's figures when it ran under --probe. This one is for a
     change that another machine made, or whose runner was killed; it has no figures of a probe.
 
-    Example: trivet rotation report production
+    Example: trivet rollout report production
     """
     output = output_for(json)
     files = Environment.load(env).rotations().report(journal)
@@ -104,7 +104,7 @@ def resume(
     Waits for the lease of a dead runner, a minute and a half at most. A node that was not touched yet, or that serves
     again, is taken out from the beginning.
 
-    Example: trivet rotation resume production --probe 25 --contract pages
+    Example: trivet rollout resume production --probe 25 --contract pages
     """
     output = output_for(json)
     environment = Environment.load(env)
@@ -122,7 +122,7 @@ def abort(env: OnlyEnv, yes: Yes = False, json: Json = False) -> None:
     While its runner lives, this asks it to stop at its next safe point and exits with 1: say abort again when it has
     stopped. Waits for the lease of a dead runner, a minute and a half at most.
 
-    Example: trivet rotation abort production
+    Example: trivet rollout abort production
     """
     output = output_for(json)
     environment = Environment.load(env)
@@ -157,7 +157,7 @@ def rollback(
 
     A resize goes back by the same steps. Restarts and package updates cannot be taken back: resume or abort those.
 
-    Example: trivet rotation rollback production
+    Example: trivet rollout rollback production
     """
     output = output_for(json)
     environment = Environment.load(env)
@@ -195,7 +195,7 @@ def _show(output: Output, env: str, found: dict[str, Any]) -> None:
             output.print("  nobody holds the lease: its runner is gone")
         # A change of web nodes goes on with its own command.
         own = found["change"].get("command")
-        output.print(f"  next:     {own or f'trivet rotation resume {env}   (or rollback, or abort)'}")
+        output.print(f"  next:     {own or f'trivet rollout resume {env}   (or rollback, or abort)'}")
 
 
 def _moment(at: float | None) -> str:

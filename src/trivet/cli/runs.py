@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet runs``: what was done to an environment, by whom, when, and how it ended."""
+"""``trivet activity runs``: what was done to an environment, by whom, when, and how it ended."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def runs(
     Shows who ran what, when it began, how long it took and how it ended. "broken off" means that its runner died.
     A rotation or a scale command that was broken off waits for you; begin everything else anew.
 
-    Example: trivet runs production --limit 5
+    Example: trivet activity runs production --limit 5
     """
     output = output_for(json)
     environment = Environment.load(env)

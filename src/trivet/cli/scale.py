@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet scale-out`` and ``trivet scale-in``: web nodes come and go, while the shop goes on."""
+"""``trivet web scale-out`` and ``trivet web scale-in``: web nodes come and go, while the shop goes on."""
 
 from __future__ import annotations
 
@@ -51,9 +51,9 @@ def scale_out(
     use it. The other nodes get what they must know: names, firewall, shared files, database logins, HAProxy.
 
     Web nodes are recorded in web-nodes.yml of the inventory folder: keep that file with the inventory. A run that
-    failed, was stopped or killed is continued by the same command; `trivet scale-in ENV --web N` takes its nodes back.
+    failed, was stopped or killed is continued by the same command; `trivet web scale-in ENV --web N` takes its nodes back.
 
-    Example: trivet scale-out production --web 2 --plan
+    Example: trivet web scale-out production --web 2 --plan
     """
     given = _given(host or [])
     output = output_for(json)
@@ -80,7 +80,7 @@ def scale_in(
 
     A run that failed, was stopped or killed is continued by the same command. Ctrl-C stops after the step that runs.
 
-    Example: trivet scale-in production --web 1 --plan
+    Example: trivet web scale-in production --web 1 --plan
     """
     output = output_for(json)
     environment = Environment.load(env)

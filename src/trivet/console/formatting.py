@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from urllib.parse import quote
 
 from trivet.console_backend.wire import Data
+from trivet.model.deprecated_commands import current_spelling
 
 _TONES = {
     **dict.fromkeys(("healthy", "done", "active", "proven"), "good"),
@@ -37,9 +38,11 @@ def problems(cluster: Data) -> list[Data]:
     """What is wrong, the broken first; with the ``slug`` of its next command where that is a button."""
     found = []
     for item in (cluster["status"] or {}).get("findings", ()):
-        command = item["next_command"] or ""
+        command = current_spelling((item["next_command"] or "").removeprefix("trivet "))
         if item["state"] != "healthy":
-            slugs = (slug for slug, name in cluster["verbs"].items() if command.startswith(f"trivet {name} "))
+            slugs = (
+                slug for slug, name in cluster["verbs"].items() if command.startswith(f"{current_spelling(name)} ")
+            )
             found.append({**item, "slug": next(slugs, "")})
     return sorted(found, key=lambda item: item["state"] != "broken")
 

@@ -11,6 +11,7 @@ from trivet.console.request import API
 from trivet.console_backend.wire import PERIODS, Data
 from trivet.model.action import Argument
 from trivet.model.action_table import FORMS, VERBS
+from trivet.model.deprecated_commands import current_spelling
 from trivet.version import trivet_version
 
 LONGEST_WAIT_SECONDS = 500
@@ -115,7 +116,7 @@ def _verb(slug: str) -> Data:
         "operationId": slug,
         "summary": first.title,
         "description": "\n\n".join(
-            f"{form.summary} Runs `trivet {name}`. Takes the role {VERBS[name].role}, and {form.takes}."
+            f"{form.summary} Runs `trivet {current_spelling(name)}`. Takes the role {VERBS[name].role}, and {form.takes}."
             for name, form in forms.items()
         ),
         "parameters": [

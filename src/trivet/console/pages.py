@@ -66,9 +66,9 @@ async def _activity(request: Request) -> Response:
 
 
 async def _profiled(request: Request) -> str:
-    """The id of the request that ``trivet profile`` has made; its last line names it."""
+    """The id of the request that ``trivet debug profile`` has made; its last line names it."""
     lines = (await ask(request, "log", offset=TAIL, **request.path_params))["lines"]
-    return "".join(re.findall(r"trivet trace \S+ ([0-9a-f]{32})\b", "\n".join(lines))[-1:])
+    return "".join(re.findall(r"trivet debug trace \S+ ([0-9a-f]{32})\b", "\n".join(lines))[-1:])
 
 
 async def _report(request: Request) -> Response:

@@ -127,7 +127,7 @@ class GridState:
                 node = GridNode(name, host - FIRST_GATEWAY_HOST + 1, self.address(host))
                 self.web.append(node)
                 return node
-        raise GridError(f"lab {self.name} has no address left for {name}", f"trivet scale-in {self.name} --web 1")
+        raise GridError(f"lab {self.name} has no address left for {name}", f"trivet web scale-in {self.name} --web 1")
 
     def address(self, host: int) -> str:
         """The address with that last octet."""

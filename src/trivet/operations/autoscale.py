@@ -104,7 +104,7 @@ def autoscale(
             _take_back(load_environment(str(environment.inventory)), plan.names, listener)
             raise ChangeHalted(
                 f"the scale-out failed, and its machines were removed: {reason}",
-                f"trivet runs {environment.label}",
+                f"trivet activity runs {environment.label}",
             ) from error
 
 

@@ -162,7 +162,7 @@ def refuse(environment: Environment, left: StaleFlags, *, force: bool) -> None:
         )
         raise LeaseHeld(
             f"{environment.label}: {holder}; {whose}; nothing was removed",
-            f"trivet rotation status {environment.label}",
+            f"trivet rollout status {environment.label}",
         )
     needing = [journal for journal in left.interrupted if left.selection.owner in (None, journal["owner"])]
     if needing and not force:
@@ -171,7 +171,7 @@ def refuse(environment: Environment, left: StaleFlags, *, force: bool) -> None:
             f"{environment.label}: a change is interrupted, and needs its flags to go on or to be taken back: "
             f"{words}; nothing was removed; resume, abort or roll it back (a scale-out or scale-in: the same command "
             "again), or, if it is given up for good, add --force",
-            f"trivet rotation status {environment.label}",
+            f"trivet rollout status {environment.label}",
         )
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The branch environments of a grid machine: what ``trivet branch`` and ``trivet environment`` do."""
+"""The branch environments of a grid machine: what ``trivet environment create`` and ``trivet environment`` do."""
 
 from __future__ import annotations
 

@@ -323,7 +323,7 @@ all:
     trivet_nodes:
       hosts:
 {nodes}
-    # Nodes with nginx and PHP-FPM only: trivet scale-out writes them.
+    # Nodes with nginx and PHP-FPM only: trivet web scale-out writes them.
     trivet_web:
 """
 GATEWAYS = """\

@@ -275,7 +275,7 @@ class _Recovering:
         held_back = {name: decision.held_back for name, decision in decisions.items() if decision.held_back}
         told = [f"{name} is left alone: {why}" for name, why in held_back.items()]
         if len(held_back) == len(decisions):
-            raise TrivetError("; ".join(told) or "no node answers", f"trivet clean {label} --plan")
+            raise TrivetError("; ".join(told) or "no node answers", f"trivet lock clean {label} --plan")
         for words in told:
             if words not in self._done:
                 self._done.append(words)
@@ -284,7 +284,7 @@ class _Recovering:
             for notice in decision.notices:
                 if notice.news is News.GAVE_UP:
                     words = f"{name}: {notice.symptom.reason}; tried {notice.attempts} times"
-                    raise TrivetError(words, f"trivet events {label}")
+                    raise TrivetError(words, f"trivet activity events {label}")
 
     def _order(self, node: Node, symptom: Symptom, remedy: Remedy) -> None:
         self._lease.check()

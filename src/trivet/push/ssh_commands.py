@@ -24,7 +24,7 @@ from trivet.push.settings import Project, Settings, read_settings
 
 TRIVET = "/usr/local/sbin/trivet"
 FIRST = "main"
-"""The parent of a branch that names none, as ``trivet branch`` has it."""
+"""The parent of a branch that names none, as ``trivet environment create`` has it."""
 CONSOLE = "console"
 VERBS: Mapping[str, Verb] = {
     **{name: verb for name, verb in action_table.VERBS.items() if not verb.cluster},

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet clean`` against made-up nodes: what is shown, refused, removed, and told of nodes that do not answer."""
+"""``trivet lock clean`` against made-up nodes: what is shown, refused, removed, and told of nodes that do not answer."""
 
 from __future__ import annotations
 
@@ -197,7 +197,7 @@ def test_a_live_lease_names_the_next_command(world: World) -> None:
     world.lease = {"owner": "runner", "since_text": "noon", "purpose": "upscale to 12", "expires": 4e9}
     result = CliRunner().invoke(app, ["clean", "test", "--yes"])
     assert isinstance(result.exception, LeaseHeld)
-    assert result.exception.next_command == "trivet rotation status test"
+    assert result.exception.next_command == "trivet rollout status test"
 
 
 @pytest.mark.parametrize("state", ["running", "halted"])
@@ -207,7 +207,7 @@ def test_an_interrupted_rotation_keeps_its_flags_unless_forced(world: World, sta
     result = CliRunner().invoke(app, ["clean", "test", "--yes"])
     assert isinstance(result.exception, InputError)
     assert "42 of one" in result.exception.message and "--force" in result.exception.message
-    assert result.exception.next_command == "trivet rotation status test"
+    assert result.exception.next_command == "trivet rollout status test"
     assert run("--yes", "--owner", "one")[0] == 2
     assert world.done == []
     assert run("--yes", "--owner", "two")[0] == 0

@@ -239,7 +239,7 @@ def test_a_repair_that_does_not_help_ends(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     world.works = False
     code, output = trivet("recover", "test")
-    assert code == 2 and "tried 3 times" in output and "trivet events" in output
+    assert code == 2 and "tried 3 times" in output and "trivet activity events" in output
     assert world.orders == [("n2", "start", "nginx")] * 3
 
 

@@ -163,7 +163,7 @@ def test_an_extension_matches_the_installed_php_and_is_not_enabled_for_others(ap
 
 def test_an_installed_php_is_not_upgraded(apt: Apt) -> None:
     apt.offered = ["2"]
-    with pytest.raises(AgentError, match=r"would upgrade php8\.4-common.*trivet patch"):
+    with pytest.raises(AgentError, match=r"would upgrade php8\.4-common.*trivet node patch"):
         php_packages.install([with_php("8.4", "gmp")], INVENTORY)
     assert "php8.4-gmp" not in apt.installed
 

@@ -92,7 +92,7 @@ def test_what_is_no_lab_is_refused_before_anything_is_touched(
 
     monkeypatch.setattr("subprocess.run", touched)
     monkeypatch.setattr("subprocess.Popen", touched)
-    with pytest.raises(InputError, match="is refused: trivet chaos breaks what it is given, and takes labs only"):
+    with pytest.raises(InputError, match="is refused: trivet test chaos breaks what it is given, and takes labs only"):
         run_chaos(change(environment), catalogue())
 
 

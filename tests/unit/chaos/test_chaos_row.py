@@ -173,7 +173,7 @@ def test_rows_come_back_from_json_and_are_replaced_one_by_one(tmp_path: Path) ->
 def test_a_file_that_is_something_else_is_not_written_over(tmp_path: Path) -> None:
     path = tmp_path / "precious.json"
     path.write_text('{"mine": 1}')
-    with pytest.raises(InputError, match="no table of trivet chaos"):
+    with pytest.raises(InputError, match="no table of trivet test chaos"):
         read_rows(path)
 
 

@@ -190,5 +190,9 @@ def test_what_a_killed_run_left_is_undone_first(world: World) -> None:
 
 
 def test_two_suites_never_break_one_lab(tmp_path: Path) -> None:
-    with Record(tmp_path).alone(), pytest.raises(InputError, match="another trivet chaos"), Record(tmp_path).alone():
+    with (
+        Record(tmp_path).alone(),
+        pytest.raises(InputError, match="another trivet test chaos"),
+        Record(tmp_path).alone(),
+    ):
         pass

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`trivet build` refuses what it cannot build before anything is made, and tells programs what it told people."""
+"""`trivet release build` refuses what it cannot build before anything is made, and tells programs what it told people."""
 
 from __future__ import annotations
 

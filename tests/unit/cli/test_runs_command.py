@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet runs``: what is listed, what of one run is shown, for people and for programs."""
+"""``trivet activity runs``: what is listed, what of one run is shown, for people and for programs."""
 
 from __future__ import annotations
 

@@ -97,7 +97,7 @@ def test_another_change_that_is_not_over_refuses() -> None:
     assert other_change("production", [done]) == ()
     (refusal,) = other_change("production", [halted, done])
     assert "resize to size 12 by anna is not over" in refusal.reason
-    assert refusal.next_command == "trivet rotation status production"
+    assert refusal.next_command == "trivet rollout status production"
     deploy = {"state": "running", "change": PLAN.to_dict()["change"], "owner": "anna"}
     assert other_change("production", [deploy])[0].next_command == "trivet deploy production --resume"
 

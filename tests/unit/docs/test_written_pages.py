@@ -27,7 +27,7 @@ def test_every_role_has_a_page() -> None:
 
 def test_every_command_is_on_the_page_of_commands() -> None:
     text = commands.pages()[commands.PATH]
-    for command in ("trivet converge", "trivet lab up", "trivet rotation resume", "trivet chaos"):
+    for command in ("trivet converge", "trivet lab up", "trivet rollout resume", "trivet test chaos"):
         assert f"\n## {command}\n" in text
     assert "- `--size SIZE`: CPU total of the three nodes: 6, 12, 24, 48 or 96. Required." in text
 

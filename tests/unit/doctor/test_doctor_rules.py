@@ -98,7 +98,9 @@ def test_a_debian_that_the_inventory_does_not_say_is_told_with_the_setting() -> 
     (problem,) = found(system="debian 11")
     assert problem.next_command == "install Debian 13 there"
     (behind,) = found(system="debian 12", is_set_up=True)
-    assert behind.next_command == ("trivet upgrade shop --release trixie, or set base_debian_release: bookworm in shop")
+    assert behind.next_command == (
+        "trivet node upgrade shop --release trixie, or set base_debian_release: bookworm in shop"
+    )
     on_bookworm = replace(ENVIRONMENT, terms=terms_of({"base_debian_release": "bookworm"}))
     assert {problem.node for problem in found(on_bookworm, system="debian 12")} == {"shop-1", "shop-3"}
     ahead = next(item for item in found(on_bookworm, system="debian 13", is_set_up=True) if item.node == "shop-2")
@@ -112,7 +114,7 @@ def test_a_debian_that_the_inventory_does_not_say_is_told_with_the_setting() -> 
         (
             {"reboot_required": True, "is_set_up": True},
             "waits for a reboot",
-            "trivet restart shop --node shop-2 --reboot",
+            "trivet node restart shop --node shop-2 --reboot",
         ),
         ({"old_libraries_in": ("cron.service",)}, "used by cron.service", "systemctl restart cron.service"),
         ({"held": ("tzdata",)}, "held, and stay as they are: tzdata", "apt-mark unhold tzdata"),

@@ -408,7 +408,7 @@ def test_what_waits_for_a_reload_is_told_with_since_when_and_the_command() -> No
         (
             "node-1",
             "mariadb waits for a restart by the next rotation since 2027-01-15 08:00:00 UTC",
-            "trivet restart test",
+            "trivet node restart test",
         ),
     ]
 
@@ -652,7 +652,7 @@ def test_every_flag_left_behind_names_its_owner_its_end_and_the_next_command(
     assert len(found) == 1
     assert "2027-01-15 08:10:00 UTC; no run of that owner holds the lease" in found[0].reason
     assert found[0].next_command is not None
-    assert found[0].next_command.startswith("trivet clean ")
+    assert found[0].next_command.startswith("trivet lock clean ")
 
 
 def without_drains(verdict: HealthReport) -> State:
@@ -716,7 +716,7 @@ def test_a_shop_that_is_drained_everywhere_is_down() -> None:
     assert verdict.state is BROKEN
     (found,) = [item for item in verdict.problems if item.node is None]
     assert found.reason == "no node serves the shop: web is drained everywhere"
-    assert found.next_command == "trivet clean test"
+    assert found.next_command == "trivet lock clean test"
     # The flags alone are the cause.
     assert without_drains(verdict) is HEALTHY
 

@@ -176,7 +176,7 @@ def test_a_node_that_has_lost_its_server_gets_no_bare_one(rented: Shop, api: Api
     api.calls.clear()
     with pytest.raises(InputError, match="shop-2 had a server") as error:
         rented.rental().make()
-    assert "trivet replace shop --node shop-2" in str(error.value.next_command)
+    assert "trivet node replace shop --node shop-2" in str(error.value.next_command)
     assert api.changes() == []
 
 

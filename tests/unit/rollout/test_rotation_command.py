@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet upscale`` and ``trivet rotation``: what is refused before a probe begins, what is asked, exit codes."""
+"""``trivet upscale`` and ``trivet rollout``: what is refused before a probe begins, what is asked, exit codes."""
 
 from __future__ import annotations
 

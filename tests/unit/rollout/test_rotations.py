@@ -183,7 +183,7 @@ def test_a_second_change_waits_until_the_first_is_over() -> None:
     with pytest.raises(InputError, match=r"resize to size 12 by .* is not over") as raised:
         rotations(world).apply(change_of(Kind.PATCH))
     assert raised.value.next_command is not None
-    assert "trivet rotation status test" in raised.value.next_command
+    assert "trivet rollout status test" in raised.value.next_command
     assert world.acts == before
 
 
@@ -301,7 +301,7 @@ def test_an_operator_stops_it_before_a_node_is_touched() -> None:
     world = World(then={("node-2", Step.DRAIN): lambda world: setattr(stop, "by", "SIGINT")})
     with pytest.raises(ChangeStopped, match=r"stopped by SIGINT \(the drain was undone") as raised:
         rotations(world, stop=stop).apply(RESIZE)
-    assert raised.value.next_command == "trivet rotation resume test"
+    assert raised.value.next_command == "trivet rollout resume test"
     assert all(machine.serves for machine in world.machines.values())
     rotations(world).resume()
     assert {machine.size for machine in world.machines.values()} == {"12"}

@@ -103,7 +103,7 @@ def test_who_is_refused_reads_who_has_it_since_when_what_for_and_where_to_look(v
     with pytest.raises(LeaseHeld) as raised, Lease(cast("Nodes", votes), OWN, "backup"):
         pass
     assert raised.value.message == f"test is locked by {OTHER} since 12:00 UTC (resize)"
-    assert raised.value.next_command == "wait, or see: trivet runs test"
+    assert raised.value.next_command == "wait, or see: trivet activity runs test"
 
 
 def test_nodes_that_do_not_answer_are_told_when_nobody_has_the_lease(votes: Votes) -> None:

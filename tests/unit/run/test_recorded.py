@@ -160,7 +160,7 @@ def test_one_run_is_shown_with_its_lines_and_another_is_no_run(agents: Agents) -
     assert details.to_dict()["state"] == "done"
     with pytest.raises(InputError, match="has no run 20200101-000000-nobody") as raised:
         read_run(nodes_of(agents), "20200101-000000-nobody")
-    assert raised.value.next_command == "trivet runs test"
+    assert raised.value.next_command == "trivet activity runs test"
 
 
 def test_a_limit_shows_the_newest(agents: Agents) -> None:

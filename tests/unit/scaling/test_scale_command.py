@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet scale-out`` and ``scale-in``: the probe beside them, what is told, exit codes, Ctrl-C."""
+"""``trivet web scale-out`` and ``scale-in``: the probe beside them, what is told, exit codes, Ctrl-C."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ class World:
             listener(StepStarted("create"))
             self.during(stop)
             if stop.by:
-                raise ChangeStopped(f"stopped by {stop.by}", "trivet scale-out shop --web 1")
+                raise ChangeStopped(f"stopped by {stop.by}", "trivet web scale-out shop --web 1")
             listener(StepEnded("create", 2.0))
             return ScaleReport(PLAN, Path("/journals/one.jsonl"), 2.5, {"create": 2.0})
 

@@ -272,7 +272,7 @@ def test_a_scale_out_that_failed_is_continued_by_the_same_command(step: str, wor
     world.fails[step] = RemoteError("shop-web-1: no answer")
     with pytest.raises(ChangeHalted, match=r"no answer .*the other nodes go on serving") as raised:
         out(world)
-    assert str(raised.value.next_command).startswith("trivet scale-out ")
+    assert str(raised.value.next_command).startswith("trivet web scale-out ")
     assert str(raised.value.next_command).endswith("--web 2")
     assert Progress.SERVING not in {host.progress for host in world.record.hosts}
     out(world)
@@ -412,7 +412,7 @@ def test_what_another_run_did_before_the_lease_was_had_is_not_done_twice(world: 
     world.meanwhile = lambda: world.record.add([WebHost("shop-web-1", "192.0.2.31", 11, Progress.SERVING)])
     with pytest.raises(InputError, match="scale-out of shop-web-1, and would be a scale-out of shop-web-2") as raised:
         out(world, 1)
-    assert raised.value.next_command == f"trivet scale-out {world.environment.label} --web 1 --plan"
+    assert raised.value.next_command == f"trivet web scale-out {world.environment.label} --web 1 --plan"
     assert (world.machines, world.journals["shop-1"]) == ({}, {})
 
 
@@ -461,7 +461,7 @@ def test_beside_a_rolling_change_that_is_not_over_no_web_node_comes_or_goes(
         ScaleOut(world.environment, 1).apply()
     (refusal,) = ScaleOut(world.environment, 1).plan().refusals
     assert words in refusal.reason
-    assert raised.value.next_command == refusal.next_command == f"trivet rotation status {world.environment.label}"
+    assert raised.value.next_command == refusal.next_command == f"trivet rollout status {world.environment.label}"
     assert world.done == []
 
 
@@ -607,7 +607,7 @@ def test_asked_to_stop_it_stops_after_the_step_that_runs(asked: str, world: Worl
     with pytest.raises(ChangeStopped, match=r"stopped by (SIGINT|colleague@desk:1)") as raised:
         out(world, listener=listen, stop=stop)
     assert raised.value.exit_code == 130
-    assert raised.value.next_command == f"trivet scale-out {world.environment.label} --web 2"
+    assert raised.value.next_command == f"trivet web scale-out {world.environment.label} --web 2"
     assert world.steps[-1] == "let_in"
     assert world.kinds[-2:] == ["stop requested", "halted"]
     world.stop = None
@@ -637,6 +637,6 @@ def test_what_goes_on_with_a_run_names_its_own_hosts_and_size(world: World) -> N
         out(world, 1, given={"mine": "198.51.100.7"}, size="12")
     assert (
         raised.value.next_command
-        == f"trivet scale-out {world.environment.label} --size 12 --host mine=198.51.100.7 --web 1"
+        == f"trivet web scale-out {world.environment.label} --size 12 --host mine=198.51.100.7 --web 1"
     )
     assert world.lines[0]["plan"]["change"]["command"] == raised.value.next_command

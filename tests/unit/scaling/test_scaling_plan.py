@@ -181,7 +181,7 @@ def test_a_host_that_is_begun_is_not_given_another_address(tmp_path: Path) -> No
     made, record = recorded(tmp_path, host(1, Progress.JOINING, given=True))
     with pytest.raises(InputError, match=r"a scale-out of shop-web-1 at 192\.0\.2\.31 is unfinished") as raised:
         plan_scale_out(made, record, 1, "6", {"shop-web-1": "192.0.2.99"})
-    assert raised.value.next_command == f"trivet scale-in {made.label} --web 1"
+    assert raised.value.next_command == f"trivet web scale-in {made.label} --web 1"
 
 
 @pytest.mark.parametrize("progress", [Progress.JOINING, Progress.ENTERING])
@@ -192,7 +192,7 @@ def test_an_unfinished_scale_out_is_continued_by_the_same_command_only(progress:
     assert (plan.nodes, plan.continued) == (begun, True)
     with pytest.raises(InputError, match="shop-web-2, shop-web-3 is unfinished") as raised:
         plan_scale_out(made, record, 1, "6", {})
-    assert str(raised.value.next_command).startswith("trivet scale-out ")
+    assert str(raised.value.next_command).startswith("trivet web scale-out ")
     assert str(raised.value.next_command).endswith("--web 2")
     with pytest.raises(InputError, match="stranger is none of them"):
         plan_scale_out(made, record, 2, "6", {"stranger": "192.0.2.99"})

@@ -52,7 +52,7 @@ def test_one_node_tells_of_a_rule_though_only_another_store_knows_and_none_durin
         looked = seen(name, lease=lease, n2=MetricsFacts(matches=(FIRES, WAITS)))
         return [item.symptom.next_command for item in decide(looked, {}, 0, Policy()).notices if item.alert]
 
-    assert [alerts(name) for name in ("n1", "n2", "n3")] == [["trivet errors test"], [], []]
+    assert [alerts(name) for name in ("n1", "n2", "n3")] == [["trivet debug errors test"], [], []]
     assert alerts("n1", lease=True) == []
 
 

@@ -169,7 +169,8 @@ class Deploys(Operation):
         journal = self._runner(nodes).open_journal()
         if journal is None:
             raise InputError(
-                f"{self._environment.name} has no deploy that was broken off", f"trivet runs {self._environment.label}"
+                f"{self._environment.name} has no deploy that was broken off",
+                f"trivet activity runs {self._environment.label}",
             )
         return journal
 

@@ -255,7 +255,7 @@ def other_change(label: str, journals: Iterable[Mapping[str, Any]]) -> tuple[Ref
     return tuple(
         Refusal(
             f"a {item['change'].get('summary', 'change')} by {item['owner']} is not over ({item['state']})",
-            item["change"].get("command") or f"trivet rotation status {label}",
+            item["change"].get("command") or f"trivet rollout status {label}",
         )
         for item in journals
         if item["state"] in OPEN_STATES

@@ -131,7 +131,7 @@ class Planner:
         if wanted not in known:
             raise InputError(
                 f"{self._environment.name} has no instance {wanted}; it has {', '.join(known) or 'no other'}",
-                f"trivet releases {self._environment.label}",
+                f"trivet release list {self._environment.label}",
             )
         release = wanted.rpartition("-")[0]
         return DeployPlan(
@@ -157,5 +157,5 @@ class Planner:
                     return str(before)
         raise InputError(
             f"{self._environment.name} has no release that served before this one",
-            f"trivet releases {self._environment.label}",
+            f"trivet release list {self._environment.label}",
         )

@@ -164,7 +164,7 @@ class Change:
             }
             raise InputError(
                 f"a {self.kind} cannot be rolled back: {reasons[self.kind]}",
-                "trivet rotation resume ENV, or trivet rotation abort ENV to leave it as it is",
+                "trivet rollout resume ENV, or trivet rollout abort ENV to leave it as it is",
             )
         return Change(Kind.RESIZE, touched, self.size_before, self.size, rolls_back=journal)
 

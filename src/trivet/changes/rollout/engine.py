@@ -120,7 +120,7 @@ class Planner:
             refusals.append(
                 Refusal(
                     f"a {first['change'].get('summary', 'change')} by {first['owner']} is not over ({first['state']})",
-                    f"trivet rotation status {label}; then resume or abort, or roll a resize back",
+                    f"trivet rollout status {label}; then resume or abort, or roll a resize back",
                 )
             )
         if view.strangers:
@@ -217,7 +217,7 @@ def _check_names(environment: Environment, names: tuple[str, ...]) -> None:
         if environment.node(name).name not in service_nodes:
             raise InputError(
                 f"{name} is a web node, which no rolling change takes: a new one takes its place",
-                f"trivet scale-out {environment.label} --web 1, then trivet scale-in {environment.label} --web 1",
+                f"trivet web scale-out {environment.label} --web 1, then trivet web scale-in {environment.label} --web 1",
             )
         if names.count(name) > 1:
             raise InputError(f"{name} is named twice")
@@ -369,7 +369,7 @@ class Engine:
         """
         safe = name is None or not self._touched(name) or self._stop.at_once
         if safe and (by := self._under_way.stopped_by()):
-            raise ChangeStopped(f"stopped by {by}", f"trivet rotation resume {self._environment.label}")
+            raise ChangeStopped(f"stopped by {by}", f"trivet rollout resume {self._environment.label}")
 
     def _check_others_serve(self, name: str, objections: Callable[[View], list[str]]) -> None:
         """Never go below two serving nodes by an act of one's own.
@@ -419,7 +419,7 @@ class Engine:
         back = "rollback" if self._change.kind is Kind.RESIZE else "abort"
         return kind(
             f"{name}: {step.value}: {error.message} ({left}; journal: {self._journal.id})",
-            error.next_command or f"trivet rotation status {label}; then trivet rotation resume {label}, or {back}",
+            error.next_command or f"trivet rollout status {label}; then trivet rollout resume {label}, or {back}",
         )
 
     def _tell(self, name: str, text: str) -> None:

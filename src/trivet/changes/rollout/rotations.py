@@ -246,7 +246,7 @@ class Rotations:
             if not known or (journal and journal not in known):
                 raise InputError(
                     f"{self._environment.name} has no journal {journal}".rstrip(),
-                    f"trivet rotation history {self._environment.label}",
+                    f"trivet rollout history {self._environment.label}",
                 )
             found = Journal.reopened(self._environment.label, journal or known[0], cluster.journals)
             return write_report_of(self._environment.label, found.id)
@@ -350,7 +350,7 @@ class Rotations:
         if not found:
             raise InputError(
                 f"{self._environment.name} has no change that was broken off",
-                f"trivet rotation history {self._environment.label}",
+                f"trivet rollout history {self._environment.label}",
             )
         return found
 
@@ -377,7 +377,7 @@ class Rotations:
         if progress.step in half_done:
             raise ChangeHalted(
                 f"{name} {half_done[progress.step]}, so it cannot be brought back as it is",
-                f"trivet rotation resume {self._environment.label}",
+                f"trivet rollout resume {self._environment.label}",
             )
         if name in view.unreachable:
             steps.power_on()

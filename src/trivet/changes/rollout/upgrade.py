@@ -33,7 +33,7 @@ def judge_upgrade(
         yield Refusal(
             f"web nodes are made anew instead: {' and '.join(node.name for node in environment.web_nodes)} would keep "
             f"the old Debian",
-            f"trivet scale-in {environment.label} --web {len(environment.web_nodes)}, and trivet scale-out afterwards",
+            f"trivet web scale-in {environment.label} --web {len(environment.web_nodes)}, and trivet web scale-out afterwards",
         )
     before = RELEASES[min(releases.values(), key=order.index, default=release)]
     absent = {*SERVICES} - {*present(environment.terms)}

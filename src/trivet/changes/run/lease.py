@@ -187,7 +187,7 @@ class Lease:
             given: votes of others.
         """
         holder = _majority_owner(given, self._nodes) or next(iter(given.values()), None)
-        next_command = f"wait, or see: trivet runs {self._label}"
+        next_command = f"wait, or see: trivet activity runs {self._label}"
         if holder is None:
             return LeaseHeld(f"no majority of the nodes of {self._label} gave its vote: {refusals}", next_command)
         return LeaseHeld(f"{self._label} is locked by {holder.summary}{more}", next_command)

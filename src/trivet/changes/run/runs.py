@@ -100,7 +100,7 @@ def read_run(nodes: Nodes, id: str) -> RunDetails:
     copies = [*NodeJournals(nodes).read(id).values(), _own_lines(label, id)]
     lines = merge(copies)
     if not lines:
-        raise InputError(f"{nodes.environment.name} has no run {id}", f"trivet runs {label}")
+        raise InputError(f"{nodes.environment.name} has no run {id}", f"trivet activity runs {label}")
     item = summary(id, lines)
     return RunDetails(_summary(item, _Lives(nodes, [item]).state(item)), tuple(lines))
 

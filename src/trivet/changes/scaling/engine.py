@@ -317,7 +317,7 @@ class ScaleOut(_Scaling):
 
     def _command(self) -> str:
         """What goes on with a run of it: killed before its nodes were recorded, it needs all options again."""
-        words = ["trivet", SCALE_OUT, self._environment.label]
+        words = ["trivet", "web", SCALE_OUT, self._environment.label]
         if self._size != self._environment.size:
             words += ["--size", self._size]
         for name, address in self._given.items():
@@ -400,7 +400,7 @@ class ScaleIn(_Scaling):
         return plan_scale_in(self._environment, record, self._count)
 
     def _command(self) -> str:
-        return f"trivet {SCALE_IN} {self._environment.label} --web {self._count}"
+        return f"trivet web {SCALE_IN} {self._environment.label} --web {self._count}"
 
     def _run(self, run: _Run) -> None:
         plan, record = run.plan, run.record

@@ -64,7 +64,7 @@ def rolling(environment: Environment, journals: Iterable[Mapping[str, Any]]) -> 
         Refusal(
             f"a {item['change'].get('summary', 'change')} by {item['owner']} is not over ({item['state']}), "
             "so no web node comes or goes",
-            f"trivet rotation status {environment.label}",
+            f"trivet rollout status {environment.label}",
         )
         for item in journals
         if item["state"] in OPEN_STATES and is_rolling(item["change"])

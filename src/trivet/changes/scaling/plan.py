@@ -171,14 +171,14 @@ def _check_count(count: int) -> None:
 def _refuse_other(record: Record, unfinished: tuple[Progress, ...], kind: str, label: str) -> None:
     begun = record.of(*unfinished)
     if begun:
-        raise InputError(f"a {kind} of {_named(begun)} is unfinished", f"trivet {kind} {label} --web {len(begun)}")
+        raise InputError(f"a {kind} of {_named(begun)} is unfinished", f"trivet web {kind} {label} --web {len(begun)}")
 
 
 def _check_continues(begun: tuple[WebHost, ...], count: int, kind: str, label: str) -> None:
     if len(begun) != count:
         raise InputError(
             f"a {kind} of {_named(begun)} is unfinished; it is to be ended before another begins",
-            f"trivet {kind} {label} --web {len(begun)}",
+            f"trivet web {kind} {label} --web {len(begun)}",
         )
 
 
@@ -197,7 +197,7 @@ def _check_begun(label: str, begun: tuple[WebHost, ...], count: int, given: Mapp
             raise InputError(
                 f"--host {host.name}={given[host.name]}: a scale-out of {host.name} at {host.address} is unfinished; "
                 "take that back first",
-                f"trivet {SCALE_IN} {label} --web {len(begun)}",
+                f"trivet web {SCALE_IN} {label} --web {len(begun)}",
             )
     strangers = [name for name in given if name not in {host.name for host in begun}]
     if all(host.given for host in begun):

@@ -21,7 +21,7 @@ from trivet.node.common.atomic import replace_file
 FILE_NAME = "web-nodes.yml"
 HEADER = """\
 ---
-# Web nodes of this environment. Written by `trivet scale-out` and `trivet scale-in`; keep it with the inventory.
+# Web nodes of this environment. Written by `trivet web scale-out` and `trivet web scale-in`; keep it with the inventory.
 # The group of a node says how far it has come. To undo what was begun, run the other command, never edit this file.
 """
 

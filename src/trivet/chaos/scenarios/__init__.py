@@ -32,6 +32,6 @@ def chosen(words: Sequence[str]) -> tuple[Scenario, ...]:
     for word in (deprecated.SCENARIOS.get(given, given) for given in words):
         found = {item.name for item in every if word == item.group or fnmatchcase(item.name, word)}
         if not found:
-            raise InputError(f"there is no scenario {word!r}", "trivet chaos LAB --list")
+            raise InputError(f"there is no scenario {word!r}", "trivet test chaos LAB --list")
         names |= found
     return tuple(item for item in every if item.name in names)

@@ -166,7 +166,7 @@ def _to_its_release(environment: Environment, machine: Machine) -> str:
         return f"{install}, or {accept}"
     order = list(RELEASES)
     is_behind = order.index(has) < order.index(wanted)
-    return f"trivet upgrade {environment.label} --release {wanted}, or {accept}" if is_behind else accept
+    return f"trivet node upgrade {environment.label} --release {wanted}, or {accept}" if is_behind else accept
 
 
 def addresses(site: Site) -> Iterator[Problem]:
@@ -307,7 +307,7 @@ def old_code(site: Site) -> Iterator[Problem]:
     """Updates that are installed and not used yet."""
     label = site.environment.label
     for node, machine in site.seen():
-        restart = f"trivet restart {label} --node {node.name}" if machine.is_set_up else None
+        restart = f"trivet node restart {label} --node {node.name}" if machine.is_set_up else None
         if machine.waits_for_reboot:
             reason = f"it runs kernel {machine.kernel}, and {machine.newest_kernel or 'an update'} waits for a reboot"
             command = f"{restart} --reboot" if restart else site.on(node.name, "systemctl reboot")

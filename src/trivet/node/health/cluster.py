@@ -88,7 +88,7 @@ class Cluster:
     @property
     def clean_command(self) -> str:
         """The command line that lists and removes what was left behind."""
-        return f"trivet clean {self.expectation.argument}"
+        return f"trivet lock clean {self.expectation.argument}"
 
     def absence(self, service: str, absent: frozenset[str], passing: frozenset[str]) -> State:
         """How bad it is that nodes are missing from a service's cluster.

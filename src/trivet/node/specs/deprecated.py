@@ -85,7 +85,7 @@ GONE = {
             *("nginx_drain_expires_seconds", "nginx_drain_owner", "nginx_drain_timeout_seconds"),
             *("redis_drain_expires", "redis_drain_owner", "redis_drain_timeout"),
         ),
-        "`trivet restart` and `trivet-agent drain` drain a node",
+        "`trivet node restart` and `trivet-agent drain` drain a node",
     ),
     **dict.fromkeys(
         (

@@ -230,7 +230,7 @@ class Store:
     def _read(self, name: str) -> Release:
         folder = self.directory / name
         if not self.has(name):
-            raise BuildError(f"there is no release {name} in {self.directory}", "trivet build DIR")
+            raise BuildError(f"there is no release {name} in {self.directory}", "trivet release build DIR")
         try:
             manifest = json.loads((folder / MANIFEST).read_text(encoding="utf-8"))
             formats.RELEASE.checked(manifest)
@@ -251,4 +251,6 @@ class Store:
             raise self._damaged(name, f"{MANIFEST} cannot be read: {error}") from error
 
     def _damaged(self, name: str, why: str) -> BuildError:
-        return BuildError(f"the release {name} in {self.directory} is damaged: {why}", "trivet build DIR --rebuild")
+        return BuildError(
+            f"the release {name} in {self.directory} is damaged: {why}", "trivet release build DIR --rebuild"
+        )

@@ -43,7 +43,7 @@ class Rental:
                 label = self._environment.label
                 raise InputError(
                     f"{name} had a server, and the project of this token has none; nothing was touched",
-                    f"trivet replace {label} --node {name}; to begin anew, trivet destroy {label}",
+                    f"trivet node replace {label} --node {name}; to begin anew, trivet destroy {label}",
                 )
         return [f"{kind.word} {name}" for kind, name in lacking]
 

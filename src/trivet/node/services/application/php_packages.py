@@ -119,7 +119,7 @@ def _install_from_repositories(packages: Sequence[str], present: dict[str, str])
     if upgraded:
         raise AgentError(
             f"installing {', '.join(packages)} would upgrade {', '.join(upgraded)}, which may be in use;"
-            " run trivet patch first"
+            " run trivet node patch first"
         )
 
 

@@ -46,7 +46,7 @@ def ship(node: str, store: Store, notes: Notes) -> dict[str, object]:
     before = notes.read(SHIPPED) or {}
     began, reached = time.time(), position()
     if not reached:
-        raise AgentError("MariaDB has no binary log yet: nothing was written, or it waits for `trivet restart`")
+        raise AgentError("MariaDB has no binary log yet: nothing was written, or it waits for `trivet node restart`")
     if reached == before.get("position"):
         # Nothing was written: the store has this moment as well.
         return _noted(notes, {**before, "at": began})

@@ -106,7 +106,9 @@ def _of_work(cluster: Cluster, node: str, host: HostFacts) -> Iterator[Finding]:
 def _of_pending(cluster: Cluster, node: str, item: Pending) -> Finding:
     """A note, since the service serves: it does so with its old configuration."""
     since = "" if item.since is None else f" since {utc(item.since)}"
-    what, verb = ("a restart by the next rotation", "restart") if item.kind == RESTART else ("a reload", "converge")
+    what, verb = (
+        ("a restart by the next rotation", "node restart") if item.kind == RESTART else ("a reload", "converge")
+    )
     command = f"trivet {verb} {cluster.expectation.argument}"
     if item.kind == RESTART and len(cluster.expectation.nodes) == 1:
         what, command = "a reboot (with downtime)", cluster.on(node, "reboot")

@@ -42,7 +42,7 @@ ALERT_RULES = (
         f"{_FAILED} / sum(increase(trivet_requests_total[2m])) > 0.01 and {_FAILED} >= 3",
         300,
         "{value:.1%} of the requests fail",
-        "trivet errors {environment}",
+        "trivet debug errors {environment}",
     ),
     AlertRule(
         "slow",

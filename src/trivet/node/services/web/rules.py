@@ -32,7 +32,7 @@ def _out_of_service(cluster: Cluster) -> Iterator[Finding]:
     for node in cluster.expectation.web_nodes:
         if not node.in_service:
             reason = f"{node.name} is not in service: it is being made or taken away"
-            command = "the same trivet scale-out or scale-in again; trivet scale-out --help says more"
+            command = "the same trivet web scale-out or scale-in again; trivet web scale-out --help says more"
             yield Finding(SERVICE, node.name, State.BUSY, reason, command, by_drain=True)
 
 
