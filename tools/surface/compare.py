@@ -159,8 +159,9 @@ def _value(before: Item, after: Item) -> Iterator[str]:
     """An option, an argument, a variable."""
     if after.get("required") and not before.get("required"):
         yield "demanded: it could be left out"
-    if before.get("type") != after.get("type") and not _takes_all(str(before.get("type")), str(after.get("type"))):
-        yield _other_type(str(before.get("type")), str(after.get("type")))
+    old_type, new_type = (RENAMED["type"].get(str(item.get("type")), str(item.get("type"))) for item in (before, after))
+    if old_type != new_type and not _takes_all(old_type, new_type):
+        yield _other_type(old_type, new_type)
     choices = set(map(str, before.get("choices") or ())) - set(map(str, after.get("choices") or ()))
     if choices and after.get("choices"):
         yield f"refused: {' '.join(sorted(choices))}"
