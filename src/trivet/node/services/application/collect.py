@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The releases of this node, and what the shared volume says."""
+"""Collect facts about this node's instances and the instance recorded on the shared volume."""
 
 from __future__ import annotations
 
@@ -25,7 +25,6 @@ from trivet.node.specs.files import MOUNT
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> ApplicationFacts:
-    """Gather the facts of the releases on this node."""
     running = tuple(
         sorted(
             unit.removeprefix(UNIT).removesuffix(".service")
@@ -33,24 +32,24 @@ def collect(config: NodeConfig, deadline: Deadline) -> ApplicationFacts:
             if unit.startswith(UNIT) and state == "active"
         )
     )
-    found = ApplicationFacts(
+    facts = ApplicationFacts(
         current=current(), running=running, consumers=len(consumers.running()), php_packages=packages_in_use()
     )
-    # A program of its own: a volume that hangs must not hang the collector with it.
+    # Read in a subprocess, so that a hung volume cannot block the collector.
     path = config.terms[MOUNT] / STORE / RECORD
     try:
-        read = run(["cat", str(path)], deadline)
-        if read.code != 0 and "No such file" not in read.stderr:
-            raise NoAnswer(read.complaint)
-        recorded = json.loads(read.stdout)["instance"] if read.code == 0 else None
-    except (NoAnswer, ValueError, KeyError) as problem:
-        return replace(found, error=str(problem))
-    found = replace(found, recorded=recorded, asked=True)
-    return _with_crons(found, path.parent, deadline) if recorded else found
+        result = run(["cat", str(path)], deadline)
+        if result.code != 0 and "No such file" not in result.stderr:
+            raise NoAnswer(result.complaint)
+        recorded = json.loads(result.stdout)["instance"] if result.code == 0 else None
+    except (NoAnswer, ValueError, KeyError) as error:
+        return replace(facts, error=str(error))
+    facts = replace(facts, recorded=recorded, asked=True)
+    return _with_crons(facts, path.parent, deadline) if recorded else facts
 
 
 def _with_crons(found: ApplicationFacts, store: Path, deadline: Deadline) -> ApplicationFacts:
-    """They only produce notes, so a slow volume leaves them out."""
+    """Add the cron status. It is only informational, so it is omitted if the volume is slow."""
     status, pause = str(store / STATUS), str(store / PAUSED / OPERATOR_PAUSE)
     with contextlib.suppress(NoAnswer, ValueError, TypeError):
         lines = run(["grep", "--with-filename", "--no-messages", "", status, pause], deadline).stdout.splitlines()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Magento's queue consumers on this node: begun by its cron or as workers, and begun again by these when they end."""
+"""Find and stop Magento's queue consumers. Magento's cron or their worker units restart them."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ from trivet.node.services.application.cron.units import UNIT
 from trivet.node.services.application.workers import WORKER
 
 COMMAND = b"queue:consumers:start"
-"""As ece-tools finds them, which ends them before each deploy (its class ``BackgroundProcess``)."""
+"""The same match that ece-tools uses to stop consumers before a deploy (``BackgroundProcess``)."""
 PROCESSES = Path("/proc")
 
 
 def running(processes: Path = PROCESSES) -> tuple[int, ...]:
-    """The numbers of their processes. One that somebody began by hand is not among them."""
-    return tuple(sorted(int(folder.name) for folder in processes.glob("[0-9]*") if _is_consumer(folder)))
+    """Return the PIDs of consumers started by a cron or worker. Manually started ones are excluded."""
+    return tuple(sorted(int(directory.name) for directory in processes.glob("[0-9]*") if _is_consumer(directory)))
 
 
 def _is_consumer(process: Path) -> bool:
-    # A process may end at any moment.
+    # The process can exit at any time.
     with contextlib.suppress(OSError):
         if COMMAND in (process / "cmdline").read_bytes().split(b"\0"):
             units = (process / "cgroup").read_text(encoding="utf-8")
@@ -31,9 +31,9 @@ def _is_consumer(process: Path) -> bool:
 
 
 def end() -> int:
-    """Have them end (SIGTERM); how many there were."""
-    found = running()
-    for number in found:
+    """Send SIGTERM to the consumers and return their count."""
+    pids = running()
+    for pid in pids:
         with contextlib.suppress(ProcessLookupError):
-            os.kill(number, signal.SIGTERM)
-    return len(found)
+            os.kill(pid, signal.SIGTERM)
+    return len(pids)

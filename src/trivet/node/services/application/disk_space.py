@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How much a folder's disk takes before it counts as too full."""
+"""Free disk space above the health check's thresholds."""
 
 from __future__ import annotations
 
@@ -13,13 +13,12 @@ LIMITS = Thresholds()
 
 
 def room(folder: Path) -> dict[str, Any]:
-    """What may be written below a folder: bytes, and inodes, which are None where the file system has no limit of them.
+    """Return the bytes and inodes that can be written under a directory before its disk counts as too full.
 
-    Args:
-        folder: one that is not there yet has the disk of the one above it.
+    ``inodes`` is None if the file system has no inode limit. The directory does not need to exist yet.
     """
-    there = next(path for path in (folder, *folder.parents) if path.exists())
-    status = os.statvfs(there)
+    existing = next(path for path in (folder, *folder.parents) if path.exists())
+    status = os.statvfs(existing)
     usable = status.f_blocks - status.f_bfree + status.f_bavail
     blocks = status.f_bavail - usable * LIMITS.disk_free_percent / 100
     inodes = status.f_favail - status.f_files * LIMITS.inodes_free_percent / 100

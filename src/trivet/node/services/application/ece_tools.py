@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which hooks run ece-tools, and shorter forms of its deploy scenario (``scenario/deploy.xml``). Pure."""
+"""Recognize ece-tools hooks and build reduced versions of its deploy scenario (``scenario/deploy.xml``)."""
 
 from __future__ import annotations
 
@@ -12,41 +12,41 @@ SCENARIO = "vendor/magento/ece-tools/scenario/deploy.xml"
 STATIC_STEPS = ("deploy-static-content", "compress-static-content")
 UPGRADE = r"Magento\MagentoCloud\Step\Deploy\InstallUpdate\Update\Setup"
 IMPORT = r"Magento\MagentoCloud\Step\Deploy\InstallUpdate\Install\ConfigImport"
-"""Runs ``app:config:import``, which ``setup:upgrade`` ends with: the steps before it have written ``env.php``."""
+"""Runs ``app:config:import``, the last step of ``setup:upgrade``. Needed because earlier steps rewrite ``env.php``."""
 PROGRAM = r"(php\s+(-d\s*\S+\s+)*)?[\w./]*\bece-tools\s+"
 CALL = re.compile(rf"{PROGRAM}(deploy|run\s+scenario/deploy\.xml)(?![\w./:-])")
 OWN_SCENARIO = re.compile(rf"{PROGRAM}(deploy|run)\b")
 BUILD = re.compile(rf"{PROGRAM}(build(:generate|:transfer)?|run\s+scenario/build/(generate|transfer)\.xml)")
 DESCRIBE = re.compile(rf"{PROGRAM}schema:generate(\s*\|\|\s*true)?")
-"""Writes the description of ``.magento.env.yaml``, and reads no file of the shop."""
+"""Generates the documentation of ``.magento.env.yaml``; reads no project files."""
 INSTALL = re.compile(r"composer(\s+-[\w=-]+)*\s+install(\s+-[\w=-]+)*")
 
 
 def only_builds(hook: str) -> bool:
-    """Whether a build hook runs ece-tools, and nothing else but composer."""
+    """Return whether a build hook runs only ece-tools and composer."""
     commands = [line for line in hook_text.commands(hook) if not INSTALL.fullmatch(line)]
     return bool(commands) and all(map(BUILD.fullmatch, commands))
 
 
 def runs_scenario(hook: str) -> bool:
-    """Whether a hook runs the scenario, and ``setup:upgrade`` by that alone."""
+    """Return whether a hook runs the deploy scenario and does not call ``setup:upgrade`` itself."""
     return any(map(CALL.search, hook_text.commands(hook))) and not hook_text.upgrades(hook)
 
 
 def is_scenario(hook: str) -> bool:
-    """Whether a hook does nothing else. Further commands or scenarios may work on the static content."""
+    """Return whether a hook runs only the deploy scenario. Other commands might use the static content."""
     commands = hook_text.commands(hook)
     return len(commands) == 1 and CALL.fullmatch(commands[0]) is not None
 
 
 def always_upgrades(hook: str) -> bool:
-    """Whether a hook runs ``setup:upgrade`` without asking first, or a scenario that may."""
+    """Return whether a hook runs ``setup:upgrade`` unconditionally, or runs a scenario that might."""
     commands = "\n".join(hook_text.commands(hook))
     return bool(OWN_SCENARIO.search(commands)) or ("setup:up" in commands and "setup:db:status" not in commands)
 
 
 def is_known(scenario: bytes) -> bool:
-    """Whether a scenario has all that is named here."""
+    """Return whether a scenario contains all the steps that this module edits."""
     try:
         root = ElementTree.fromstring(scenario)
     except ElementTree.ParseError:
@@ -56,7 +56,7 @@ def is_known(scenario: bytes) -> bool:
 
 
 def shortened(scenario: bytes, *, upgrade: bool, static: bool) -> str:
-    """The scenario with or without ``setup:upgrade``, and with or without static content."""
+    """Return the scenario with ``setup:upgrade`` and the static content steps each included or omitted."""
     root = ElementTree.fromstring(scenario)
     if not static:
         root[:] = [step for step in root if step.get("name") not in STATIC_STEPS]
@@ -67,7 +67,7 @@ def shortened(scenario: bytes, *, upgrade: bool, static: bool) -> str:
 
 
 def static_alone(scenario: bytes) -> str:
-    """The scenario that makes static content, and nothing else."""
+    """Return the scenario with only its static content steps."""
     root = ElementTree.fromstring(scenario)
     root[:] = [step for step in root if step.get("name") in STATIC_STEPS]
     return ElementTree.tostring(root, encoding="unicode")

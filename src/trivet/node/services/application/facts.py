@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of the application's releases."""
+"""Facts that a node reports about the application."""
 
 from __future__ import annotations
 
@@ -10,37 +10,37 @@ from trivet.node.health.facts import Flag, ServiceFacts
 
 @dataclass(frozen=True)
 class CronStatus:
-    """What the scheduler writes every minute. Times are epoch seconds."""
+    """Status written by the scheduler every minute. Times are epoch seconds."""
 
     written_at: float = 0.0
     waiting: dict[str, float] = field(default_factory=dict)
-    """Since when a cron has been due while its previous run continues."""
+    """For each cron blocked by its previous run, the time it became due."""
     failures: dict[str, int] = field(default_factory=dict)
-    """How many runs of a cron have failed in a row."""
+    """Consecutive failed runs, by cron."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class ApplicationFacts(ServiceFacts):
-    """Which instance serves on a node, and which one should."""
+    """The instance that is active on a node, and the one that should be."""
 
     NAME = "application"
 
     current: str | None = None
-    """The instance that customers get from this node; None where no release has been deployed."""
+    """The active instance; None before the first deploy."""
     recorded: str | None = None
-    """The instance of the environment, as the shared volume has it."""
+    """The environment's instance, as recorded on the shared volume."""
     asked: bool = False
-    """Whether the shared volume was asked."""
+    """Whether the shared volume was read."""
     running: tuple[str, ...] = ()
-    """Instances whose PHP-FPM runs: two while one takes over from the other."""
+    """Instances whose PHP-FPM is running; two during a deploy."""
     consumers: int = 0
-    """How many of Magento's queue consumers run."""
+    """Number of running Magento queue consumers."""
     php_packages: tuple[str, ...] = ()
     """The PHP packages that the instances on this node need, such as ``php8.2-gmp``."""
     crons: CronStatus | None = None
     """None before a scheduler has written it."""
     cron_pause: Flag | None = None
-    """The pause of ``trivet cron pause``, while it is in force."""
+    """The current pause set by ``trivet cron pause``, if any."""
 
 
 FACTS = ApplicationFacts

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Crons that a change has paused, on all nodes at once."""
+"""The cluster-wide flag with which a change pauses the crons."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from trivet.node.services.application.releases import Store
 
 
 def look_pauses(config: Config) -> list[Listed]:
-    """Who has paused the crons. Nothing where the shared volume is not mounted: nothing can be read there."""
+    """List the cron pause, if set. The list is empty if the shared volume is not mounted."""
     flag = _state(config).pauses.read(CHANGE_PAUSE)
     if flag is None:
         return []
@@ -21,15 +21,14 @@ def look_pauses(config: Config) -> list[Listed]:
             owner=flag.owner,
             since=flag.since,
             expires=flag.expires,
-            what="no node begins a cron of the application",
+            what="no node starts application crons",
             scope=CLUSTER,
         )
     ]
 
 
 def undo_pause(name: str, config: Config) -> str:
-    """Have crons begun again when they are due."""
-    return "begun again" if _state(config).pauses.clear(name) else "was gone already"
+    return "resumed" if _state(config).pauses.clear(name) else "already cleared"
 
 
 def _state(config: Config) -> CronState:

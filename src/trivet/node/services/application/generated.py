@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Folders whose content a deploy hook generates for one release, and that go to the nodes like code.
+"""Directories that a deploy hook generates for one release and that are distributed to the nodes like code.
 
-Static content is thousands of small files. On the shared volume they take minutes, and an old release would be given
-new files. So each instance has such folders of its own on every node's disk; the node of the hook packs them once.
+Static content is thousands of small files. Writing them to the shared volume takes minutes, and the old release would
+serve the new files. So each instance has its own copy on every node's disk, archived once by the hook's node.
 """
 
 from __future__ import annotations
@@ -18,124 +18,112 @@ from trivet.node.services.application.releases import Store
 from trivet.node.specs.application import GENERATED, HOME, OWN
 
 FOLDER = "generated"
-"""Of the shared volume: an archive for each instance."""
+"""Directory on the shared volume with one archive per instance."""
 ARCHIVE = ".tar.zst"
 COMPLETE = ".complete"
-"""In the folder of an instance once it has all that the hook made."""
+"""Marker file: this node has everything that the instance's hook generated."""
 MERGED = f"{HOME}/pub/static", "_cache"
-"""Folder in static content that Magento writes while it serves (merged files): one for all nodes."""
+"""Static content subdirectory that Magento writes at runtime (merged files). All nodes share it."""
 SECONDS = 900.0
 
 
 def folder_of(found: Instance) -> Path:
-    """Where this node has the generated folders of an instance."""
     return GENERATED.default / found.name
 
 
 def mounts_of(found: Instance) -> list[Mount]:
-    """Those of its mounts that are generated."""
-    inside = f"{folder_of(found)}/"
-    return [mount for mount in found.mounts if mount.source.startswith(inside)]
+    """Return the instance's mounts that hold generated content."""
+    prefix = f"{folder_of(found)}/"
+    return [mount for mount in found.mounts if mount.source.startswith(prefix)]
 
 
 def begin(found: Instance, serving: Instance | None, *, anew: bool = False) -> None:
-    """Have the folders as the release that serves has them: a hook may make a part of them anew, or nothing.
+    """Copy the active instance's generated directories, because a hook may regenerate only part of them, or nothing.
 
     Args:
-        anew: whatever is in them goes first.
-
-    Raises:
-        AgentError: they do not fit on the disk.
+        reset: Empty the directories first.
     """
-    folder = folder_of(found)
-    (folder / COMPLETE).unlink(missing_ok=True)
+    directory = folder_of(found)
+    (directory / COMPLETE).unlink(missing_ok=True)
     if anew:
         _empty(found)
     for mount in mounts_of(found):
-        former = next((item.source for item in serving.mounts if item.target == mount.target), "") if serving else ""
-        source = Path(former or mount.begins_as or "/nowhere")
+        previous = next((item.source for item in serving.mounts if item.target == mount.target), "") if serving else ""
+        source = Path(previous or mount.begins_as or "/nowhere")
         if source.is_dir() and not any(Path(mount.source).iterdir()):
-            words = ["cp", "--archive", "--reflink=auto", "--no-target-directory", str(source), mount.source]
-            run_command(["nice", "-n", "10", *words], SECONDS)
+            argv = ["cp", "--archive", "--reflink=auto", "--no-target-directory", str(source), mount.source]
+            run_command(["nice", "-n", "10", *argv], SECONDS)
 
 
 def pack(found: Instance, store: Store) -> bool:
-    """Have the volume keep what the hook made, for the other nodes; whether there is anything new of the kind.
-
-    Raises:
-        AgentError: it does not fit on the volume.
-    """
-    folder = folder_of(found)
-    if not mounts_of(found) or (folder / COMPLETE).exists():
+    """Archive the generated content on the shared volume for the other nodes. Return whether an archive was written."""
+    directory = folder_of(found)
+    if not mounts_of(found) or (directory / COMPLETE).exists():
         return False
     _share_merged(found, store)
     archive = _archive(found.name, store)
     archive.parent.mkdir(mode=0o700, exist_ok=True)
     staged = archive.with_name(f".{archive.name}.{os.getpid()}")
-    words = ["tar", "--create", "--use-compress-program=zstd -T0 -1", "--file", str(staged)]
+    argv = ["tar", "--create", "--use-compress-program=zstd -T0 -1", "--file", str(staged)]
     try:
         run_command(
-            ["nice", "-n", "5", *words, f"--exclude={magento.GOING}*", "--directory", str(folder), "."], SECONDS
+            ["nice", "-n", "5", *argv, f"--exclude={magento.GOING}*", "--directory", str(directory), "."], SECONDS
         )
         staged.replace(archive)
     finally:
         staged.unlink(missing_ok=True)
-    (folder / COMPLETE).touch()
+    (directory / COMPLETE).touch()
     return True
 
 
 def _share_merged(found: Instance, store: Store) -> None:
-    """Have what the application writes there while it serves on the volume, for all nodes."""
+    """Replace the merged-files directory with a symlink to the shared volume."""
     mount = next((item for item in mounts_of(found) if item.target == MERGED[0]), None)
     if mount is None:
         return
-    link, folder = Path(mount.source) / MERGED[1], store.mount / OWN / found.name / "merged"
+    link, directory = Path(mount.source) / MERGED[1], store.mount / OWN / found.name / "merged"
     owner = Path(mount.source).stat()
-    folder.mkdir(mode=0o775, parents=True, exist_ok=True)
-    os.chown(folder, owner.st_uid, owner.st_gid)
+    directory.mkdir(mode=0o775, parents=True, exist_ok=True)
+    os.chown(directory, owner.st_uid, owner.st_gid)
     if link.is_dir() and not link.is_symlink():
         shutil.rmtree(link)
     link.unlink(missing_ok=True)
-    link.symlink_to(folder)
-    # nginx follows a link to what the link's own owner has.
+    link.symlink_to(directory)
+    # nginx follows a symlink only if the link and its target have the same owner.
     os.chown(link, owner.st_uid, owner.st_gid, follow_symlinks=False)
 
 
 def fetch(found: Instance, store: Store) -> bool:
-    """Have what the hook made on this node; whether it was not there yet.
-
-    Raises:
-        AgentError: the volume cannot be read, or it does not unpack.
-    """
-    folder, archive = folder_of(found), _archive(found.name, store)
-    if not mounts_of(found) or (folder / COMPLETE).exists() or not archive.is_file():
+    """Unpack the generated content from the shared volume. Return whether this node did not have it yet."""
+    directory, archive = folder_of(found), _archive(found.name, store)
+    if not mounts_of(found) or (directory / COMPLETE).exists() or not archive.is_file():
         return False
     _empty(found)
-    words = ["tar", "--extract", "--zstd", "--file", str(archive), "--directory", str(folder)]
-    run_command(["nice", "-n", "5", *words, "--same-owner", "--preserve-permissions"], SECONDS)
-    (folder / COMPLETE).touch()
+    argv = ["tar", "--extract", "--zstd", "--file", str(archive), "--directory", str(directory)]
+    run_command(["nice", "-n", "5", *argv, "--same-owner", "--preserve-permissions"], SECONDS)
+    (directory / COMPLETE).touch()
     return True
 
 
 def _empty(found: Instance) -> None:
     for mount in mounts_of(found):
-        # The folder itself is mounted already.
+        # Keep the directory itself: it is already mounted.
         for item in Path(mount.source).iterdir():
             shutil.rmtree(item) if item.is_dir() and not item.is_symlink() else item.unlink()
 
 
 def remove(name: str) -> None:
-    """Have nothing of an instance on this node."""
+    """Remove an instance's generated content from this node."""
     shutil.rmtree(GENERATED.default / name, ignore_errors=True)
 
 
 def forget(name: str, store: Store) -> None:
-    """Have nothing of an instance on the volume."""
+    """Remove an instance's archive from the shared volume."""
     _archive(name, store).unlink(missing_ok=True)
 
 
 def kept(store: Store) -> list[str]:
-    """Names of the instances of which the volume keeps what they generated."""
+    """Return the names of the instances that have an archive on the shared volume."""
     return [path.name.removesuffix(ARCHIVE) for path in (store.directory / FOLDER).glob(f"*{ARCHIVE}")]
 
 

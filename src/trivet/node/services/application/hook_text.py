@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the text of a hook shows. Pure."""
+"""Inspect the text of a hook script."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ SHELL_OPTIONS = re.compile(r"set(\s+[-+]\w+|\s+pipefail)+")
 
 
 def commands(hook: str) -> list[str]:
-    """Its lines, without comments and shell options."""
+    """Return a hook's lines, without comments and shell options."""
     lines = (line.strip() for line in hook.splitlines())
     return [line for line in lines if line and not line.startswith("#") and not SHELL_OPTIONS.fullmatch(line)]
 
 
 def upgrades(hook: str) -> bool:
-    """Whether it calls ``setup:upgrade`` itself."""
+    """Return whether a hook calls ``setup:upgrade`` directly."""
     return any("setup:up" in line for line in commands(hook))

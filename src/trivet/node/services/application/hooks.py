@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hooks and commands of an instance: run as its account, seeing what its PHP-FPM sees, outside of the agent."""
+"""Run hooks and commands in transient units, as the instance's user and with the same mounts as its PHP-FPM."""
 
 from __future__ import annotations
 
@@ -21,88 +21,90 @@ from trivet.node.services.application.instance import Instance, command_line, is
 from trivet.node.specs.application import HOME
 
 SHELL = "/bin/bash"
-"""As on the platform's clusters (ece-tools, pull request 789)."""
+"""The shell used on Magento Cloud clusters (ece-tools pull request 789)."""
 WAITED_FOR = ("--collect", "--wait", "--pipe")
 POLL_SECONDS = 0.2
 READ_BYTES = 65536
 NOTHING: Mapping[str, str] = {}
 ANSWER = "\ntrivet-answer:"
-"""Stands before the answer of a program of PHP, whose libraries may print, too."""
+"""Marks the start of a PHP program's result, because its libraries may also print output."""
 LAST_LINES = 3
 LONGEST_LINE = 200
-"""Characters of each of the last lines: the usage of a command can be one line of thousands."""
+"""Maximum characters kept per line. A command's usage text can be thousands of characters on one line."""
 
 
 def unit_of(instance: Instance, hook: str) -> str:
-    """The transient unit of a hook: one that runs on although its runner died is found by it."""
+    """Return a hook's unit name. The name is fixed so that a hook can be found after its runner has died."""
     return f"trivet-hook-{hook}-{instance.name}.service"
 
 
 def run_hook(instance: Instance, hook: str, seconds: float, seen: Mapping[str, str] = NOTHING) -> None:
-    """Run a hook to its end; what it says goes to standard error as it comes. Nothing where there is none.
+    """Run a hook, if the instance defines it, and stream its output to standard error.
 
-    One that an earlier runner began and that still runs is waited for, and then run again: what became of it is not
-    known, and a hook may be repeated (Platform.sh runs it at every redeploy).
+    A run left over from an earlier runner is awaited and then repeated. Its outcome is unknown, and hooks must be
+    repeatable (Platform.sh runs them at every redeploy).
 
     Args:
-        seen: folders that it sees in the place of the instance's mounts, by path.
+        overrides: Directories to mount instead of the instance's mounts, by target path.
 
     Raises:
-        AgentError: its exit code is not 0, or it did not end in time.
+        AgentError: The hook failed or timed out.
     """
     if hook in instance.hooks:
         run_script(instance, hook, instance.hooks[hook], seconds, seen)
 
 
 def run_script(instance: Instance, hook: str, script: str, seconds: float, seen: Mapping[str, str]) -> None:
-    """Run a script in the place of a hook, as :func:`run_hook` does."""
+    """Run a script in place of a hook. See :func:`run_hook`."""
     unit = unit_of(instance, hook)
     wait_for_earlier(instance, hook, seconds)
-    words = within(instance, unit, seconds, [SHELL, "-c", script], seen=seen)
-    code, last = shown(words, seconds)
+    argv = within(instance, unit, seconds, [SHELL, "-c", script], seen=seen)
+    code, last_lines = shown(argv, seconds)
     if code != 0:
-        raise AgentError(f"the {hook} hook failed with status code {code}" + (f": {last}" if last else ""))
+        raise AgentError(f"the {hook} hook failed with status code {code}" + (f": {last_lines}" if last_lines else ""))
 
 
 def ask_php(instance: Instance, program: str, seconds: float, *properties: str) -> dict[str, Any]:
-    """What a program of PHP leaves in ``$answer``. It runs as hooks do.
+    """Run PHP code in the hook environment and return the value it assigns to ``$answer``.
 
     Raises:
-        AgentError: it does not get to its end; with what it said last.
+        AgentError: The code failed. The message contains its last lines of output.
     """
-    failed = "set_exception_handler(function ($error) { echo PHP_EOL, $error->getMessage(); exit(1); });"
-    told = f"echo {json.dumps(ANSWER)}, json_encode((object) $answer, JSON_THROW_ON_ERROR), PHP_EOL;"
+    error_handler = "set_exception_handler(function ($error) { echo PHP_EOL, $error->getMessage(); exit(1); });"
+    print_result = f"echo {json.dumps(ANSWER)}, json_encode((object) $answer, JSON_THROW_ON_ERROR), PHP_EOL;"
     unit = f"trivet-run-{time.time_ns()}.service"
-    words = within(instance, unit, seconds, [str(instance.php_program), "-r", f"{failed}{program}{told}"], *properties)
-    done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, check=False)
-    other, mark, answer = done.stdout.partition(ANSWER.encode())
-    if done.returncode != 0 or not mark:
-        last = LastLines()
-        last.take(done.stderr + other)
-        raise AgentError(last.end() or f"PHP ended with status code {done.returncode}")
-    return dict(json.loads(answer.partition(b"\n")[0]))
+    argv = within(
+        instance,
+        unit,
+        seconds,
+        [str(instance.php_program), "-r", f"{error_handler}{program}{print_result}"],
+        *properties,
+    )
+    result = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, check=False)
+    other_output, marker, payload = result.stdout.partition(ANSWER.encode())
+    if result.returncode != 0 or not marker:
+        last_lines = LastLines()
+        last_lines.take(result.stderr + other_output)
+        raise AgentError(last_lines.end() or f"PHP exited with status code {result.returncode}")
+    return dict(json.loads(payload.partition(b"\n")[0]))
 
 
 def variables_of(instance: Instance) -> dict[str, Any]:
-    """What its hooks find in ``MAGENTO_CLOUD_VARIABLES``."""
+    """Decode the instance's ``MAGENTO_CLOUD_VARIABLES``."""
     return dict(json.loads(base64.b64decode(instance.environment.get("MAGENTO_CLOUD_VARIABLES", "")) or b"{}"))
 
 
 def account_of(instance: Instance) -> tuple[int, int]:
-    """Numbers of its user and group.
-
-    Raises:
-        AgentError: this node has no such account.
-    """
+    """Return the UID and GID of the instance's user."""
     try:
         entry = pwd.getpwnam(instance.user)
-    except KeyError as problem:
-        raise AgentError(f"this node has no account {instance.user}") from problem
+    except KeyError as error:
+        raise AgentError(f"user {instance.user} does not exist on this node") from error
     return entry.pw_uid, entry.pw_gid
 
 
 def as_user(user: str, *words: str) -> list[str]:
-    """What runs a program of the node under an account, outside of any instance."""
+    """Build the command that runs a program as ``user``, outside any instance."""
     return ["setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups", "--no-new-privs", *words]
 
 
@@ -115,16 +117,16 @@ def within(
     ways: Sequence[str] = WAITED_FOR,
     seen: Mapping[str, str] = NOTHING,
 ) -> list[str]:
-    """What runs a command as the instance's own processes are run. The command gets its words as they are written.
+    """Build the systemd-run command that runs a program inside an instance. Arguments are passed literally.
 
     Args:
-        seconds: after which it is ended; None for never.
-        properties: further ones of its unit.
-        ways: options of systemd-run that say what becomes of its streams and of its end.
-        seen: folders that it sees in the place of the instance's mounts, by path.
+        seconds: Run time limit, or None for no limit.
+        properties: Additional unit properties.
+        run_options: systemd-run options for standard streams and waiting.
+        overrides: Directories to mount instead of the instance's mounts, by target path.
 
     Raises:
-        AgentError: a word is longer than the kernel takes.
+        AgentError: An argument exceeds the kernel's length limit.
     """
     settings = (
         f"User={instance.user}",
@@ -142,9 +144,9 @@ def within(
 
 
 def shell_line(words: Sequence[str]) -> str:
-    """The line by which bash runs a command with exactly these words.
+    """Quote arguments as a bash command line.
 
-    systemd takes arguments in UTF-8 alone: any other byte is written out, as ``$'\\xff'``.
+    systemd accepts only UTF-8 arguments, so other bytes are escaped as ``$'\\xff'``.
     """
     return " ".join(map(_quoted, words))
 
@@ -156,12 +158,12 @@ def _quoted(word: str) -> str:
 
 
 def shown(words: Sequence[str], seconds: float) -> tuple[int, str]:
-    """Run a command; every byte that it says goes to standard error, as it comes.
+    """Run a command and stream its output to standard error.
 
     Returns:
-        Its exit code, and its last lines that are not empty, shortened for a message.
+        The exit code, and the last non-empty lines, truncated for use in a message.
     """
-    last = LastLines()
+    last_lines = LastLines()
     with subprocess.Popen(
         list(words),
         stdin=subprocess.DEVNULL,
@@ -171,22 +173,22 @@ def shown(words: Sequence[str], seconds: float) -> tuple[int, str]:
     ) as process:
         assert process.stdout is not None
         while chunk := process.stdout.read(READ_BYTES):
-            last.take(chunk)
+            last_lines.take(chunk)
             sys.stderr.buffer.write(chunk)
             sys.stderr.flush()
         code = process.wait(seconds)
-    return code, last.end()
+    return code, last_lines.end()
 
 
 class LastLines:
-    """Keeps the last lines that are not empty, and of each no more than a message shows."""
+    """The last non-empty lines of a stream, truncated for use in a message."""
 
     def __init__(self) -> None:
         self._whole: list[str] = []
         self._begun = b""
 
     def take(self, chunk: bytes) -> None:
-        """What came. A carriage return ends a line as well."""
+        """Add a chunk of output. A carriage return also ends a line."""
         first, *others = re.split(rb"[\r\n]", chunk)
         self._add(first)
         for piece in others:
@@ -194,14 +196,14 @@ class LastLines:
             self._add(piece)
 
     def end(self) -> str:
-        """All of them; a last line needs no end."""
+        """Return the retained lines, including an unterminated last line."""
         self._close()
         return "; ".join(self._whole)
 
     def _add(self, piece: bytes) -> None:
-        # A character has at most four bytes, and one more than are shown says that there are more.
-        room = 4 * (LONGEST_LINE + 1) - len(self._begun)
-        self._begun += (piece if self._begun else piece.lstrip())[:room]
+        # A character is at most four bytes. One extra character reveals that the line was truncated.
+        remaining = 4 * (LONGEST_LINE + 1) - len(self._begun)
+        self._begun += (piece if self._begun else piece.lstrip())[:remaining]
 
     def _close(self) -> None:
         if text := self._begun.decode(errors="replace").strip():
@@ -211,21 +213,17 @@ class LastLines:
 
 
 def wait_for_earlier(instance: Instance, hook: str, seconds: float) -> None:
-    """Wait for a hook that an earlier runner began.
-
-    Raises:
-        AgentError: it does not end in time.
-    """
+    """Wait for a hook started by an earlier runner to finish."""
     unit = unit_of(instance, hook)
-    end = time.monotonic() + seconds
+    deadline = time.monotonic() + seconds
     while is_active(unit):
-        if time.monotonic() > end:
-            raise AgentError(f"{unit} of an earlier run does not end")
+        if time.monotonic() > deadline:
+            raise AgentError(f"timed out waiting for {unit} from an earlier run to finish")
         time.sleep(POLL_SECONDS)
 
 
 def stop_hooks(instance: Instance) -> None:
-    """End the hooks of an instance that still run. Harmless when none does."""
+    """Stop any of the instance's hooks that are still running."""
     for hook in instance.hooks:
         unit = unit_of(instance, hook)
         if is_active(unit):

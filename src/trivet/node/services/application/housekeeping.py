@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``housekeeping``: rotates the application's logs, and removes old error reports and lock files. Runs every hour.
+"""The hourly ``trivet-agent housekeeping`` command: rotate logs, and remove old error reports and lock files.
 
-Each node does this for its own mounts, and the node that runs the crons also for the shared ones.
+Each node handles its local mounts. The node that runs the crons also handles the shared mounts.
 """
 
 from __future__ import annotations
@@ -46,38 +46,37 @@ LOGROTATE = f"""{{pattern}} {{{{
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``housekeeping`` to the agent's command line."""
     subparsers.add_parser("housekeeping", help="rotate logs, remove old reports and locks").set_defaults(run=run)
 
 
 def run(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Do it for the active instance. This process becomes the application's account."""
+    """Clean up the active instance's mounts. The process switches to the application's user."""
     node = NodeConfig.from_mapping(config)
-    store, found = Store(node), serving()
-    if found is None:
+    store, active = Store(node), serving()
+    if active is None:
         return {"removed": 0}
     has_shared = CronState(store.directory).holder() == node.name
 
     def is_ours(folder: Path) -> bool:
         return (has_shared or not folder.is_relative_to(store.mount)) and folder.is_dir()
 
-    # The application can put links into its folders, so root must not work there.
-    user, group = hooks.account_of(found)
+    # Drop root privileges: the application can place symlinks in its directories.
+    user, group = hooks.account_of(active)
     os.setgroups([])
     os.setgid(group)
     os.setuid(user)
     removed = 0
-    for one in found.together:
+    for app in active.together:
         for name, days in EXPIRY_DAYS.items():
-            if (folder := one.on_node(name)) and is_ours(folder):
-                removed += expire_daily(folder, days)
-    for folder in filter(is_ours, dict.fromkeys(path for one in found.together for path in logs.own_folders(one))):
-        rotate(folder)
+            if (directory := app.on_node(name)) and is_ours(directory):
+                removed += expire_daily(directory, days)
+    for directory in filter(is_ours, dict.fromkeys(path for app in active.together for path in logs.own_folders(app))):
+        rotate(directory)
     return {"removed": removed}
 
 
 def rotate(folder: Path) -> None:
-    """Rotate the logs in a folder. The state is kept with them, because the next run may be another node's."""
+    """Rotate the logs in a directory. The state file is stored there, because another node may do the next run."""
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as rules:
         rules.write(LOGROTATE.format(pattern=f'"{folder}/*.log"'))
         rules.flush()
@@ -85,13 +84,13 @@ def rotate(folder: Path) -> None:
 
 
 def expire_daily(folder: Path, days: int) -> int:
-    """Once a day, remove the old files that no process has locked. Return their number."""
+    """Once a day, remove old files that no process has locked. Return how many were removed."""
     with contextlib.suppress(FileNotFoundError):
         if (folder / STAMP).stat().st_mtime > time.time() - DAY_SECONDS:
             return 0
     (folder / STAMP).touch()
-    before = time.time() - days * DAY_SECONDS
-    return sum(_remove_unused(path, before) for path in _old_files(folder, before))
+    cutoff = time.time() - days * DAY_SECONDS
+    return sum(_remove_unused(path, cutoff) for path in _old_files(folder, cutoff))
 
 
 def _old_files(folder: Path, before: float) -> Iterator[Path]:

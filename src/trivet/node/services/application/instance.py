@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An instance on this node: what it consists of, its files, its unit."""
+"""Application instances on this node: their description, files and systemd unit."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ from trivet.node.specs.host import AGENT_PROGRAM
 from trivet.node.specs.magento import PROGRAM as MAGENTO_PROGRAM
 
 NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,63}-[0-9a-f]{12}-[0-9a-f]{8}")
-"""Application, release, and what it runs with."""
+"""Application name, release hash and configuration hash."""
 CURRENT = "current"
 DESCRIPTION = "instance.json"
 PHP_SETTINGS = "php"
-"""Folder of an instance that its account may read as well: PHP on the command line runs as that one."""
+"""Instance subdirectory that the application's user can read, because command-line PHP runs as that user."""
 SCAN_FOLDERS = {"cli": "cli.d", "fpm": "fpm.d"}
-"""Folders of an instance with links to its extensions and to the node's PHP settings, by PHP's interface."""
+"""Instance subdirectories with symlinks to its extensions and the node's PHP settings, by SAPI."""
 BIN = "bin"
-"""Folder of an instance that leads ``PATH`` for all of its processes."""
+"""Instance subdirectory that comes first in the ``PATH`` of its processes."""
 DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PROGRAMS = Path("/usr/bin")
 UNITS = Path("/etc/systemd/system")
@@ -38,13 +38,13 @@ STOP_SECONDS = 120.0
 
 @dataclass(frozen=True)
 class Mount:
-    """A folder that stays writable.
+    """A writable directory of an instance.
 
     Attributes:
-        source: on the node.
-        target: below ``/app``.
-        shared: one for all nodes, on the shared volume.
-        begins_as: folder that it is a copy of at first, where it belongs to the instance and no release serves yet.
+        source: Path on the node.
+        target: Path under ``/app``.
+        shared: Whether it is on the shared volume.
+        begins_as: For a per-instance mount, the directory to copy initially if no release is active yet.
     """
 
     source: str
@@ -55,23 +55,22 @@ class Mount:
 
 @dataclass(frozen=True)
 class Instance:
-    """A release with what it runs with.
+    """A release with its runtime configuration.
 
     Attributes:
-        user: account of the node that it runs as.
-        archive_sha256: checksum of the release's archive.
-        nginx: directives that stand inside of a server.
-        sites: the same for hosts that have a server of their own before that one, by host name.
-        address: of this node alone, at which nginx answers for it.
-        beside: those of the project's other applications. They come, serve and go with this one.
-        files: further files of its folder, the text by the name.
-        environment: variables of PHP-FPM, hooks, crons and workers.
-        warm_up: paths that are asked for before customers come.
-        hooks: scripts by ``deploy`` and ``post_deploy``.
-        workers: commands that run all the time on every node, by their names.
-        php: its PHP version. Empty if an earlier version of Trivet stored it: it then runs on the inventory's PHP.
-        extensions: the PHP extensions that its release loads.
-        disabled_extensions: those that it does not load even if the inventory adds them.
+        user: System user that it runs as.
+        nginx: Directives for its nginx ``server`` block.
+        sites: Directives for hosts that have their own ``server`` block in front of it, by host name.
+        address: Loopback address on which nginx serves it.
+        beside: Its companions: instances of the project's other applications, deployed and removed with it.
+        files: Additional files in its directory, as text by file name.
+        environment: Variables for PHP-FPM, hooks, crons and workers.
+        warm_up: Paths to request before it receives traffic.
+        hooks: The ``deploy`` and ``post_deploy`` scripts.
+        workers: Long-running commands started on every node, by name.
+        php: PHP version. Empty if stored by an earlier Trivet version; it then uses the inventory's PHP.
+        extensions: PHP extensions that its release loads.
+        disabled_extensions: Extensions that it does not load even if the inventory adds them.
     """
 
     name: str
@@ -98,56 +97,51 @@ class Instance:
 
     @property
     def php_program(self) -> Path:
-        """Its command-line PHP."""
+        """The instance's PHP command-line binary."""
         return PROGRAMS / f"php{self.php}"
 
     @property
     def together(self) -> tuple[Instance, ...]:
-        """This one, and those beside it."""
+        """This instance and its companions."""
         return (self, *self.beside)
 
     @property
     def all_crons(self) -> tuple[Cron, ...]:
-        """The crons of all of them; no two have one name."""
-        return tuple(cron for one in self.together for cron in one.crons)
+        """The crons of this instance and its companions. Their names are unique."""
+        return tuple(cron for app in self.together for cron in app.crons)
 
     def owner(self, cron: Cron) -> Instance | None:
-        """Whose cron it is."""
-        return next((one for one in self.together if cron in one.crons), None)
+        """Return the instance that defines a cron."""
+        return next((app for app in self.together if cron in app.crons), None)
 
     def on_node(self, folder: str) -> Path | None:
-        """Where the node has a folder of the application; None if it is in no mount."""
-        inside = f"{HOME}/{folder}/"
-        around = [mount for mount in self.mounts if inside.startswith(f"{mount.target}/")]
-        mount = max(around, key=lambda item: len(item.target), default=None)
-        return Path(mount.source) / inside.removeprefix(f"{mount.target}/") if mount else None
+        """Map an application directory to its path on the node, or None if it is not in a mount."""
+        target = f"{HOME}/{folder}/"
+        enclosing = [mount for mount in self.mounts if target.startswith(f"{mount.target}/")]
+        mount = max(enclosing, key=lambda item: len(item.target), default=None)
+        return Path(mount.source) / target.removeprefix(f"{mount.target}/") if mount else None
 
     @property
     def directory(self) -> Path:
-        """Its folder on the node."""
+        """The instance's directory on the node."""
         return INSTANCES.default / self.name
 
     @property
     def code(self) -> Path:
-        """The code of its release on the node."""
+        """The directory with the release's code."""
         return RELEASES.default / self.release / "app"
 
     @property
     def unit(self) -> str:
-        """Its unit."""
+        """The name of the instance's PHP-FPM unit."""
         return f"{UNIT}{self.name}.service"
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON; :meth:`from_dict` reads it back."""
         return asdict(self)
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> Instance:
-        """Read what :meth:`to_dict` gave.
-
-        Raises:
-            AgentError: it does not fit.
-        """
+        """Parse and validate the output of :meth:`to_dict`."""
         try:
             formats.INSTANCE.checked(data)
             mounts = tuple(Mount(**formats.known_keys(Mount, item)) for item in data["mounts"])
@@ -156,7 +150,7 @@ class Instance:
                 for item in data.get("crons", ())
             )
             beside = tuple(map(cls.from_dict, data.get("beside", ())))
-            found = cls(
+            instance = cls(
                 **{
                     **formats.known_keys(cls, data),
                     "mounts": mounts,
@@ -167,80 +161,64 @@ class Instance:
                     "disabled_extensions": tuple(data.get("disabled_extensions", ())),
                 }
             )
-        except formats.LaterFormat as problem:
-            raise AgentError(f"the description of an instance cannot be read: {problem}") from problem
-        except (KeyError, TypeError, ValueError) as problem:
-            raise AgentError(f"the description of an instance does not fit: {problem!r}") from problem
-        found.check()
-        return found
+        except formats.LaterFormat as error:
+            raise AgentError(f"cannot read the instance description: {error}") from error
+        except (KeyError, TypeError, ValueError) as error:
+            raise AgentError(f"invalid instance description: {error!r}") from error
+        instance.check()
+        return instance
 
     def check(self) -> None:
-        """Refuse what could lead out of its folders.
-
-        Raises:
-            AgentError: it could.
-        """
+        """Raise ``AgentError`` for invalid names and for paths that escape the instance's directories."""
         if not NAME.fullmatch(self.name) or not self.name.startswith(f"{self.release}-"):
-            raise AgentError(f"{self.name!r} is no instance of the release {self.release!r}")
+            raise AgentError(f"{self.name!r} is not a valid instance name for release {self.release!r}")
         parts = [Path(name).parts for name in self.files]
         if any(".." in item or item[:1] == ("/",) for item in parts):
-            raise AgentError("a file of the instance leads out of its folder")
+            raise AgentError("an instance file path points outside the instance directory")
         names = (*self.workers, *(cron.name for cron in self.crons))
-        if bad := [name for name in names if not re.fullmatch(r"[A-Za-z0-9_-]{1,64}", name)]:
-            raise AgentError(f"{bad[0]!r} is no name of a cron or worker")
+        if invalid := [name for name in names if not re.fullmatch(r"[A-Za-z0-9_-]{1,64}", name)]:
+            raise AgentError(f"{invalid[0]!r} is not a valid cron or worker name")
         if not re.fullmatch(r"([0-9]+\.[0-9]+)?", self.php):
             raise AgentError(f"{self.php!r} is not a valid PHP version")
         if not re.fullmatch(r"127(\.\d{1,3}){3}", self.address):
-            raise AgentError(f"{self.address} is no address of this node alone")
+            raise AgentError(f"{self.address} is not a loopback address")
         for mount in self.mounts:
             target = Path(mount.target)
             if target.parts[:2] != ("/", HOME.strip("/")) or ".." in target.parts:
-                raise AgentError(f"the mount {mount.target} leads out of the application")
+                raise AgentError(f"mount {mount.target} is outside the application directory")
             if re.search(r"[\x00-\x1f\x7f]", mount.source + mount.target):
-                raise AgentError(f"the mount {mount.target!r} has a control character in its name")
+                raise AgentError(f"the path of mount {mount.target!r} contains a control character")
 
 
 def known() -> list[str]:
-    """Names of the instances that this node has."""
+    """Return the names of the instances on this node."""
     return sorted(path.name for path in INSTANCES.default.glob("*") if NAME.fullmatch(path.name) and path.is_dir())
 
 
 def made_at(name: str) -> float:
-    """When an instance came to this node, in seconds since the epoch."""
+    """Return when an instance was created on this node, in epoch seconds."""
     return (INSTANCES.default / name).stat().st_mtime
 
 
 def current() -> str | None:
-    """Name of the instance that customers get from this node; None when there is none."""
+    """Return the name of this node's active instance, or None."""
     link = INSTANCES.default / CURRENT
     return str(link.readlink()) if link.is_symlink() else None
 
 
 def load(name: str) -> Instance:
-    """An instance that this node has.
-
-    Raises:
-        AgentError: it has none of that name.
-    """
     path = INSTANCES.default / name / DESCRIPTION
     if not NAME.fullmatch(name) or not path.is_file():
-        raise AgentError(f"this node has no instance {name}; it has {', '.join(known()) or 'none'}")
+        raise AgentError(f"this node has no instance {name} (available: {', '.join(known()) or 'none'})")
     return Instance.from_dict(json.loads(path.read_text(encoding="utf-8")))
 
 
 def write(instance: Instance, group: int) -> None:
-    """Write the files and the unit of an instance. Harmless when they are there.
-
-    Args:
-        group: number of the group of its account.
-
-    Raises:
-        AgentError: systemd refuses the unit.
-    """
+    """Write an instance's files and systemd drop-in, replacing existing ones. ``gid`` is its user's group."""
     INSTANCES.default.mkdir(mode=0o755, parents=True, exist_ok=True)
     staged = INSTANCES.default / f".{instance.name}"
     shutil.rmtree(staged, ignore_errors=True)
-    # What lies in it is root's alone, but for the settings of PHP.
+    # Only root can read the contents, except for the PHP settings.
     staged.mkdir(mode=0o711)
     search_path = f"{instance.directory}/{BIN}:{instance.environment.get('PATH', DEFAULT_PATH)}"
     texts = {
@@ -267,37 +245,37 @@ def write(instance: Instance, group: int) -> None:
 
 
 def _write_drop_in(instance: Instance) -> None:
-    folder = UNITS / f"{instance.unit}.d"
-    folder.mkdir(exist_ok=True)
+    directory = UNITS / f"{instance.unit}.d"
+    directory.mkdir(exist_ok=True)
     text = "\n".join(["[Service]", *unit_lines([*namespace(instance), *_php_fpm(instance)]), ""])
-    path = folder / "mounts.conf"
+    path = directory / "mounts.conf"
     if not path.exists() or path.read_text(encoding="utf-8") != text:
         path.write_text(text, encoding="utf-8")
         run_command(["systemctl", "daemon-reload"], 60.0)
 
 
 def _php_fpm(instance: Instance) -> list[str]:
-    """The unit settings that replace the inventory's PHP-FPM by the instance's own."""
+    """Return the unit settings that replace the inventory's PHP-FPM with the instance's version."""
     if not instance.php:
         return []
-    folder = instance.directory
+    directory = instance.directory
     return [
-        f"Environment=PHP_INI_SCAN_DIR={folder}/{SCAN_FOLDERS['fpm']}:{folder}/{PHP_SETTINGS}",
+        f"Environment=PHP_INI_SCAN_DIR={directory}/{SCAN_FOLDERS['fpm']}:{directory}/{PHP_SETTINGS}",
         "ExecStart=",
-        f"ExecStart=/usr/sbin/php-fpm{instance.php} --nodaemonize --fpm-config {folder}/php-fpm.conf",
+        f"ExecStart=/usr/sbin/php-fpm{instance.php} --nodaemonize --fpm-config {directory}/php-fpm.conf",
     ]
 
 
 def unit_lines(settings: Iterable[str]) -> list[str]:
-    """Settings as a unit's file has them: there ``%`` begins a specifier (systemd.unit), and on a command line not."""
+    """Escape ``%``, which starts a specifier in a unit file but not on a command line (systemd.unit)."""
     return [setting.replace("%", "%%") for setting in settings]
 
 
 def namespace(instance: Instance, seen: Mapping[str, str] | None = None) -> list[str]:
-    """What a unit needs to see the instance as its own processes do, as settings of systemd.
+    """Return the unit settings that mount an instance's code and writable directories.
 
     Args:
-        seen: folders that it sees in the place of mounts, or in them, by path.
+        overrides: Directories to mount instead of, or inside, the instance's mounts, by target path.
     """
     folders = {mount.target: mount.source for mount in instance.mounts} | dict(seen or {})
     mounts = [f"BindPaths={path_word(source)}:{path_word(target)}" for target, source in folders.items()]
@@ -306,58 +284,54 @@ def namespace(instance: Instance, seen: Mapping[str, str] | None = None) -> list
 
 
 def path_word(path: str) -> str:
-    """A path as one part of a setting whose parts are divided by blanks and colons."""
+    """Quote a path for a unit setting whose fields are separated by spaces and colons."""
     if not re.search(r"""[\s:'"\\]""", path):
         return path
     return '"' + re.sub(r'(["\\])', r"\\\1", path) + '"'
 
 
 def command_line(instance: Instance) -> list[str]:
-    """What a unit needs so that PHP on its command line has the application's settings; settings of systemd.
+    """Return the unit settings that give command-line PHP the application's PHP settings.
 
-    An empty first part stands for the folder that each kind of PHP was made with (PHP manual, *Scan directories*).
+    An empty first entry selects PHP's compiled-in scan directory (PHP manual, *Scan directories*).
     """
     extensions = f"{instance.directory}/{SCAN_FOLDERS['cli']}" if instance.php else ""
     return [f"Environment=PHP_INI_SCAN_DIR={extensions}:{instance.directory}/{PHP_SETTINGS}"]
 
 
 def built(instance: Instance, path: str) -> str:
-    """What a unit needs to see a file as the build made it, in the place of the one in a mount; a setting of systemd.
+    """Return the unit setting that mounts the build's copy of a file over the one in a writable mount.
 
-    ece-tools keeps such files in ``init/``, and its deploy hook brings them into the mount. Nothing changes where the
-    build kept no such file.
-
-    Args:
-        path: of the file, relative to the application's root.
+    ece-tools stores such files in ``init/``, and its deploy hook copies them into the mount. The setting has no effect
+    if the build has no such file. ``path`` is relative to the application root.
     """
     return f"BindReadOnlyPaths=-{instance.code}/{BUILT}/{path}:{HOME}/{path}"
 
 
 def need_mount_point(instance: Instance, path: str, account: tuple[int, int]) -> None:
-    """Have a file where :func:`built` shows one: systemd would make it, as root's, and no hook could write it."""
+    """Create the mount point for :func:`built_file_setting`. systemd would create it as root, unwritable by hooks."""
     target = f"{HOME}/{path}"
-    around = [mount for mount in instance.mounts if target.startswith(f"{mount.target}/")]
-    if not around or not (instance.code / BUILT / path).is_file():
+    enclosing = [mount for mount in instance.mounts if target.startswith(f"{mount.target}/")]
+    if not enclosing or not (instance.code / BUILT / path).is_file():
         return
-    mount = max(around, key=lambda item: len(item.target))
-    place = Path(mount.source) / Path(target).relative_to(mount.target)
-    if not os.path.lexists(place) and place.parent.is_dir():
-        place.touch(mode=0o660)
-        os.chown(place, *account)
+    mount = max(enclosing, key=lambda item: len(item.target))
+    mount_point = Path(mount.source) / Path(target).relative_to(mount.target)
+    if not os.path.lexists(mount_point) and mount_point.parent.is_dir():
+        mount_point.touch(mode=0o660)
+        os.chown(mount_point, *account)
 
 
 def environment_file(values: Mapping[str, str]) -> str:
-    """Variables as systemd reads them (systemd.exec, EnvironmentFile)."""
+    """Format variables as a systemd ``EnvironmentFile`` (systemd.exec)."""
     return "".join(f"{name}={quoted(value)}\n" for name, value in sorted(values.items()))
 
 
 def quoted(value: str) -> str:
-    """A value in double quotes, in which a backslash takes the meaning from the next character."""
+    """Double-quote a value, escaping special characters with a backslash."""
     return '"' + re.sub(r'(["\\$`])', r"\\\1", value) + '"'
 
 
 def is_active(unit: str) -> bool:
-    """Whether a unit runs."""
     try:
         run_command(["systemctl", "is-active", "--quiet", unit], 30.0)
     except AgentError:
@@ -366,22 +340,14 @@ def is_active(unit: str) -> bool:
 
 
 def stop(name: str) -> None:
-    """End an instance when its last request has ended.
-
-    Raises:
-        AgentError: it does not end in time.
-    """
+    """Stop an instance after its in-flight requests have finished."""
     run_command(["systemctl", "stop", f"{UNIT}{name}.service"], STOP_SECONDS)
 
 
 def remove(name: str) -> None:
-    """Stop an instance and remove all of it but its release. Harmless when it is not there.
-
-    Raises:
-        AgentError: customers get it, or it does not end.
-    """
+    """Stop an inactive instance and remove its files, if it exists. Its release is retained."""
     if name == current():
-        raise AgentError(f"{name} is what customers get from this node")
+        raise AgentError(f"cannot remove {name}: it is the active instance on this node")
     stop(name)
     shutil.rmtree(UNITS / f"{UNIT}{name}.service.d", ignore_errors=True)
     shutil.rmtree(INSTANCES.default / name, ignore_errors=True)
@@ -389,33 +355,33 @@ def remove(name: str) -> None:
 
 
 def make_mounts(instance: Instance, account: tuple[int, int], *, shared: bool) -> list[str]:
-    """Have the folders of its mounts, owned by its account; those that were made now.
+    """Create missing mount directories and return their paths.
 
     Args:
-        account: numbers of user and group.
-        shared: those on the shared volume, else those of this node.
+        account: UID and GID of the owner.
+        shared: Create the mounts on the shared volume instead of the local ones.
     """
-    made = []
+    created = []
     for mount in _outermost_first(item for item in instance.mounts if item.shared == shared):
         path = Path(mount.source)
         if not path.is_dir():
             path.mkdir(mode=0o775, parents=True)
             os.chown(path, *account)
-            made.append(str(path))
-    return made + _made_points(instance, account, shared=shared)
+            created.append(str(path))
+    return created + _made_points(instance, account, shared=shared)
 
 
 def _made_points(instance: Instance, account: tuple[int, int], *, shared: bool) -> list[str]:
-    """Have a folder in a mount for each one that lies in it: systemd would make it, as root's."""
-    made = []
+    """Create the mount points of nested mounts. systemd would create them as root."""
+    created = []
     for outer in [item for item in instance.mounts if item.shared == shared]:
         for inner in instance.mounts:
-            place = Path(outer.source) / os.path.relpath(inner.target, outer.target)
-            if inner.target.startswith(f"{outer.target}/") and not place.exists():
-                place.mkdir(mode=0o775, parents=True)
-                os.chown(place, *account)
-                made.append(str(place))
-    return made
+            mount_point = Path(outer.source) / os.path.relpath(inner.target, outer.target)
+            if inner.target.startswith(f"{outer.target}/") and not mount_point.exists():
+                mount_point.mkdir(mode=0o775, parents=True)
+                os.chown(mount_point, *account)
+                created.append(str(mount_point))
+    return created
 
 
 def _outermost_first(mounts: Iterable[Mount]) -> list[Mount]:

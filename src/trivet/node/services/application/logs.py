@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``logs …``: the last lines of what a node writes down of its application, or every line from now on."""
+"""The ``trivet-agent logs`` command: print or follow an application log."""
 
 from __future__ import annotations
 
@@ -22,12 +22,11 @@ JOURNAL: Mapping[str, Sequence[str]] = {
     "worker": (f"--unit={WORKER}*",),
 }
 OWN_FOLDERS = ("var/log", "log", "logs")
-"""Where applications write their own: Magento's ``system.log`` and ``exception.log``, and what others use."""
+"""Directories where applications write logs, such as Magento's ``system.log`` and ``exception.log``."""
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``logs`` to the agent's command line."""
-    logs = subparsers.add_parser("logs", help="become a reader of a log of the application; without a name list them")
+    logs = subparsers.add_parser("logs", help="print an application log; without a name, list the logs")
     logs.add_argument("name", nargs="?", default="")
     logs.add_argument("--lines", type=int, default=100)
     logs.add_argument("--follow", action="store_true")
@@ -35,42 +34,31 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_logs(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Become the reader; without a name, say which there are.
-
-    Raises:
-        AgentError: there is none of that name.
-    """
+    """Replace this process with a log reader. Without a log name, list the available logs."""
     name = instance.current()
-    own = own_files(instance.load(name)) if name is not None else {}
+    app_logs = own_files(instance.load(name)) if name is not None else {}
     if not args.name:
-        return {"logs": [*FILES, *JOURNAL, *own]}
-    words = reader(args.name, own, args.lines, follow=args.follow)
-    return become(words)
+        return {"logs": [*FILES, *JOURNAL, *app_logs]}
+    argv = reader(args.name, app_logs, args.lines, follow=args.follow)
+    return become(argv)
 
 
 def reader(name: str, own: Mapping[str, Path], lines: int, *, follow: bool) -> list[str]:
-    """The program that reads a log. A file that is rotated meanwhile is followed by its name.
-
-    Args:
-        own: files that the application keeps, by their names.
-
-    Raises:
-        AgentError: there is none of that name; names those that there are.
-    """
+    """Build the command that prints a log. Files are followed by name, so rotation does not interrupt it."""
     if name in JOURNAL:
         options = ["--quiet", "--no-pager", "--output=short-iso", "--no-hostname", f"--lines={lines}"]
         return ["journalctl", *options, *(["--follow"] if follow else []), *JOURNAL[name]]
     known = {**own, **FILES}
     if name not in known:
-        raise AgentError(f"there is no log {name!r} here; there are {', '.join([*FILES, *JOURNAL, *own])}")
+        raise AgentError(f"unknown log {name!r} (available: {', '.join([*FILES, *JOURNAL, *own])})")
     return ["tail", f"--lines={lines}", *(["--follow=name", "--retry"] if follow else []), str(known[name])]
 
 
 def own_files(found: Instance) -> dict[str, Path]:
-    """The logs that the application keeps in its mounts, by their names."""
-    return {path.name: path for folder in own_folders(found) for path in sorted(folder.glob("*.log"))}
+    """Return the log files in the application's mounts, by name."""
+    return {path.name: path for directory in own_folders(found) for path in sorted(directory.glob("*.log"))}
 
 
 def own_folders(found: Instance) -> list[Path]:
-    """Where on the node the application may keep logs, in the order of :data:`OWN_FOLDERS`."""
-    return [path for folder in OWN_FOLDERS if (path := found.on_node(folder))]
+    """Return the node paths of :data:`APP_LOG_DIRECTORIES`, in order."""
+    return [path for directory in OWN_FOLDERS if (path := found.on_node(directory))]

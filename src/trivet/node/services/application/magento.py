@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a deploy hook of ece-tools leaves in the mounts for the time of the deploy (ece-tools, ``scenario/deploy.xml``).
+"""Temporary changes that the ece-tools deploy hook makes in the mounts (ece-tools, ``scenario/deploy.xml``).
 
-It closes the shop, switches Magento's crons off, and undoes both at its end or in the post-deploy hook. One that fails
-undoes nothing.
+The hook enables maintenance mode and disables Magento's crons. It reverts both when it finishes or in the post-deploy
+hook. A failed hook reverts nothing.
 """
 
 from __future__ import annotations
 
 CLOSED, FAILED = "var/.maintenance.flag", "var/.deploy_is_failed"
-"""Magento answers every page with 503 while the first is there; the second makes the post-deploy hook do nothing."""
+"""While the first exists, Magento returns 503 for every page. The second makes the post-deploy hook do nothing."""
 SETTINGS_FOLDER = "app/etc"
 SETTINGS = "env.php"
 CONSOLE = "bin/magento"
 GOING = "DELETING_"
-"""Begins the name of a folder that ece-tools removes in the background (``File::backgroundClearDirectory``)."""
+"""Name prefix of directories that ece-tools removes in the background (``File::backgroundClearDirectory``)."""
 
 SETTLE = r"""
 [, $file, $before, $kept, $prefix] = $argv;
@@ -57,24 +57,24 @@ file_put_contents($staged, "<?php\nreturn " . var_export($made, true) . ";\n");
 chmod($staged, fileperms($file) & 0777);
 rename($staged, $file);
 """
-"""A program of PHP that writes settings anew, if they are values alone: what is computed must stay so.
+"""PHP program that rewrites env.php. A file that contains anything but literal values is left unchanged.
 
-Its arguments are the file, the one that serves, ``key`` to have that one's key, and what names in the cache begin with.
-Every cache frontend gets that prefix, and so do its preload keys, which match nothing without it.
-Without ``blue_green`` a release answers every page with 500 once another one has imported its settings, or upgraded a
-module (``ConfigChangeDetector``, ``DbStatusValidator``): beside a hook, after one that failed, and after a rollback.
+Arguments: the file, the active release's file, ``key`` to copy that file's encryption key, and the cache ID prefix.
+The prefix is applied to every cache frontend and to its preload keys, which match nothing without it.
+Without ``blue_green``, a release returns 500 for every page once another release has imported its configuration or
+upgraded a module (``ConfigChangeDetector``, ``DbStatusValidator``): during a hook, after a failed one or a rollback.
 """
 
 
 def ends_with_hook(path: str, *, is_removal: bool, closed_by_failure: bool) -> bool:
-    """Whether what a hook did to a file is for the time of the deploy alone.
+    """Return whether a hook's change to a file is temporary and must not be published.
 
-    A shop that somebody has closed by hand stays closed. One that is closed since a hook failed is opened.
+    Maintenance mode that an operator enabled stays on. Maintenance mode left by a failed hook is turned off.
 
     Args:
-        path: relative to the application's root.
-        is_removal: the file went; else it came, or changed.
-        closed_by_failure: the mark of a failed deploy was there before.
+        path: Relative to the application root.
+        is_removal: The hook removed the file rather than creating or changing it.
+        had_failed_deploy: The failed-deploy marker existed before the hook ran.
     """
     if any(part.startswith(GOING) for part in path.split("/")):
         return not is_removal

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings what was written over a folder to the folder itself, and takes it back: each file whole or not at all.
+"""Merge an overlay's changes into the underlying directory, and revert them. Each file is replaced atomically.
 
-What is written over a folder is an *overlay* (the kernel's overlayfs): new and changed files as they are, a device 0/0
-for each that was removed, a mark on folders that were made anew. The folder may have changed meanwhile, by customers.
-So nothing goes that is younger than the overlay.
+The upper layer of an overlayfs mount holds new and changed files, a 0/0 device for each removed file, and an extended
+attribute on each recreated directory. Customers may have written to the underlying directory in the meantime, so
+files newer than the overlay are never removed.
 """
 
 from __future__ import annotations
@@ -21,21 +21,21 @@ from pathlib import Path
 from trivet.node.common.command import run_command
 
 SPACES = ("trusted", "user")
-"""Where the kernel keeps its marks: the second in a container without rights on the machine."""
+"""Extended attribute namespaces used by overlayfs. Unprivileged containers use ``user``."""
 OPAQUE, RENAMED, NO_DATA = "overlay.opaque", "overlay.redirect", "overlay.metacopy"
 COPY_SECONDS = 3600.0
 STAGED = ".trivet-"
-"""Begins the name of a file that is being written."""
+"""Name prefix of files that are still being written."""
 
 
 @dataclass(frozen=True)
 class Overlay:
-    """What was written over a folder.
+    """An overlayfs mount.
 
     Attributes:
-        written: the kernel's upper folder.
-        seen: both together, as the writer saw them.
-        since: seconds since the epoch at which it began; 0 when nothing of the folder may go.
+        written: The upper directory.
+        seen: The merged view.
+        since: Creation time in epoch seconds. 0 means that nothing may be removed from the underlying directory.
     """
 
     written: Path
@@ -44,17 +44,16 @@ class Overlay:
 
     @property
     def renamed(self) -> Path:
-        """Copies of what was renamed: the kernel left it in the folder, from where it goes."""
+        """Directory for copies of renamed entries. overlayfs leaves their data under the old name, which is removed."""
         return self.written.with_name("renamed")
 
 
 class Merge:
-    """One folder that an overlay is brought to.
+    """A revertible merge of an overlay into one directory.
 
     Args:
-        target: the folder.
-        kept: a folder of the same file system, for what is replaced.
-        passed_over: whether a path, relative to the folder, stays as it is.
+        backup: Directory for replaced files. Must be on the same file system as ``target``.
+        is_excluded: Returns whether to skip a path, given relative to ``target``.
     """
 
     def __init__(self, target: Path, kept: Path, passed_over: Callable[[str], bool] = lambda path: False) -> None:
@@ -64,12 +63,10 @@ class Merge:
         self._passed_over = passed_over
 
     def take(self, overlay: Overlay) -> int:
-        """Bring what was written to the folder; how many files and folders changed.
-
-        Done again after it was broken off it comes to the same end.
+        """Apply the overlay and return the number of changed files and directories. Safe to repeat if interrupted.
 
         Raises:
-            OSError: something cannot be written; :meth:`give_back` undoes what was.
+            OSError: A write failed. :meth:`revert` undoes the changes made so far.
         """
         self._files.mkdir(mode=0o700, parents=True, exist_ok=True)
         if not overlay.renamed.exists():
@@ -77,19 +74,19 @@ class Merge:
         return sum(1 for _ in self._folder(overlay, ""))
 
     def _folder(self, overlay: Overlay, folder: str) -> Iterator[str]:
-        with os.scandir(overlay.written / folder) as found:
-            entries = sorted(found, key=lambda entry: entry.name)
+        with os.scandir(overlay.written / folder) as scan:
+            entries = sorted(scan, key=lambda entry: entry.name)
         for entry in entries:
             path = f"{folder}{entry.name}"
             if self._passed_over(path):
                 continue
-            own = entry.stat(follow_symlinks=False)
-            if stat.S_ISCHR(own.st_mode) and own.st_rdev == 0:
+            status = entry.stat(follow_symlinks=False)
+            if stat.S_ISCHR(status.st_mode) and status.st_rdev == 0:
                 yield from self._removed(path, overlay.since)
-            elif stat.S_ISDIR(own.st_mode):
-                yield from self._taken_folder(overlay, path, own)
-            elif stat.S_ISREG(own.st_mode) or stat.S_ISLNK(own.st_mode):
-                yield from self._taken_file(overlay, path, own)
+            elif stat.S_ISDIR(status.st_mode):
+                yield from self._taken_folder(overlay, path, status)
+            elif stat.S_ISREG(status.st_mode) or stat.S_ISLNK(status.st_mode):
+                yield from self._taken_file(overlay, path, status)
 
     def _taken_folder(self, overlay: Overlay, path: str, own: os.stat_result) -> Iterator[str]:
         target, written = self._target / path, overlay.written / path
@@ -129,17 +126,17 @@ class Merge:
         yield path
 
     def _removed(self, path: str, before: float) -> Iterator[str]:
-        """Remove what is older than a moment."""
+        """Remove the files under ``path`` that were last written before ``before``."""
         target = self._target / path
         if not before:
             return
         if target.is_dir() and not target.is_symlink():
             for name in sorted(_names(target)):
                 yield from self._removed(f"{path}/{name}", before)
-            own = target.stat()
-            with contextlib.suppress(OSError):  # Somebody wrote into it.
+            status = target.stat()
+            with contextlib.suppress(OSError):  # Another process wrote to it.
                 target.rmdir()
-                self._note(folder=path, mode=stat.S_IMODE(own.st_mode), owner=[own.st_uid, own.st_gid])
+                self._note(folder=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
                 yield path
         elif os.path.lexists(target) and (self._is_kept(path) or _written_at(target) < before):
             self._keep(path)
@@ -147,44 +144,44 @@ class Merge:
             yield path
 
     def _keep(self, path: str) -> None:
-        """Keep a file before it goes; the first one, when it is done again."""
-        kept = self._files / path
-        kept.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        """Back up a file before it is replaced or removed. A repeated merge keeps the first backup."""
+        backup = self._files / path
+        backup.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         if not self._is_kept(path):
-            os.link(self._target / path, kept, follow_symlinks=False)
+            os.link(self._target / path, backup, follow_symlinks=False)
 
     def _is_kept(self, path: str) -> bool:
         return os.path.lexists(self._files / path)
 
     def _same_rights(self, path: str, wanted: os.stat_result) -> None:
         target = self._target / path
-        own = target.lstat()
-        if (own.st_uid, own.st_gid) != (wanted.st_uid, wanted.st_gid):
-            self._note(rights=path, mode=stat.S_IMODE(own.st_mode), owner=[own.st_uid, own.st_gid])
+        status = target.lstat()
+        if (status.st_uid, status.st_gid) != (wanted.st_uid, wanted.st_gid):
+            self._note(rights=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
             os.chown(target, wanted.st_uid, wanted.st_gid, follow_symlinks=False)
-        if not stat.S_ISLNK(own.st_mode) and stat.S_IMODE(own.st_mode) != stat.S_IMODE(wanted.st_mode):
-            self._note(rights=path, mode=stat.S_IMODE(own.st_mode), owner=[own.st_uid, own.st_gid])
+        if not stat.S_ISLNK(status.st_mode) and stat.S_IMODE(status.st_mode) != stat.S_IMODE(wanted.st_mode):
+            self._note(rights=path, mode=stat.S_IMODE(status.st_mode), owner=[status.st_uid, status.st_gid])
             target.chmod(stat.S_IMODE(wanted.st_mode))
 
     def _note(self, **values: object) -> None:
-        """Say what is done next to something of which no copy is kept."""
+        """Append an undo record for a change that has no backup file."""
         with self._log.open("a", encoding="utf-8") as stream:
             stream.write(json.dumps(values) + "\n")
             stream.flush()
 
     def give_back(self) -> int:
-        """Have the folder as it was before; how many files and folders changed. Harmless when nothing was taken."""
-        noted = self._log.read_text(encoding="utf-8").split("\n") if self._log.exists() else []
+        """Undo the merge, if any, and return the number of changed files and directories."""
+        records = self._log.read_text(encoding="utf-8").split("\n") if self._log.exists() else []
         changed = 0
-        # What a killed program was just writing is of a step that was not done.
-        for line in filter(_is_whole, reversed(noted)):
+        # A partial record comes from a killed process, which never performed that step.
+        for line in filter(_is_whole, reversed(records)):
             changed += self._undo(json.loads(line))
         for folder, _, names in os.walk(self._files):
             for name in names:
-                kept = Path(folder, name)
-                target = self._target / kept.relative_to(self._files)
+                backup = Path(folder, name)
+                target = self._target / backup.relative_to(self._files)
                 target.parent.mkdir(parents=True, exist_ok=True)
-                kept.replace(target)
+                backup.replace(target)
                 changed += 1
         shutil.rmtree(self._files.parent, ignore_errors=True)
         return changed
@@ -192,7 +189,7 @@ class Merge:
     def _undo(self, noted: dict[str, object]) -> int:
         if "new" in noted:
             target = self._target / str(noted["new"])
-            with contextlib.suppress(FileNotFoundError, OSError):  # A folder into which somebody wrote stays.
+            with contextlib.suppress(FileNotFoundError, OSError):  # Keep a directory that others wrote to.
                 if target.is_dir() and not target.is_symlink():
                     target.rmdir()
                 else:
@@ -213,7 +210,7 @@ class Merge:
 
 
 def _copy_renamed(overlay: Overlay) -> None:
-    """Copy what was renamed, all of it before anything goes."""
+    """Copy all renamed entries before the merge removes anything."""
     staged = overlay.renamed.with_name("renaming")
     shutil.rmtree(staged, ignore_errors=True)
     staged.mkdir(mode=0o700)
@@ -221,8 +218,8 @@ def _copy_renamed(overlay: Overlay) -> None:
         for name in [name for name in (*folders, *files) if _mark(Path(folder, name), RENAMED)]:
             path = Path(folder, name).relative_to(overlay.written)
             (staged / path).parent.mkdir(parents=True, exist_ok=True)
-            words = ["cp", "--archive", "--no-target-directory", str(overlay.seen / path), str(staged / path)]
-            run_command(words, COPY_SECONDS)
+            argv = ["cp", "--archive", "--no-target-directory", str(overlay.seen / path), str(staged / path)]
+            run_command(argv, COPY_SECONDS)
             if name in folders:
                 folders.remove(name)
     staged.rename(overlay.renamed)
@@ -236,30 +233,30 @@ def _is_whole(line: str) -> bool:
 
 
 def _names(folder: Path) -> set[str]:
-    with os.scandir(folder) as found:
-        return {entry.name for entry in found}
+    with os.scandir(folder) as scan:
+        return {entry.name for entry in scan}
 
 
 def _written_at(path: Path) -> float:
-    """When a file got here or was written: a copy may bring an older time of writing along."""
-    own = path.lstat()
-    return max(own.st_mtime, own.st_ctime)
+    """Return the later of mtime and ctime, because a copied file can carry an older mtime."""
+    status = path.lstat()
+    return max(status.st_mtime, status.st_ctime)
 
 
 def _mark(path: Path, name: str) -> bool:
-    """Whether the kernel has marked a file or folder of an overlay."""
-    for space in SPACES:
+    """Return whether an overlay entry has the given overlayfs attribute."""
+    for namespace in SPACES:
         with contextlib.suppress(OSError):
-            os.getxattr(path, f"{space}.{name}", follow_symlinks=False)
+            os.getxattr(path, f"{namespace}.{name}", follow_symlinks=False)
             return True
     return False
 
 
 def _same(source: Path, target: Path, *, has_data: bool) -> bool:
-    """Whether a file is there already with this content.
+    """Return whether the target already has the source's content.
 
     Args:
-        has_data: the kernel copied its content; else only its rights were changed.
+        has_data: False if overlayfs copied only the metadata.
     """
     if not os.path.lexists(target):
         return False

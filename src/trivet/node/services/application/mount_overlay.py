@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The deploy hook's own view of the shared mounts: what it writes is nobody else's until its release goes live.
+"""Overlays that hide a deploy hook's writes to the shared mounts until its release is activated.
 
-A hook closes the shop, switches crons off and empties folders, and may fail at any of it, while customers are served by
-the release before. So each shared mount is shown to it with an overlay: it reads what is there, customers' latest files
-included, and writes to this node. :func:`take` brings that to the mounts; :func:`give_back` undoes it.
+A hook enables maintenance mode, disables crons and empties directories, and it can fail at any point, all while the
+previous release serves traffic. So it sees each shared mount through an overlay: it reads the live files and writes to
+this node's disk. :func:`publish` merges its writes into the mounts, and :func:`revert` undoes the merge.
 
-Without a release that serves there is nobody to protect: the hook writes to the mounts themselves.
+If no release is active, the hook writes directly to the mounts.
 """
 
 from __future__ import annotations
@@ -33,41 +33,37 @@ from trivet.node.specs.application import HOME, LOCAL, is_own
 VIEWS = LOCAL.default / ".views"
 BEGAN = "began"
 REPLACED, LOCK = "replaced", "replaced.lock"
-"""Folder of the shared volume with what hooks replaced, by instance, until the release before is retired."""
+"""Directory on the shared volume for files that hooks replaced, by instance, until the previous release is retired."""
 LOGS = ("log", "logs", "report")
-"""Folders of a mount that a hook shares with everybody: what a failed one logged must be there to read."""
+"""Mount subdirectories that bypass the overlay, so that the logs of a failed hook remain readable."""
 OPTIONS = "redirect_dir=on,metacopy=on"
-"""Of overlayfs: a folder can be renamed, and a change of rights copies no file (kernel, *Overlay Filesystem*)."""
+"""Allow directory renames, and permission changes without copying data (kernel docs, *Overlay Filesystem*)."""
 USERS = Path("/proc/self/uid_map")
 SECONDS = 60.0
 
 
 def can_view() -> bool:
-    """Whether this node may have one. The container of a branch may not: it has no rights on the machine."""
+    """Return whether this node can mount overlays. The unprivileged container of a branch environment cannot."""
     return USERS.read_text(encoding="utf-8").split()[:2] == ["0", "0"]
 
 
 def open_view(found: Instance) -> None:
-    """Have an empty view of the shared mounts of an instance.
-
-    Raises:
-        AgentError: the kernel refuses.
-    """
+    """Mount an empty overlay over each of the instance's shared mounts."""
     close_view(found)
-    folder = VIEWS / found.name
-    folder.mkdir(mode=0o700, parents=True)
-    replace_file(folder / BEGAN, json.dumps(time.time()), PRIVATE)
-    for number, mount in _shared(found):
-        _lay_over(Path(mount.source), folder / str(number))
+    directory = VIEWS / found.name
+    directory.mkdir(mode=0o700, parents=True)
+    replace_file(directory / BEGAN, json.dumps(time.time()), PRIVATE)
+    for index, mount in _shared(found):
+        _lay_over(Path(mount.source), directory / str(index))
 
 
 def _lay_over(source: Path, place: Path) -> None:
     for name in ("written", "work", "seen"):
         (place / name).mkdir(mode=0o700, parents=True)
-    own = source.stat()
-    os.chown(place / "written", own.st_uid, own.st_gid)
-    (place / "written").chmod(stat.S_IMODE(own.st_mode))
-    # A path of the project's own may have characters that mean something in an option.
+    status = source.stat()
+    os.chown(place / "written", status.st_uid, status.st_gid)
+    (place / "written").chmod(stat.S_IMODE(status.st_mode))
+    # Use a symlink: a project's path may contain characters that are special in mount options.
     (place / "below").symlink_to(source)
     _mount(place)
 
@@ -78,57 +74,57 @@ def _mount(place: Path) -> None:
 
 
 def has_view(found: Instance) -> bool:
-    """Whether there is one on this node, and its hook has not been taken yet."""
+    """Return whether this node has unpublished overlays for the instance."""
     return (VIEWS / found.name / BEGAN).exists()
 
 
 def close_view(found: Instance) -> None:
-    """Have none any more. Harmless when there is none."""
-    folder = VIEWS / found.name
-    for place in folder.glob("*/seen"):
-        if is_mounted(place):
-            run_command(["umount", "--lazy", str(place)], SECONDS)
-    shutil.rmtree(folder, ignore_errors=True)
+    """Unmount and remove the instance's overlays, if any."""
+    directory = VIEWS / found.name
+    for overlay_dir in directory.glob("*/seen"):
+        if is_mounted(overlay_dir):
+            run_command(["umount", "--lazy", str(overlay_dir)], SECONDS)
+    shutil.rmtree(directory, ignore_errors=True)
 
 
 def places(found: Instance) -> dict[str, str]:
-    """What a unit sees in the place of the shared mounts: folders of this node by the path in the application."""
-    seen = {}
-    for number, mount in _shared(found):
-        seen[mount.target] = str(VIEWS / found.name / str(number) / "seen")
+    """Return the directories to mount instead of the shared mounts, by target path."""
+    overrides = {}
+    for index, mount in _shared(found):
+        overrides[mount.target] = str(VIEWS / found.name / str(index) / "seen")
         logs = [name for name in LOGS if (Path(mount.source) / name).is_dir()]
-        seen |= {f"{mount.target}/{name}": f"{mount.source}/{name}" for name in logs}
-    return seen
+        overrides |= {f"{mount.target}/{name}": f"{mount.source}/{name}" for name in logs}
+    return overrides
 
 
 def _shared(found: Instance) -> list[tuple[int, Mount]]:
-    """Those that the release before writes to as well."""
-    return [(number, mount) for number, mount in enumerate(found.mounts) if mount.shared and not is_own(mount.source)]
+    """Return the mounts that the previous release also writes to, with their indexes."""
+    return [(index, mount) for index, mount in enumerate(found.mounts) if mount.shared and not is_own(mount.source)]
 
 
 def take(found: Instance, store: Store) -> int:
-    """Bring what the hook wrote to the mounts; how many files and folders changed.
+    """Merge the hook's writes into the shared mounts. Return the number of changed files and directories.
 
     Raises:
-        AgentError: something cannot be written. What was is kept for :func:`give_back`.
+        AgentError: A write failed. The replaced files are retained for :func:`revert`.
     """
     if not has_view(found):
         return 0
-    folder = VIEWS / found.name
-    since = float(json.loads((folder / BEGAN).read_text(encoding="utf-8")))
+    directory = VIEWS / found.name
+    since = float(json.loads((directory / BEGAN).read_text(encoding="utf-8")))
     changed = 0
     with _locked(store):
-        closed_by_failure = _is_there(found, magento.FAILED)
-        for number, mount in _shared(found):
-            place = folder / str(number)
-            if not is_mounted(place / "seen"):  # The node was started anew since.
-                _mount(place)
+        had_failed_deploy = _is_there(found, magento.FAILED)
+        for index, mount in _shared(found):
+            overlay_dir = directory / str(index)
+            if not is_mounted(overlay_dir / "seen"):  # The node has rebooted since the hook ran.
+                _mount(overlay_dir)
             try:
-                changed += _merge(found, store, number, mount, place, closed_by_failure=closed_by_failure).take(
-                    Overlay(place / "written", place / "seen", since)
+                changed += _merge(found, store, index, mount, overlay_dir, closed_by_failure=had_failed_deploy).take(
+                    Overlay(overlay_dir / "written", overlay_dir / "seen", since)
                 )
-            except OSError as problem:
-                raise AgentError(f"what the deploy hook wrote to {mount.target} cannot be kept: {problem}") from problem
+            except OSError as error:
+                raise AgentError(f"cannot publish the deploy hook's changes to {mount.target}: {error}") from error
     close_view(found)
     return changed
 
@@ -149,10 +145,10 @@ def _merge(found: Instance, store: Store, number: int, mount: Mount, place: Path
 
 
 def _is_there(found: Instance, path: str) -> bool:
-    """Whether the release that serves sees a file of the shared mounts."""
+    """Return whether a file exists in the shared mounts, as the active release sees them."""
     for _, mount in _shared(found):
-        inside = os.path.relpath(path, Path(mount.target).relative_to(HOME))
-        if not inside.startswith("..") and os.path.lexists(Path(mount.source) / inside):
+        relative = os.path.relpath(path, Path(mount.target).relative_to(HOME))
+        if not relative.startswith("..") and os.path.lexists(Path(mount.source) / relative):
             return True
     return False
 
@@ -162,27 +158,27 @@ def _kept(store: Store, name: str) -> Path:
 
 
 def give_back(found: Instance, store: Store) -> int:
-    """Have the mounts as they were before the hook; how many files and folders changed. All nodes may ask for it."""
+    """Undo the hook's changes and return the number of changed files and directories. Any node may call this."""
     close_view(found)
     if not _kept(store, found.name).exists():
         return 0
     with _locked(store):
         changed = sum(
-            Merge(Path(mount.source), _kept(store, found.name) / str(number)).give_back()
-            for number, mount in _shared(found)
+            Merge(Path(mount.source), _kept(store, found.name) / str(index)).give_back()
+            for index, mount in _shared(found)
         )
         forget(found.name, store)
     return changed
 
 
 def forget(name: str, store: Store) -> None:
-    """Keep nothing any more of what a hook replaced."""
+    """Delete the backups of the files that an instance's hook replaced."""
     shutil.rmtree(_kept(store, name), ignore_errors=True)
 
 
 @contextlib.contextmanager
 def _locked(store: Store) -> Iterator[None]:
-    """One node at a time."""
+    """Hold a cluster-wide lock."""
     store.ready()
     with (store.directory / LOCK).open("a") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)

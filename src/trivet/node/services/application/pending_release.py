@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A release before it serves: its deploy hook works apart, and what it wrote becomes everybody's, or nobody's."""
+"""Run a new release's deploy hook in isolation, then publish or revert what it wrote."""
 
 from __future__ import annotations
 
@@ -27,55 +27,47 @@ DEPLOY = HOOKS[0]
 
 
 def begin(found: Instance, store: Store) -> None:
-    """Have the settings of its own that it begins with.
-
-    Raises:
-        AgentError: they cannot be copied.
-    """
-    serving = store.recorded()
-    for one in found.together:
-        settings.begin(one, same_application(serving, one))
+    """Copy the active release's settings to a new instance and its companions."""
+    active = store.recorded()
+    for app in found.together:
+        settings.begin(app, same_application(active, app))
 
 
 def run_deploy_hook(found: Instance, store: Store, seconds: float) -> None:
-    """Run it so that no customer notices. Where no release serves yet, it writes to the mounts themselves.
-
-    Raises:
-        AgentError: it fails, or does not end in time.
-    """
-    serving = store.recorded()
-    for one in found.together:
-        hooks.wait_for_earlier(one, DEPLOY, seconds)
-        before = same_application(serving, one)
-        if not (has_static := static.is_made(one)):
-            generated.begin(one, before)
-        seen = _apart(one) if before is not None and DEPLOY in one.hooks else {}
-        if (recipe := recipes.of(one)) is None:
-            hooks.run_hook(one, DEPLOY, seconds, seen)
+    """Run the deploy hook without affecting live traffic. If no release is active, it writes directly to the mounts."""
+    active = store.recorded()
+    for app in found.together:
+        hooks.wait_for_earlier(app, DEPLOY, seconds)
+        previous = same_application(active, app)
+        if not (has_static := static.is_made(app)):
+            generated.begin(app, previous)
+        overrides = _apart(app) if previous is not None and DEPLOY in app.hooks else {}
+        if (recipe := recipes.of(app)) is None:
+            hooks.run_hook(app, DEPLOY, seconds, overrides)
             continue
-        upgrades = not forecast.is_upgraded(one)
+        upgrades = not forecast.is_upgraded(app)
         script = recipe.deploy(upgrade=upgrades, static=not has_static)
-        with stamp.renewed(one) if upgrades else contextlib.nullcontext():
-            hooks.run_script(one, DEPLOY, script.text, seconds, {**seen, **script.files})
-        if static.applies(one):
-            static.settle(one, seconds, seen)
+        with stamp.renewed(app) if upgrades else contextlib.nullcontext():
+            hooks.run_script(app, DEPLOY, script.text, seconds, {**overrides, **script.files})
+        if static.applies(app):
+            static.settle(app, seconds, overrides)
 
 
 def provide_static(found: Instance, serving: Instance, seconds: float) -> str:
-    """Have its static content before its hook runs, unseen by customers; what was done, in words."""
+    """Prepare static content before the deploy hook, without affecting live traffic. Return a progress message."""
     hooks.wait_for_earlier(found, DEPLOY, seconds)
     try:
-        why = static.provide(found, serving, seconds, _apart(found))
-    except AgentError as problem:
-        # New code may need the database that the hook makes.
-        return f"static content is left to the hook, since it cannot be made before: {problem}"
+        reason = static.provide(found, serving, seconds, _apart(found))
+    except AgentError as error:
+        # The new code may need database changes that the hook makes.
+        return f"static content cannot be generated in advance, so the deploy hook will generate it: {error}"
     finally:
         mount_overlay.close_view(found)
-    return f"static content was made anew: {why}" if why else "static content stays: none of its sources has changed"
+    return f"regenerated static content: {reason}" if reason else "reused static content: its sources are unchanged"
 
 
 def _apart(found: Instance) -> dict[str, str]:
-    """Open a view of its own, where this node can have one; the folders that it is made of, by path."""
+    """Create the overlays, if this node supports them, and return the mount overrides."""
     if not mount_overlay.can_view():
         return {}
     mount_overlay.open_view(found)
@@ -83,87 +75,81 @@ def _apart(found: Instance) -> dict[str, str]:
 
 
 def take(found: Instance, store: Store, *, is_return: bool) -> int:
-    """Have what the hook wrote on all nodes; how many files and folders of the shared mounts changed.
+    """Publish the hook's files to all nodes. Return the number of changed entries in the shared mounts.
 
     Args:
-        is_return: it served before, and comes back without a hook.
-
-    Raises:
-        AgentError: something cannot be kept.
+        is_rollback: The instance was active before and is being reactivated without a hook.
     """
-    serving = store.recorded()
+    active = store.recorded()
     changed = 0
-    for one in found.together:
-        before = same_application(serving, one)
-        settings.settle(one, before, keep_key=is_return)
-        if before is not None:
-            sessions.follow(one, before, is_alone=not found.beside)
+    for app in found.together:
+        previous = same_application(active, app)
+        settings.settle(app, previous, keep_key=is_return)
+        if previous is not None:
+            sessions.follow(app, previous, is_alone=not found.beside)
         if not is_return:
-            changed += mount_overlay.take(one, store)
-            generated.pack(one, store)
+            changed += mount_overlay.take(app, store)
+            generated.pack(app, store)
     return changed
 
 
 def give_back(found: Instance, store: Store) -> None:
-    """Have nothing left of what the hook wrote. Every node may ask for it.
+    """Undo everything that the hook wrote. Any node may call this.
 
-    One that served before keeps what belongs to it on the volume: it may come back.
-
-    Raises:
-        AgentError: the volume is not mounted, or something cannot be put back.
+    A previously active instance keeps its files on the shared volume, because a rollback may need them.
     """
-    for one in found.together:
-        mount_overlay.give_back(one, store)
-    served = set(_described(store))
-    for one in found.together:
-        if one.name not in served:
-            generated.forget(one.name, store)
-            shutil.rmtree(store.mount / OWN / one.name, ignore_errors=True)
+    for app in found.together:
+        mount_overlay.give_back(app, store)
+    recorded = set(_described(store))
+    for app in found.together:
+        if app.name not in recorded:
+            generated.forget(app.name, store)
+            shutil.rmtree(store.mount / OWN / app.name, ignore_errors=True)
 
 
 def settled(found: Instance, store: Store) -> None:
-    """What serves now is not taken back: keep nothing of what its hook replaced, nor of instances long gone."""
-    for one in found.together:
-        mount_overlay.forget(one.name, store)
+    """Make a deploy final: delete the backups of replaced files, and the files of expired instances."""
+    for app in found.together:
+        mount_overlay.forget(app.name, store)
     _forget_oldest(store)
-    kept = {*_described(store), *(one.name for one in found.together)}
+    retained = {*_described(store), *(app.name for app in found.together)}
     for path in (store.mount / OWN).glob("*"):
-        if path.name not in kept:
+        if path.name not in retained:
             shutil.rmtree(path, ignore_errors=True)
     for name in generated.kept(store):
-        if name not in kept:
+        if name not in retained:
             generated.forget(name, store)
 
 
 def surplus(ended: list[str]) -> list[str]:
-    """Instances of this node beyond the last ones, of those that ended: a release can have been deployed many times."""
-    beside = {one.name for name in ended for one in instance.load(name).beside}
-    by_age = sorted((name for name in ended if name not in beside), key=instance.made_at)
+    """Return the stopped instances beyond the retention count. One release can have many instances."""
+    companions = {app.name for name in ended for app in instance.load(name).beside}
+    by_age = sorted((name for name in ended if name not in companions), key=instance.made_at)
     return by_age[:-KEPT]
 
 
 def _forget_oldest(store: Store) -> None:
-    """Have the volume describe the last instances alone, and the one that serves."""
-    found = sorted((store.directory / "instances").glob("*.json"), key=lambda path: path.stat().st_mtime)
+    """Delete the descriptions of all but the most recent instances and the active one."""
+    paths = sorted((store.directory / "instances").glob("*.json"), key=lambda path: path.stat().st_mtime)
     recorded = store.recorded()
-    for path in found[: -KEPT - 1]:
+    for path in paths[: -KEPT - 1]:
         if recorded is None or path.stem != recorded.name:
             path.unlink(missing_ok=True)
 
 
 def _described(store: Store) -> list[str]:
-    """Names of the instances that served, and of those beside them."""
+    """Return the names of the instances recorded on the shared volume, including their companions."""
     names = []
     for path in (store.directory / "instances").glob("*.json"):
-        # One that cannot be read keeps what it has.
+        # An instance with an unreadable description keeps its files.
         names.append(path.stem)
         with contextlib.suppress(OSError, ValueError, AgentError):
-            names += [one.name for one in Instance.from_dict(json.loads(path.read_text(encoding="utf-8"))).beside]
+            names += [app.name for app in Instance.from_dict(json.loads(path.read_text(encoding="utf-8"))).beside]
     return names
 
 
 def same_application(serving: Instance | None, found: Instance) -> Instance | None:
-    """Of what serves, the instance whose place another one takes."""
+    """Return the active instance of the same application, if any."""
     if serving is None:
         return None
-    return next((one for one in serving.together if one.application == found.application), None)
+    return next((app for app in serving.together if app.application == found.application), None)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Selects the PHP settings and extensions of an instance, as folders of links that PHP scans at its start."""
+"""Select an instance's PHP settings and extensions, using directories of symlinks that PHP scans at startup."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ DEFAULT_PRIORITY = "20"
 
 @dataclass(frozen=True)
 class InventoryPhp:
-    """What the inventory sets for every PHP on this node.
+    """The inventory's settings for every PHP version on this node.
 
     Attributes:
         version: The version of plain ``php`` and of the inventory's pool.
@@ -43,7 +43,7 @@ class InventoryPhp:
 
     @classmethod
     def read(cls, config: NodeConfig) -> InventoryPhp:
-        """Read it. A branch environment that an earlier version created has no such file."""
+        """Read the settings. Branch environments created by earlier Trivet versions do not have the file."""
         data = json.loads(INVENTORY_FILE.read_text(encoding="utf-8")) if INVENTORY_FILE.is_file() else {}
         return cls(
             config.terms[PHP_VERSION],
@@ -54,39 +54,39 @@ class InventoryPhp:
 
 
 def extensions_of(instance: Instance, inventory: InventoryPhp) -> tuple[str, ...]:
-    """The extensions of the table that an instance loads: its release's and the inventory's."""
+    """Return the known extensions that an instance loads: its release's and the inventory's."""
     wanted = (*instance.extensions, *inventory.extensions)
     return table.loaded_extensions(instance.php, wanted, instance.disabled_extensions)
 
 
 def extension_of(path: Path) -> str:
-    """The extension that a file such as ``20-gmp.ini`` loads."""
+    """Return the name of the extension that a file such as ``20-gmp.ini`` loads."""
     return re.sub(r"^(\d+|z+)-", "", path.stem)
 
 
 def packages_in_use() -> tuple[str, ...]:
-    """The packages that the instances on this node need. Their links are cheaper to read than their descriptions."""
+    """Return the packages that this node's instances need. Symlinks are cheaper to read than instance descriptions."""
     packages: set[str] = set()
-    for folder in INSTANCES.default.glob(f"*/{SCAN_FOLDERS['cli']}"):
-        # An instance may be removed meanwhile.
+    for directory in INSTANCES.default.glob(f"*/{SCAN_FOLDERS['cli']}"):
+        # An instance can be removed concurrently.
         with suppress(OSError):
-            version = (folder.parent / BIN / "php").readlink().name.removeprefix("php")
-            packages.update((f"php{version}-cli", *table.packages_of(version, map(extension_of, folder.iterdir()))))
+            version = (directory.parent / BIN / "php").readlink().name.removeprefix("php")
+            packages.update((f"php{version}-cli", *table.packages_of(version, map(extension_of, directory.iterdir()))))
     return tuple(sorted(packages))
 
 
 def link_settings(instance: Instance, inventory: InventoryPhp) -> None:
-    """Bring an instance's scan folders up to date. One that an earlier version stored uses the node's own folders.
+    """Update an instance's scan directories. Instances stored by earlier Trivet versions use the node's directories.
 
     Raises:
-        AgentError: One of its extensions is not installed.
+        AgentError: A required extension is not installed.
     """
     if not instance.php:
         return
     extensions = dict(_extension_link(instance.php, name) for name in extensions_of(instance, inventory))
     excluded = {*table.PACKAGE_OF, *instance.disabled_extensions}
     for interface, name in SCAN_FOLDERS.items():
-        # The profiler, the vendors' extensions, and whatever else the table does not know.
+        # The profiler, vendor extensions, and any others missing from the extension table.
         others = (ETC / instance.php / interface / "conf.d").glob("*.ini")
         settings = (ETC / inventory.version / interface / "conf.d").glob(ROLE_SETTINGS)
         links = {
@@ -102,7 +102,7 @@ def link_settings(instance: Instance, inventory: InventoryPhp) -> None:
 
 
 def _extension_link(version: str, extension: str) -> tuple[str, Path]:
-    """The name that ``phpenmod`` would give the link, which decides the order of loading, and its target."""
+    """Return the link name that ``phpenmod`` would use, which determines the load order, and the link target."""
     path = ETC / version / "mods-available" / f"{extension}.ini"
     if not path.is_file():
         package = f"php{version}-{table.PACKAGE_OF[extension]}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Installs the PHP versions and extensions that instances need, without changing a PHP that is already installed."""
+"""Install the PHP versions and extensions that instances need, without upgrading an installed PHP."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ INTERFACES = ("cli", "fpm")
 ALTERNATIVES = ("php", "phar", "phar.phar")
 QUERY_SECONDS = 60.0
 INSTALL_SECONDS = 600.0
-"""For every call of apt: on a busy node, even a simulation can take minutes."""
+"""Timeout for every apt call. On a busy node, even a simulation can take minutes."""
 UNATTENDED = ("env", "DEBIAN_FRONTEND=noninteractive", "NEEDRESTART_SUSPEND=1")
 APT = (
     *(*UNATTENDED, "apt-get", "--yes", "--no-install-recommends", "--no-remove"),
@@ -34,13 +34,13 @@ UPGRADED_PHP = re.compile(r"^Inst (php\d\S*) \[", re.MULTILINE)
 
 
 def required(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str]:
-    """The packages that instances and those deployed with them cannot run without."""
+    """Return the packages that the instances and their companions require."""
     packages: set[str] = set()
     for instance in _with_own_php(instances):
         unlisted = [
             name for name in inventory.extensions if name not in table.PACKAGES and name not in table.PACKAGE_OF
         ]
-        # The role has installed those of its own version, possibly under other names.
+        # The role has already installed these for the inventory's version, possibly under other names.
         names = (*INTERFACES, *(unlisted if instance.php != inventory.version else ()))
         packages.update(f"php{instance.php}-{name}" for name in names)
         packages.update(table.packages_of(instance.php, php.extensions_of(instance, inventory)))
@@ -48,23 +48,23 @@ def required(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str
 
 
 def versions_of(instances: Iterable[Instance]) -> list[str]:
-    """The PHP versions that instances and those deployed with them have recorded."""
+    """Return the PHP versions recorded by the instances and their companions."""
     return sorted({instance.php for instance in _with_own_php(instances)})
 
 
 def _with_own_php(instances: Iterable[Instance]) -> Iterator[Instance]:
-    return (one for instance in instances for one in instance.together if one.php)
+    return (app for instance in instances for app in instance.together if app.php)
 
 
 def installed() -> dict[str, str]:
-    """The version of each package that is completely installed."""
+    """Return the version of each fully installed package."""
     query = ["dpkg-query", "--show", "--showformat=${db:Status-Status} ${Package} ${Version}\n"]
     rows = (line.split() for line in run_command(query, QUERY_SECONDS).stdout.splitlines())
     return {row[1]: row[2] for row in rows if row[0] == "installed"}
 
 
 def missing(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str]:
-    """The required packages that are not installed."""
+    """Return the required packages that are not installed."""
     packages = required(instances, inventory)
     return sorted(set(packages) - set(installed())) if packages else []
 
@@ -124,7 +124,7 @@ def _install_from_repositories(packages: Sequence[str], present: dict[str, str])
 
 
 def _reason(error: AgentError) -> str:
-    """Apt's own message, without the command line before it."""
+    """Return apt's error message without the leading command line."""
     if isinstance(error.__cause__, subprocess.TimeoutExpired):
         return f"apt did not finish within {error.__cause__.timeout:.0f} s"
     return str(error).partition(": ")[2] or str(error)
@@ -137,13 +137,13 @@ def _matching_installed(package: str, present: dict[str, str]) -> str:
 
 
 def _offered(package: str) -> list[str]:
-    """The versions of a package in apt's current lists."""
+    """Return the versions of a package in apt's current lists."""
     lines = run_command(["apt-cache", "madison", package], INSTALL_SECONDS).stdout.splitlines()
     return [line.split("|")[1].strip() for line in lines if "|" in line]
 
 
 def add_monitoring(instances: Iterable[Instance], inventory: InventoryPhp, *, profiler: bool) -> list[str]:
-    """Give the versions other than the inventory's the profiler and the vendors' extensions.
+    """Add the profiler and vendor extensions to PHP versions other than the inventory's.
 
     A shop must be able to serve without them, so each failure is returned as a warning.
 
@@ -174,7 +174,7 @@ def _enable_vendor(version: str, vendor: str, command: str) -> None:
     if not is_enabled():
         run_command([*UNATTENDED, "sh", "-c", command], INSTALL_SECONDS)
         if not is_enabled():
-            raise AgentError(f"`{command}` did not add it; check that the vendor supports this version")
+            raise AgentError(f"`{command}` did not enable the extension; check that the vendor supports this version")
 
 
 def follow_inventory(inventory: InventoryPhp) -> bool:
@@ -194,14 +194,14 @@ def follow_inventory(inventory: InventoryPhp) -> bool:
 
 
 def _pin_default(version: str) -> None:
-    """Keep plain ``php`` at a version: Debian would switch it to the newest one."""
+    """Pin the ``php`` command to a version. Debian would otherwise switch it to the newest one."""
     for name in ALTERNATIVES:
         if (program := PROGRAMS / f"{name}{version}").exists():
             run_command(["update-alternatives", "--quiet", "--set", name, str(program)], QUERY_SECONDS)
 
 
 def mask_pool(version: str) -> None:
-    """Keep the packaged pool of a version from starting: instances have their own units."""
+    """Prevent a version's packaged PHP-FPM pool from starting. Instances have their own units."""
     unit = f"php{version}-fpm.service"
     if not (UNITS / unit).is_symlink():
         run_command(["systemctl", "mask", "--quiet", unit], QUERY_SECONDS)
@@ -211,8 +211,8 @@ def mask_pool(version: str) -> None:
 def _disable_by_default(packages: Collection[str], inventory: InventoryPhp) -> None:
     """Keep a release's extensions out of plain ``php``, the inventory's pool, and instances of earlier versions."""
     prefix = f"php{inventory.version}-"
-    own = [package.removeprefix(prefix) for package in packages if package.startswith(prefix)]
-    added = {name for package in own for name in table.PACKAGES.get(package, ())}
+    short_names = [package.removeprefix(prefix) for package in packages if package.startswith(prefix)]
+    added = {name for package in short_names for name in table.PACKAGES.get(package, ())}
     if extra := sorted(added - set(table.loaded_extensions(inventory.version, inventory.extensions))):
         run_command(["phpdismod", "-v", inventory.version, *extra], QUERY_SECONDS)
 

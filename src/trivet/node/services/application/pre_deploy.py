@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``release schema``, ``foresee``, ``static``, ``extend``: what is found out and done for a Magento before its hook."""
+"""The ``trivet-agent release`` commands that analyse and prepare a Magento release before its deploy hook."""
 
 from __future__ import annotations
 
@@ -13,20 +13,19 @@ from trivet.node.services.application import instance, pending_release, recipes,
 from trivet.node.services.application.instance import Instance
 from trivet.node.services.application.upgrade import forecast
 
-UPGRADES = "its hook runs setup:upgrade, which makes the triggers of the database anew"
-SESSIONS_MOVE = "its sessions are copied to the other Redis instance"
+UPGRADES = "the deploy hook runs setup:upgrade, which recreates the database triggers"
+SESSIONS_MOVE = "sessions must be copied to the other Redis instance"
 
 
 def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add them to ``release``."""
-    for name, run, words in (
-        ("schema", run_schema, "modules that declare another database than the release that serves"),
-        ("foresee", run_foresee, "find out whether a Magento needs setup:upgrade; its hook leaves it out if not"),
-        ("extend", run_extend, "add to the database what was foreseen"),
-        ("follow-up", run_follow_up, "foresee the triggers that must know of what was added"),
-        ("static", run_static, "have its static content before its hook; what is said goes to standard error"),
+    for name, run, help_text in (
+        ("schema", run_schema, "list the modules whose database schema differs from the active release"),
+        ("foresee", run_foresee, "check whether setup:upgrade is needed; if not, the deploy hook skips it"),
+        ("extend", run_extend, "apply the planned additive database changes"),
+        ("follow-up", run_follow_up, "plan the trigger updates for newly added columns"),
+        ("static", run_static, "prepare static content before the deploy hook; output goes to standard error"),
     ):
-        parser = commands.add_parser(name, help=words)
+        parser = commands.add_parser(name, help=help_text)
         parser.add_argument("instance")
         parser.set_defaults(run=run)
         if run is run_static:
@@ -34,41 +33,38 @@ def add_commands(commands: argparse._SubParsersAction[argparse.ArgumentParser]) 
 
 
 def run_schema(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Compare what two releases declare."""
-    found = instance.load(args.instance)
-    return {"instance": found.name, "changed": schema.changed(_needed_before(found).code, found.code)}
+    target = instance.load(args.instance)
+    return {"instance": target.name, "changed": schema.changed(_needed_before(target).code, target.code)}
 
 
 def run_foresee(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """What the hook needs of the database; ``forecast`` is null where only the release's own commands can say."""
-    found = instance.load(args.instance)
-    before = _before(found)
-    if before is None:
-        return {"forecast": asdict(forecast.Forecast(("it is the first release here",))), "static": False}
-    reasons: tuple[str, ...] = (SESSIONS_MOVE,) if sessions.will_move(found, before) else ()
-    if recipes.of(found) is not None:
-        expected = forecast.foresee(found, before)
+    """Predict the release's database changes. ``forecast`` is null if only the release's own commands can tell."""
+    target = instance.load(args.instance)
+    active = _before(target)
+    if active is None:
+        return {"forecast": asdict(forecast.Forecast(("this is the first deploy",))), "static": False}
+    reasons: tuple[str, ...] = (SESSIONS_MOVE,) if sessions.will_move(target, active) else ()
+    if recipes.of(target) is not None:
+        expected = forecast.foresee(target, active)
         expected = replace(expected, reasons=(*expected.reasons, *reasons))
-        return {"forecast": asdict(expected), "static": static.applies(found)}
-    if recipes.always_upgrades(found.hooks.get(pending_release.DEPLOY, "")):
+        return {"forecast": asdict(expected), "static": static.applies(target)}
+    if recipes.always_upgrades(target.hooks.get(pending_release.DEPLOY, "")):
         reasons = (UPGRADES, *reasons)
     return {"forecast": asdict(forecast.Forecast(reasons)) if reasons else None, "static": False}
 
 
 def run_extend(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Run what is due."""
     return {"statements": forecast.extend(instance.load(args.instance))}
 
 
 def run_follow_up(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Find out what is due afterwards."""
     return {"statements": forecast.follow_up(instance.load(args.instance))}
 
 
 def run_static(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Take static content over, or make it."""
-    found = instance.load(args.instance)
-    return {"done": pending_release.provide_static(found, _needed_before(found), args.timeout)}
+    """Reuse or generate static content."""
+    target = instance.load(args.instance)
+    return {"done": pending_release.provide_static(target, _needed_before(target), args.timeout)}
 
 
 def _before(found: Instance) -> Instance | None:
@@ -77,7 +73,7 @@ def _before(found: Instance) -> Instance | None:
 
 
 def _needed_before(found: Instance) -> Instance:
-    before = _before(found)
-    if before is None:
+    active = _before(found)
+    if active is None:
         raise AgentError("no release serves on this node")
-    return before
+    return active

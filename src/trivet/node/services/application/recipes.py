@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Magento deploy hooks that can run in parts: ece-tools and the built-in recipe, behind one interface.
+"""A common interface to the Magento deploy hooks whose steps can run separately: ece-tools and the built-in recipe.
 
 With either, a deploy skips ``setup:upgrade`` and static content when they are not needed.
 """
@@ -18,10 +18,10 @@ from trivet.node.specs.application import HOME
 
 @dataclass(frozen=True)
 class Script:
-    """What runs in place of a hook.
+    """A script that runs in place of a hook.
 
     Attributes:
-        files: Files of this node that it sees in place of the release's, by path.
+        files: Node files to mount over the release's files, by target path.
     """
 
     text: str
@@ -36,54 +36,48 @@ class Recipe(ABC):
 
     @property
     def hook(self) -> str:
-        """The hook as the project has it."""
+        """The hook as the project defines it."""
         return self.instance.hooks["deploy"]
 
     @abstractmethod
     def is_whole_hook(self) -> bool:
-        """Whether the hook does nothing else. Further commands may depend on the static content."""
+        """Return whether the hook runs only this recipe. Other commands might depend on the static content."""
 
     @abstractmethod
     def deploy(self, *, upgrade: bool, static: bool) -> Script:
-        """The hook, with or without ``setup:upgrade`` and static content."""
+        """Return the hook, with or without ``setup:upgrade`` and static content."""
 
     @abstractmethod
     def static(self) -> Script:
-        """Only the generation of static content."""
+        """Return a script that only generates static content."""
 
 
 class BuiltIn(Recipe):
     """``trivet-magento deploy``."""
 
     def is_whole_hook(self) -> bool:
-        """Whether the hook does nothing else."""
         return hook_text.commands(self.hook) == [f"{magento.PROGRAM} {magento.DEPLOY}"]
 
     def deploy(self, *, upgrade: bool, static: bool) -> Script:
-        """Name the steps to skip in a variable."""
         skipped = [step for step, runs in ((magento.SKIP_UPGRADE, upgrade), (magento.SKIP_STATIC, static)) if not runs]
         return Script(f"export {magento.SKIP_VARIABLE}={','.join(skipped)}; {self.hook}")
 
     def static(self) -> Script:
-        """Call the command for it."""
         return Script(f"{magento.PROGRAM} {magento.STATIC}")
 
 
 class EceTools(Recipe):
-    """The deploy scenario of ece-tools. The hook sees a shorter copy; the release stays as it was built."""
+    """The ece-tools deploy scenario. A reduced copy is mounted for the hook; the release itself is not modified."""
 
     def is_whole_hook(self) -> bool:
-        """Whether the hook does nothing else."""
         return ece_tools.is_scenario(self.hook)
 
     def deploy(self, *, upgrade: bool, static: bool) -> Script:
-        """Remove the steps from the scenario."""
         if upgrade and static:
             return Script(self.hook)
         return self._with_scenario(ece_tools.shortened(_scenario(self.instance), upgrade=upgrade, static=static))
 
     def static(self) -> Script:
-        """Remove all other steps from the scenario."""
         return self._with_scenario(ece_tools.static_alone(_scenario(self.instance)))
 
     def _with_scenario(self, scenario: str) -> Script:
@@ -94,7 +88,7 @@ class EceTools(Recipe):
 
 
 def of(instance: Instance) -> Recipe | None:
-    """The recipe that the deploy hook runs; None for a hook that cannot run in parts."""
+    """Return the recipe that the deploy hook runs, or None if its steps cannot run separately."""
     hook = instance.hooks.get("deploy", "")
     if hook_text.upgrades(hook):
         return None
@@ -106,12 +100,12 @@ def of(instance: Instance) -> Recipe | None:
 
 
 def always_upgrades(hook: str) -> bool:
-    """Whether a hook that cannot run in parts runs ``setup:upgrade`` at every deploy."""
+    """Return whether a hook without a usable recipe runs ``setup:upgrade`` at every deploy."""
     return magento.runs(hook, magento.DEPLOY) or ece_tools.always_upgrades(hook)
 
 
 def only_builds(hook: str) -> bool:
-    """Whether a build hook runs a recipe and nothing else, so that it reads no template, layout or web file."""
+    """Return whether a build hook runs only a recipe, and therefore reads no template, layout or web file."""
     return hook_text.commands(hook) == [f"{magento.PROGRAM} {magento.BUILD}"] or ece_tools.only_builds(hook)
 
 

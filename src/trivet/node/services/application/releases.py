@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The releases of this node, and those that the shared volume keeps for nodes that were away."""
+"""Releases on this node, and their archives on the shared volume for nodes that rejoin."""
 
 from __future__ import annotations
 
@@ -30,52 +30,44 @@ from trivet.node.specs.files import MOUNT
 
 NAME = re.compile(r"[a-z0-9][a-z0-9_-]{0,63}-[0-9a-f]{12}")
 KEPT = 5
-"""Releases beside the one that customers get; a roll-back goes to one of them."""
+"""Number of inactive releases retained for rollback."""
 UNPACK_SECONDS = 900.0
 BLOCK = 1024 * 1024
 RECORD = "current.json"
 LOCK = ".lock"
 ABANDONED_SECONDS = 3600.0
 READ_BY_ALL = 0o755
-"""Of each folder of a release: PHP runs as an account that does not own them."""
+"""Mode of a release's directories. PHP runs as a user that does not own them."""
 
 
 class Store:
-    """The folder of the shared volume. Raises ``AgentError`` where the volume is not mounted."""
+    """Trivet's directory on the shared volume. Methods raise ``AgentError`` if the volume is not mounted."""
 
     def __init__(self, config: NodeConfig) -> None:
         self.mount = config.terms[MOUNT]
         self.directory = self.mount / STORE
 
     def ready(self) -> None:
-        """Have the folder.
-
-        Raises:
-            AgentError: the volume is not mounted.
-        """
+        """Check that the volume is mounted, and create the directories."""
         if not is_mounted(self.mount):
             raise AgentError(f"{self.mount} is not mounted")
         for folder in (self.directory, self.directory / "releases", self.directory / "instances"):
             folder.mkdir(mode=0o700, exist_ok=True)
 
     def archive(self, release: str) -> Path:
-        """Where the archive of a release is."""
+        """Return the path of a release's archive."""
         if not NAME.fullmatch(release):
-            raise AgentError(f"{release!r} is no name of a release")
+            raise AgentError(f"{release!r} is not a valid release name")
         return self.directory / "releases" / f"{release}.tar.zst"
 
     def receive(self, release: str, sha256: str, source: BinaryIO) -> bool:
-        """Take an archive; whether it was not there yet.
-
-        Raises:
-            AgentError: what comes is not what was announced.
-        """
+        """Store an archive and verify its checksum. Return False if it was already stored."""
         self.ready()
         path = self.archive(release)
         if path.exists() and checksum(path) == sha256:
             return False
         self._remove_abandoned()
-        # A runner that was killed may still be sending: of the same archive, but into a file of its own.
+        # A killed runner may still be uploading the same archive, so each process uses its own file.
         staged = path.with_name(f"{path.name}.{os.getpid()}.part")
         try:
             with staged.open("wb") as target:
@@ -83,25 +75,23 @@ class Store:
                 target.flush()
                 os.fsync(target.fileno())
             if checksum(staged) != sha256:
-                raise AgentError(f"the archive of {release} did not arrive whole")
+                raise AgentError(f"the archive of {release} is incomplete: checksum mismatch")
             staged.replace(path)
-        except OSError as problem:
-            raise AgentError(
-                f"the archive of {release} cannot be kept on {self.mount}: {problem.strerror}"
-            ) from problem
+        except OSError as error:
+            raise AgentError(f"cannot store the archive of {release} on {self.mount}: {error.strerror}") from error
         finally:
             staged.unlink(missing_ok=True)
         return True
 
     def _remove_abandoned(self) -> None:
-        """Remove what was being sent by runners that were killed."""
-        for left in (self.directory / "releases").glob("*.part"):
+        """Remove partial uploads left by killed runners."""
+        for partial in (self.directory / "releases").glob("*.part"):
             with suppress(FileNotFoundError):
-                if time.time() - left.stat().st_mtime > ABANDONED_SECONDS:
-                    left.unlink()
+                if time.time() - partial.stat().st_mtime > ABANDONED_SECONDS:
+                    partial.unlink()
 
     def record(self, instance: Instance) -> None:
-        """Have every node that comes back take this instance before it serves."""
+        """Record the instance that rejoining nodes must activate before they receive traffic."""
         self.ready()
         replace_file(self.directory / "instances" / f"{instance.name}.json", json.dumps(instance.to_dict()), PRIVATE)
         replace_file(
@@ -109,11 +99,7 @@ class Store:
         )
 
     def recorded(self) -> Instance | None:
-        """The instance of the environment; None when there is none yet.
-
-        Raises:
-            AgentError: the volume is not mounted, or has only half of it.
-        """
+        """Return the environment's recorded instance, or None before the first deploy."""
         if not is_mounted(self.mount):
             raise AgentError(f"{self.mount} is not mounted")
         path = self.directory / RECORD
@@ -123,22 +109,18 @@ class Store:
             name = formats.SERVED_INSTANCE.checked(json.loads(path.read_text(encoding="utf-8")))["instance"]
             text = (self.directory / "instances" / f"{name}.json").read_text(encoding="utf-8")
             return Instance.from_dict(json.loads(text))
-        except (OSError, ValueError, KeyError, TypeError) as problem:
-            raise AgentError(f"{path} cannot be read: {problem}") from problem
+        except (OSError, ValueError, KeyError, TypeError) as error:
+            raise AgentError(f"cannot read {path}: {error}") from error
 
     def described(self, name: str) -> Instance:
-        """An instance that served on this environment.
-
-        Raises:
-            AgentError: the volume does not have it any more.
-        """
+        """Load the description of a current or previous instance."""
         path = self.directory / "instances" / f"{name}.json"
         if not INSTANCE_NAME.fullmatch(name) or not path.is_file():
             raise AgentError(f"the shared volume has no instance {name}")
         return Instance.from_dict(json.loads(path.read_text(encoding="utf-8")))
 
     def kept(self) -> list[Instance]:
-        """The instances that a rollback can return to. One that cannot be read is not among them."""
+        """Return the instances available for rollback, skipping unreadable ones."""
         instances = []
         for path in sorted((self.directory / "instances").glob("*.json")):
             with suppress(AgentError, OSError, ValueError):
@@ -146,75 +128,68 @@ class Store:
         return instances
 
     def prune(self) -> list[str]:
-        """Remove the oldest archives, with the instances of their releases; names of the releases.
+        """Remove the oldest archives and their instance descriptions. Return the names of the removed releases.
 
-        By what the volume itself has: a node that was away has fewer releases than the others may go back to.
+        Uses the volume's own list, because a node that was offline has fewer releases than the other nodes.
         """
         recorded = self.recorded()
         self._remove_abandoned()
         archives = sorted((self.directory / "releases").glob("*.tar.zst"), key=lambda path: path.stat().st_mtime)
-        kept = {one.release for one in recorded.together} if recorded else set()
-        gone = surplus([release_of(path) for path in archives if release_of(path) not in kept])
-        for release in gone:
+        in_use = {app.release for app in recorded.together} if recorded else set()
+        removed = surplus([release_of(path) for path in archives if release_of(path) not in in_use])
+        for release in removed:
             for path in (self.directory / "instances").glob(f"{release}-*.json"):
                 path.unlink(missing_ok=True)
             self.archive(release).unlink(missing_ok=True)
-        return gone
+        return removed
 
 
 def surplus(spare: Sequence[str]) -> list[str]:
-    """Releases beyond the last ``KEPT`` of each application, which are given with the oldest first."""
-    own = {name: [other for other in spare if application_of(other) == application_of(name)] for name in spare}
-    return [name for name in spare if own[name].index(name) < len(own[name]) - KEPT]
+    """Return the releases beyond each application's retention count. ``inactive`` must be ordered oldest first."""
+    siblings = {name: [other for other in spare if application_of(other) == application_of(name)] for name in spare}
+    return [name for name in spare if siblings[name].index(name) < len(siblings[name]) - KEPT]
 
 
 def application_of(release: str) -> str:
-    """The application that a release is of."""
     return release.rpartition("-")[0]
 
 
 def release_of(archive: Path) -> str:
-    """The release that an archive is of."""
     return archive.name.removesuffix(".tar.zst")
 
 
 def checksum(path: Path) -> str:
-    """SHA-256 of a file."""
     with path.open("rb") as stream:
         return hashlib.file_digest(stream, "sha256").hexdigest()
 
 
 def present() -> list[str]:
-    """Names of the releases that this node has, the one unpacked last at the end."""
-    found = [path for path in RELEASES.default.glob("*") if NAME.fullmatch(path.name)]
-    return [path.name for path in sorted(found, key=lambda path: path.stat().st_mtime)]
+    """Return the names of the releases on this node, in the order they were unpacked."""
+    paths = [path for path in RELEASES.default.glob("*") if NAME.fullmatch(path.name)]
+    return [path.name for path in sorted(paths, key=lambda path: path.stat().st_mtime)]
 
 
 def unpack(store: Store, release: str, sha256: str) -> bool:
-    """Have the code of a release on this node; whether it was not there yet, or others could not read it.
-
-    Raises:
-        AgentError: the volume does not have the archive, it is another one, or it does not unpack.
-    """
-    place = RELEASES.default / release
+    """Unpack a release on this node, or repair its permissions. Return whether anything changed."""
+    directory = RELEASES.default / release
     archive = store.archive(release)
     RELEASES.default.mkdir(exist_ok=True)
     if not RELEASES.default.stat().st_mode & stat.S_IXOTH:
         RELEASES.default.chmod(READ_BY_ALL)
-    if place.is_dir():
-        return _opened(place)
+    if directory.is_dir():
+        return _opened(directory)
     if not archive.is_file():
         raise AgentError(f"the shared volume has no archive of {release}")
     if checksum(archive) != sha256:
-        raise AgentError(f"the archive of {release} on the shared volume is not the one that was built")
+        raise AgentError(f"the archive of {release} on the shared volume does not match the build's checksum")
     with (RELEASES.default / LOCK).open("w") as lock:
-        # A runner that was killed may have left a node that is still unpacking.
+        # An unpack started by a killed runner may still be running.
         fcntl.flock(lock, fcntl.LOCK_EX)
-        return not place.is_dir() and _unpacked(archive, release, place)
+        return not directory.is_dir() and _unpacked(archive, release, directory)
 
 
 def _opened(place: Path) -> bool:
-    """Have a release that was unpacked with a narrow umask read by all; whether it was not."""
+    """Make a release that was unpacked under a restrictive umask world-readable. Return whether it changed."""
     if place.stat().st_mode & READ_BY_ALL == READ_BY_ALL:
         return False
     run_command(["chmod", "--recursive", "u=rwX,go=rX", str(place / "app")], UNPACK_SECONDS)
@@ -227,42 +202,42 @@ def _unpacked(archive: Path, release: str, place: Path) -> bool:
     shutil.rmtree(staged, ignore_errors=True)
     try:
         staged.mkdir()
-        words = ["tar", "--extract", "--zstd", "--file", str(archive), "--directory", str(staged), "--no-same-owner"]
-        # Not --delay-directory-restore: with it the time of tar 1.35 grows with the square of the folders.
-        run_command(["nice", "-n", "10", *words, "--same-permissions"], UNPACK_SECONDS)
+        argv = ["tar", "--extract", "--zstd", "--file", str(archive), "--directory", str(staged), "--no-same-owner"]
+        # Avoid --delay-directory-restore: it makes tar 1.35 quadratic in the number of directories.
+        run_command(["nice", "-n", "10", *argv, "--same-permissions"], UNPACK_SECONDS)
         if not (staged / "app").is_dir():
-            raise AgentError(f"the archive of {release} has no folder app")
+            raise AgentError(f"the archive of {release} has no app directory")
         staged.chmod(READ_BY_ALL)
-        # After a power cut there would be a folder of that name with empty files, and it would count as unpacked.
+        # Without a sync, a power failure could leave a directory of empty files that counts as unpacked.
         run_command(["sync", "--file-system", str(staged)], UNPACK_SECONDS)
         staged.rename(place)
-    except AgentError as problem:
-        left = room(RELEASES.default)
-        if left["bytes"] and left["inodes"] != 0:
+    except AgentError as error:
+        space = room(RELEASES.default)
+        if space["bytes"] and space["inodes"] != 0:
             raise
-        raise AgentError(f"{left['path']} is too full for {release}: {problem}") from problem
+        raise AgentError(f"not enough space in {space['path']} for {release}: {error}") from error
     finally:
         shutil.rmtree(staged, ignore_errors=True)
     return True
 
 
 def make_mount_points(instance: Instance) -> None:
-    """Have a folder in the code for each mount: nothing can be mounted where nothing is."""
+    """Create a mount point in the release's code for each mount."""
     for mount in instance.mounts:
         (instance.code / Path(mount.target).relative_to(HOME)).mkdir(mode=0o755, parents=True, exist_ok=True)
 
 
 def prune(kept: Collection[str]) -> list[str]:
-    """Remove the oldest releases beyond ``KEPT`` that nobody needs; their names."""
-    gone = surplus([name for name in present() if name not in kept])
-    for name in gone:
+    """Remove the oldest unused releases beyond the retention count and return their names."""
+    removed = surplus([name for name in present() if name not in kept])
+    for name in removed:
         shutil.rmtree(RELEASES.default / name, ignore_errors=True)
     _remove_half_made()
-    return gone
+    return removed
 
 
 def _remove_half_made() -> None:
-    """Remove what was being unpacked when its agent was killed, unless another one is at it now."""
+    """Remove partial releases left by a killed agent, unless another unpack is running."""
     with suppress(FileNotFoundError, BlockingIOError), (RELEASES.default / LOCK).open("r+") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         for path in RELEASES.default.glob(".*"):
@@ -271,7 +246,7 @@ def _remove_half_made() -> None:
 
 
 def facts_of_store(store: Store) -> dict[str, Any]:
-    """What the volume says: the instance of the environment, the archives that it keeps, and what still fits."""
+    """Return the volume's recorded instance and archives, and the available disk space."""
     recorded = store.recorded()
     archives = sorted(release_of(path) for path in (store.directory / "releases").glob("*.tar.zst"))
     return {

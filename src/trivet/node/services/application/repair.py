@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Alerts about crons. The agent repairs none of them."""
+"""Cron alerts. The agent does not repair crons."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.node.services.application.cron.problems import cron_problems
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """Crons that are overdue or keep failing."""
+    """Yield a symptom for each cron that is overdue or keeps failing."""
     for problem in cron_problems(view.own):
         yield Symptom(
             service="application",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The application: every node serves the release of the environment."""
+"""Health rules for the application: every node must run the environment's recorded instance."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ SERVICE = "application"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the releases of all nodes. Without any the inventory's own pool serves."""
+    """Check each node's active release. Before the first deploy, the inventory's PHP-FPM pool serves requests."""
     for node, facts in cluster.machines():
         yield from _of_node(cluster, node, facts.of(ApplicationFacts))
     yield from _of_crons(cluster)
 
 
 def _of_crons(cluster: Cluster) -> Iterator[Finding]:
-    """Notes, since the shop still serves. Every node reads the same files."""
+    """Report cron problems as notes, because the shop still works. Every node reads the same files."""
     facts = next((facts for _, facts in cluster.members() if facts.of(ApplicationFacts).crons), None)
     if facts is None:
         return
@@ -37,13 +37,13 @@ def _of_crons(cluster: Cluster) -> Iterator[Finding]:
 def _of_node(cluster: Cluster, node: str, facts: ApplicationFacts) -> Iterator[Finding]:
     command = cluster.on(node, "trivet-agent release sync")
     if facts.error == NOT_COLLECTED:
-        # An earlier agent knows nothing of releases.
+        # Older agents do not report releases.
         command = f"trivet converge {cluster.expectation.argument}"
     if facts.error is not None or not facts.asked:
-        reason = f"no answer: {facts.error or 'it does not say which release it should serve'}"
+        reason = f"no response: {facts.error or 'the node did not report which release it should run'}"
         yield Finding(SERVICE, node, State.UNKNOWN, reason, command)
     elif facts.recorded is not None and facts.current != facts.recorded:
-        reason = f"serves {facts.current or 'no release'}, and the environment's is {facts.recorded}"
+        reason = f"runs {facts.current or 'no release'}, expected {facts.recorded}"
         if (change := _change(cluster)) is not None:
             yield Finding(SERVICE, node, State.BUSY, f"{reason}; {change}", None)
         else:
@@ -51,7 +51,7 @@ def _of_node(cluster: Cluster, node: str, facts: ApplicationFacts) -> Iterator[F
 
 
 def _change(cluster: Cluster) -> str | None:
-    """Who changes the environment just now, in words."""
+    """Describe the change in progress, if any."""
     votes = (facts.host.vote for _, facts in cluster.members() if facts.host.vote)
     vote = next((vote for vote in votes if vote.mode == LeaseMode.HANDS_OFF), None)
     return f"{vote.owner} holds the lease for: {vote.purpose}" if vote else None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When a cron is due. Pure."""
+"""Cron schedule evaluation."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from zoneinfo import ZoneInfo
 
 HOURS = 24
 MOST_SKIPPED_MINUTES = 180
-"""More is no change between summer and winter (cron(8)), but a clock that was set."""
+"""A larger jump is a clock correction, not a daylight saving change (cron(8))."""
 
 
 @dataclass(frozen=True)
 class Cron:
-    """A command that runs at times, on one node.
+    """A scheduled command that runs on one node.
 
     Attributes:
-        times: minutes, hours, days of the month, months, days of the week (0 is Sunday) at which it is due.
-        any_day: a day that fits one of both day fields is enough (crontab(5)).
-        timeout_seconds: the longest that it runs.
-        shutdown_seconds: from the order to end to being killed.
-        timezone: by which it is due; the node's own when empty.
+        times: Matching minutes, hours, days of the month, months and days of the week (0 is Sunday).
+        any_day: A day needs to match only one of the two day fields (crontab(5)).
+        timeout_seconds: Maximum run time.
+        shutdown_seconds: Time between SIGTERM and SIGKILL.
+        timezone: Time zone of the schedule; empty for the node's.
     """
 
     name: str
@@ -34,22 +34,22 @@ class Cron:
     timezone: str = ""
 
     def due(self, minute: int) -> bool:
-        """Whether it is due in a minute, counted since the epoch.
+        """Return whether the cron is due in a given minute since the epoch.
 
-        When clocks change it is as with cron(8): what is due in a time that is skipped runs right after it, and what is
-        due once in a time that comes twice runs the first time. One of every hour goes by the clock as it is.
+        Daylight saving changes follow cron(8). A run in the skipped interval starts right after it, and a single run in
+        the repeated interval starts only the first time. Hourly crons follow the wall clock.
         """
-        moment = self._clock(minute)
+        local_time = self._clock(minute)
         hourly = len(self.times[1]) == HOURS
-        if self._fits(moment):
-            return hourly or len(self.times[0]) > 1 or not moment.fold
-        return not hourly and any(map(self._fits, self._skipped(minute, moment)))
+        if self._fits(local_time):
+            return hourly or len(self.times[0]) > 1 or not local_time.fold
+        return not hourly and any(map(self._fits, self._skipped(minute, local_time)))
 
     def _clock(self, minute: int) -> datetime:
         return datetime.fromtimestamp(minute * 60, ZoneInfo(self.timezone) if self.timezone else None)
 
     def _skipped(self, minute: int, moment: datetime) -> Iterator[datetime]:
-        """What clocks did not show between the minute before and this one."""
+        """Yield the local times skipped between the previous minute and this one."""
         before = self._clock(minute - 1).replace(tzinfo=None)
         skipped = (moment.replace(tzinfo=None) - before) // timedelta(minutes=1)
         if 1 < skipped <= MOST_SKIPPED_MINUTES:

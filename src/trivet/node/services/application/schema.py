@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What two releases of a Magento declare of the database: by their files, since ``setup:db:status`` names no table.
+"""Compare the database declarations of two Magento releases by file, because ``setup:db:status`` names no tables.
 
-Tables stand in ``db_schema.xml``, what may be dropped in ``db_schema_whitelist.json``, changes of data and of older
-modules in ``Setup/``, and the modules that are on in ``config.php``. Recurring scripts read further files.
+``db_schema.xml`` declares tables, ``db_schema_whitelist.json`` what may be dropped, ``Setup/`` data changes and legacy
+scripts, and ``config.php`` the enabled modules. Recurring setup scripts read additional files.
 """
 
 from __future__ import annotations
@@ -23,33 +23,33 @@ CONFIGURATION = "app/etc/config.php"
 IS_ON = re.compile(r"""['"]([A-Z][A-Za-z0-9]*_[A-Za-z0-9]+)['"]\s*=>\s*1\b""")
 NAMED = re.compile(r"""<module\s[^>]*?\bname\s*=\s*["']([^"']+)["']""")
 PASSED_OVER = frozenset({"Test", "Tests", "tests", "node_modules", "view", "i18n", ".git", "docs"})
-"""Folders without a declaration, which have most of the files."""
+"""Directories that contain most of the files but no declarations."""
 REGISTERED = re.compile(r"/(Setup/.*\.php|theme\.xml|etc/(integration/)?[^/]*\.xml)$")
-"""What recurring scripts may bring into database and broker: themes, indexers, queues, and what other modules add."""
+"""Files that recurring scripts may load into the database or broker: themes, indexers, queues, module extensions."""
 READ_WHEN_NEEDED = re.compile(
     r"/etc/(acl|cache|catalog_attributes|config|cron_groups|crontab|csp_whitelist|db_schema|di|email_templates|events"
     r"|extension_attributes|fieldset|module|payment|pdf|sales|view|webapi|widget)\.xml$"
 )
-"""Of these no script keeps anything, or the release itself is asked for it."""
+"""Files that no setup script persists, or whose changes are detected by querying the release."""
 
 
 def changed(before: Path, after: Path) -> list[str]:
-    """Names of the modules that differ between the code of two releases in what they declare, in order."""
-    was, now = (set(_checksums(code, _declares)) for code in (before, after))
-    return sorted(_named(was ^ now, before, after) | (modules(before) ^ modules(after)))
+    """Return the sorted names of the modules whose database declarations differ between two releases."""
+    old, new = (set(_checksums(code, _declares)) for code in (before, after))
+    return sorted(_named(old ^ new, before, after) | (modules(before) ^ modules(after)))
 
 
 def set_up_otherwise(before: Path, after: Path) -> list[str]:
-    """Names of the modules and themes for which ``setup:upgrade`` may do something else than tables, in order."""
+    """Return the sorted names of the modules and themes for which ``setup:upgrade`` may change more than tables."""
     if before == after:
         return []
-    was, now = _setup(before), _setup(after)
+    old, new = _setup(before), _setup(after)
     switched = modules(before) ^ modules(after)
-    return sorted(_named(was ^ now, before, after) | (switched and switched & _named(now, before, after)))
+    return sorted(_named(old ^ new, before, after) | (switched and switched & _named(new, before, after)))
 
 
 def setup_checksum(code: Path) -> str:
-    """Equal for two releases of which no module is set up otherwise."""
+    """Return a checksum that is equal for two releases unless a module's setup files differ."""
     files = _setup(code)
     return hashlib.sha256(
         ascii([sorted(files), sorted(modules(code) & _named(files, code, code))]).encode()
@@ -70,12 +70,12 @@ def _sets_up(path: str) -> bool:
 
 
 def _named(files: Iterable[tuple[str, str]], before: Path, after: Path) -> set[str]:
-    folders = {_folder(path) for path, _ in files}
-    return {_name(after / folder) or _name(before / folder) or folder for folder in folders}
+    directories = {_folder(path) for path, _ in files}
+    return {_name(after / directory) or _name(before / directory) or directory for directory in directories}
 
 
 def modules(code: Path) -> set[str]:
-    """Names of the modules that a release has on; none where it does not say."""
+    """Return the names of a release's enabled modules; empty if it has no ``config.php``."""
     for path in (code / BUILT / CONFIGURATION, code / CONFIGURATION):
         if path.is_file():
             return set(IS_ON.findall(path.read_text(encoding="utf-8", errors="replace")))
@@ -83,34 +83,34 @@ def modules(code: Path) -> set[str]:
 
 
 def _checksums(code: Path, counts: Callable[[str], bool]) -> Iterator[tuple[str, str]]:
-    """The files that count, each with its checksum."""
+    """Yield the path and checksum of each relevant file."""
     for top in FOLDERS:
-        for folder, folders, files in _walk(code / top):
-            folders[:] = [name for name in folders if name not in PASSED_OVER]
-            inside = folder[len(str(code)) + 1 :]
+        for directory, directories, files in _walk(code / top):
+            directories[:] = [name for name in directories if name not in PASSED_OVER]
+            relative = directory[len(str(code)) + 1 :]
             for name in files:
-                if counts(f"{inside}/{name}"):
-                    with Path(folder, name).open("rb") as stream:
-                        yield f"{inside}/{name}", hashlib.file_digest(stream, "sha256").hexdigest()
+                if counts(f"{relative}/{name}"):
+                    with Path(directory, name).open("rb") as stream:
+                        yield f"{relative}/{name}", hashlib.file_digest(stream, "sha256").hexdigest()
 
 
 def _walk(top: Path) -> Iterator[tuple[str, list[str], list[str]]]:
-    """A package that composer found in the repository is a link to its folder there."""
+    """Walk a directory, following the symlinks that composer creates for packages from path repositories."""
     for start in (top, *(path for path in top.glob("*/*") if path.is_symlink())):
         yield from os.walk(start)
 
 
 def _name(module: Path) -> str:
-    """What a module calls itself; empty where its folder is none, or does not say."""
+    """Return the name declared in a module's ``module.xml``, or an empty string."""
     try:
-        found = NAMED.search((module / "etc" / "module.xml").read_text(encoding="utf-8", errors="replace"))
+        match = NAMED.search((module / "etc" / "module.xml").read_text(encoding="utf-8", errors="replace"))
     except OSError:
         return ""
-    return found[1] if found else ""
+    return match[1] if match else ""
 
 
 def _folder(path: str) -> str:
-    """The folder of the module that a file is of."""
+    """Return the directory of the module that contains a file."""
     for part in (f"/{SETUP}/", "/etc/", "/theme.xml"):
         path = path.partition(part)[0]
     return path

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Copies a Magento's sessions when a release keeps them in the other Redis instance than the active release."""
+"""Copy Magento's sessions when a new release stores them in a different Redis instance than the active release."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ MIGRATE_MILLISECONDS = 5000
 
 @dataclass(frozen=True)
 class SessionStore:
-    """A Redis database, as ``env.php`` names it."""
+    """A Redis database configured in ``env.php``."""
 
     host: str
     port: int
@@ -34,7 +34,7 @@ class SessionStore:
 
     @classmethod
     def of(cls, env_php: Mapping[str, Any]) -> SessionStore | None:
-        """None if sessions are not in Redis."""
+        """Return the session store configured in ``env.php``, or None if sessions are not in Redis."""
         session = env_php.get("session") or {}
         redis = session.get("redis") or {}
         if session.get("save") != "redis" or "port" not in redis:
@@ -42,17 +42,16 @@ class SessionStore:
         return cls(redis["host"], int(redis["port"]), int(redis.get("database", 0)), redis.get("password") or "")
 
     def connect(self, deadline: Deadline) -> RedisClient:
-        """A client of that database."""
         client = RedisClient(self.host, self.port, self.password, deadline)
         client.ask("SELECT", str(self.database))
         return client
 
 
 def will_move(found: Instance, before: Instance) -> bool:
-    """Whether the relationships of two instances lead a Magento's sessions to different ports."""
+    """Return whether the relationships of two Magento instances put sessions on different ports."""
     ports = {_session_port(found), _session_port(before)}
-    folder = settings.folder_of(before)
-    return len(ports) > 1 and None not in ports and folder is not None and (folder / magento.SETTINGS).is_file()
+    directory = settings.folder_of(before)
+    return len(ports) > 1 and None not in ports and directory is not None and (directory / magento.SETTINGS).is_file()
 
 
 def _session_port(found: Instance) -> int | None:
@@ -61,41 +60,36 @@ def _session_port(found: Instance) -> int | None:
 
 
 def follow(found: Instance, before: Instance, *, is_alone: bool) -> None:
-    """Copy the sessions of the active instance, if the new one looks for them elsewhere.
+    """Copy the active instance's sessions if the new instance stores them elsewhere.
 
     Args:
         is_alone: No other application can have sessions in the target.
     """
     if will_move(found, before):
-        source, target = (SessionStore.of(sql.settings_of(one)) for one in (before, found))
+        source, target = (SessionStore.of(sql.settings_of(app)) for app in (before, found))
         if source and target and (source.host, source.port) != (target.host, target.port):
             copy(source, target, removes_others=is_alone)
 
 
 def copy(source: SessionStore, target: SessionStore, *, removes_others: bool) -> None:
-    """Copy every session with its lifetime. The source keeps them, in case the deploy is undone.
+    """Copy every session with its TTL. The source keeps them, in case the deploy is reverted.
 
     Args:
-        removes_others: Remove those that only the target has. After a rollback they are customers who logged out.
-
-    Raises:
-        AgentError: They were not all copied.
+        removes_others: Remove sessions that exist only in the target. After a rollback, these have logged out.
     """
     deadline = Deadline(SECONDS)
     login = ("AUTH", target.password) if target.password else ()
-    to = (target.host, str(target.port), "", str(target.database), str(MIGRATE_MILLISECONDS))
+    destination = (target.host, str(target.port), "", str(target.database), str(MIGRATE_MILLISECONDS))
     try:
         with source.connect(deadline) as reader, target.connect(deadline) as writer:
             for keys in _batches(writer) if removes_others else ():
-                if ended := [key for key in keys if not reader.ask("EXISTS", key)]:
-                    writer.ask("UNLINK", *ended)
+                if stale := [key for key in keys if not reader.ask("EXISTS", key)]:
+                    writer.ask("UNLINK", *stale)
             for keys in _batches(reader):
-                reader.ask("MIGRATE", *to, "COPY", "REPLACE", *login, "KEYS", *keys)
-    except (NoAnswer, RedisRefusal) as problem:
-        hint = "; raise redis_session_maxmemory_mib, and converge" if "OOM" in str(problem) else ""
-        raise AgentError(
-            f"the sessions cannot be copied to the Redis at port {target.port}: {problem}{hint}"
-        ) from problem
+                reader.ask("MIGRATE", *destination, "COPY", "REPLACE", *login, "KEYS", *keys)
+    except (NoAnswer, RedisRefusal) as error:
+        hint = "; increase redis_session_maxmemory_mib and run trivet converge" if "OOM" in str(error) else ""
+        raise AgentError(f"cannot copy sessions to Redis on port {target.port}: {error}{hint}") from error
 
 
 def _batches(client: RedisClient) -> Iterator[list[str]]:

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The settings of a Magento, ``app/etc``: each deploy writes them, so each instance has its own on the shared volume.
+"""Magento's ``app/etc`` directory. Every deploy rewrites it, so each instance has its own copy on the shared volume.
 
-They begin as a copy of those that serve. So a hook closes no door of the release before, and a roll-back finds its own.
+The copy starts from the active instance's. A hook therefore cannot break the previous release, and a rollback finds
+its settings intact.
 """
 
 from __future__ import annotations
@@ -18,42 +19,41 @@ SECONDS = 120.0
 
 
 def folder_of(found: Instance) -> Path | None:
-    """Where an instance has its settings; None where they are part of the code."""
+    """Return an instance's settings directory, or None if the settings are part of the code."""
     target = f"{HOME}/{magento.SETTINGS_FOLDER}"
     return next((Path(mount.source) for mount in found.mounts if mount.target == target), None)
 
 
 def begin(found: Instance, serving: Instance | None) -> None:
-    """Have the settings that serve as its own, where an instance has its own and none in it yet.
-
-    Raises:
-        AgentError: they cannot be copied.
-    """
+    """Copy the active instance's settings into the instance's own settings directory, if that is empty."""
     target = f"{HOME}/{magento.SETTINGS_FOLDER}"
     mount = next((item for item in found.mounts if item.target == target and is_own(item.source)), None)
     if mount is None or any(Path(mount.source).iterdir()):
         return
-    former = (folder_of(serving) if serving else None) or Path(mount.begins_as)
-    if mount.begins_as and former.is_dir():
-        run_command(["cp", "--archive", "--no-target-directory", str(former), mount.source], SECONDS)
+    source = (folder_of(serving) if serving else None) or Path(mount.begins_as)
+    if mount.begins_as and source.is_dir():
+        run_command(["cp", "--archive", "--no-target-directory", str(source), mount.source], SECONDS)
     settle(found, serving)
 
 
 def settle(found: Instance, serving: Instance | None, *, keep_key: bool = False) -> None:
-    """Have crons as in the settings that serve, and a cache of its own: two releases must not read one another's.
+    """Rewrite env.php with the active instance's cron setting and a new cache prefix, so releases share no cache.
 
-    Nothing changes where an instance has no settings of its own, or where these are more than values.
+    Does nothing if the instance has no settings of its own, or if env.php contains more than literal values.
 
     Args:
-        keep_key: have the key that data is encrypted with now, too.
-
-    Raises:
-        AgentError: they cannot be read, or not be written.
+        keep_key: Also copy the active instance's encryption key.
     """
-    folder = folder_of(found)
-    if folder is None or not is_own(str(folder)) or not (folder / magento.SETTINGS).is_file():
+    directory = folder_of(found)
+    if directory is None or not is_own(str(directory)) or not (directory / magento.SETTINGS).is_file():
         return
-    before = folder_of(serving) if serving else None
-    words = [str(folder / magento.SETTINGS), str((before or folder) / magento.SETTINGS), "key" if keep_key else ""]
+    active_directory = folder_of(serving) if serving else None
+    arguments = [
+        str(directory / magento.SETTINGS),
+        str((active_directory or directory) / magento.SETTINGS),
+        "key" if keep_key else "",
+    ]
     prefix = f"t{time.time_ns() // 10**6:x}_"
-    run_command(hooks.as_user(found.user, str(found.php_program), "-r", magento.SETTLE, "--", *words, prefix), SECONDS)
+    run_command(
+        hooks.as_user(found.user, str(found.php_program), "-r", magento.SETTLE, "--", *arguments, prefix), SECONDS
+    )

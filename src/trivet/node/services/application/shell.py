@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``application …``: what a person does in the application that serves: a shell, a command, a client of its database.
+"""The ``trivet-agent application`` commands: run a shell, a command or a database client in the active instance.
 
-These commands give no JSON answer: the process becomes what was asked for, with its terminal and its exit code.
+These print no JSON result. The requested program replaces the agent process, keeping its terminal and exit code.
 """
 
 from __future__ import annotations
@@ -25,98 +25,91 @@ IN_FRAGMENTS = (
     'EXECUTE IMMEDIATE IF(@@wsrep_on, \'SET SESSION wsrep_trx_fragment_unit="bytes",'
     f" wsrep_trx_fragment_size={FRAGMENT_BYTES}', 'DO 0')"
 )
-"""A transaction goes to the other nodes piece by piece: commits would wait there for a large one that comes at once."""
+"""Replicate transactions in fragments. A large transaction sent at once would stall commits on the other nodes."""
 CLIENTS: Mapping[str, Sequence[str]] = {
     "sql": ("mariadb",),
     "load": (
         *("mariadb", "--batch", "--binary-mode", "--max-allowed-packet=1G", f"--init-command={IN_FRAGMENTS}"),
         *("--local-infile=0", "--skip-reconnect"),
     ),
-    # One snapshot, and nothing that needs more than the rights on the application's own schema.
+    # Take a consistent snapshot using only the privileges on the application's own schema.
     "dump": (
         *("mariadb-dump", "--single-transaction", "--quick", "--no-tablespaces", "--hex-blob", "--skip-lock-tables"),
-        # Locks that a dump takes when it is loaded are nobody's on the other nodes.
+        # Table locks taken while loading a dump do not apply on the other nodes.
         *("--skip-add-locks", "--max-allowed-packet=1G"),
     ),
 }
 RELATIONSHIPS = "MAGENTO_CLOUD_RELATIONSHIPS"
 SCHEME = "mysql"
 NO_RELEASE = "no release serves on this node"
+"""The controller matches this text, so it must not change."""
 READ_BY_ALL = 0o444
-"""The client passes over a file that others may write; this one is in memory, and only its heirs have it."""
+"""The client ignores a world-writable option file. This one is in memory, and only child processes inherit it."""
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``application …`` to the agent's command line."""
-    parser = subparsers.add_parser("application", help="what serves on this node, from inside")
-    parser.add_argument("--of", default="", metavar="NAME", help="the application, where several serve")
+    parser = subparsers.add_parser("application", help="access the active application on this node")
+    parser.add_argument("--of", default="", metavar="NAME", help="application name, if there are several")
     commands = parser.add_subparsers(required=True)
-    commands.add_parser("describe", help="its mounts, relationships, crons and workers").set_defaults(run=run_describe)
-    shell = commands.add_parser("shell", help="become a shell or a command in it, as its account")
+    commands.add_parser("describe", help="show mounts, relationships, crons and workers").set_defaults(run=run_describe)
+    shell = commands.add_parser("shell", help="run a shell or a command as the application's user")
     shell.add_argument("words", nargs="*")
     shell.set_defaults(run=run_shell)
-    database = commands.add_parser("database", help="become a client of a database that it relates to")
+    database = commands.add_parser("database", help="run a database client for a relationship")
     database.add_argument("client", choices=CLIENTS)
     database.add_argument("relationship")
-    database.add_argument("--table", action="append", default=[], help="of a dump: this one, not all")
+    database.add_argument("--table", action="append", default=[], help="dump only this table")
     database.add_argument("--schema", default="", help="use this database instead of the relationship's")
     database.add_argument("words", nargs="*")
     database.set_defaults(run=run_database)
 
 
 def serving(application: str) -> Instance:
-    """The instance that customers get from this node.
-
-    Args:
-        application: its name; empty for the one that answers by default.
-
-    Raises:
-        AgentError: there is none.
-    """
+    """Return an application's active instance. An empty name selects the default application."""
     name = instance.current()
     if name is None:
         raise AgentError(NO_RELEASE)
-    together = instance.load(name).together
-    found = next((one for one in together if application in ("", one.application)), None)
-    if found is None:
-        names = ", ".join(one.application for one in together)
-        raise AgentError(f"no application {application!r} serves here; there are {names}")
-    return found
+    instances = instance.load(name).together
+    app = next((candidate for candidate in instances if application in ("", candidate.application)), None)
+    if app is None:
+        names = ", ".join(candidate.application for candidate in instances)
+        raise AgentError(f"application {application!r} is not active on this node (available: {names})")
+    return app
 
 
 def run_describe(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """What can be entered, without a secret."""
-    found = serving(args.of)
+    """Describe the active instance, omitting secrets."""
+    app = serving(args.of)
     return {
-        "instance": found.name,
-        "application": found.application,
-        "user": found.user,
-        "mounts": [{"path": mount.target, "source": mount.source, "shared": mount.shared} for mount in found.mounts],
+        "instance": app.name,
+        "application": app.application,
+        "user": app.user,
+        "mounts": [{"path": mount.target, "source": mount.source, "shared": mount.shared} for mount in app.mounts],
         "relationships": {
             name: {key: item.get(key) for key in ("service", "scheme", "host", "port", "path", "username")}
-            for name, item in relationships(found).items()
+            for name, item in relationships(app).items()
         },
-        "crons": [cron.name for cron in found.crons],
-        "workers": sorted(found.workers),
+        "crons": [cron.name for cron in app.crons],
+        "workers": sorted(app.workers),
     }
 
 
 def run_shell(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoReturn:
-    """Become it. With a terminal it is a person's, and lives as long as that one stays."""
-    found = serving(args.of)
-    words = [hooks.SHELL, *(["-c", hooks.shell_line(args.words)] if args.words else [])]
-    ways = ("--collect", "--wait", "--pty" if sys.stdin.isatty() else "--pipe")
-    become(hooks.within(found, f"trivet-shell-{time.time_ns()}.service", None, words, ways=ways))
+    """Run a shell or a command in the active instance, without a time limit."""
+    app = serving(args.of)
+    argv = [hooks.SHELL, *(["-c", hooks.shell_line(args.words)] if args.words else [])]
+    run_options = ("--collect", "--wait", "--pty" if sys.stdin.isatty() else "--pipe")
+    become(hooks.within(app, f"trivet-shell-{time.time_ns()}.service", None, argv, ways=run_options))
 
 
 def run_database(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoReturn:
-    """Become the client, as the application's account."""
-    found = serving(args.of)
-    access = database_of(relationships(found), args.relationship)
+    """Replace this process with a database client that runs as the application's user."""
+    app = serving(args.of)
+    access = database_of(relationships(app), args.relationship)
     options = os.memfd_create("client", 0)
     os.write(options, client_options(access).encode())
     os.fchmod(options, READ_BY_ALL)
-    account = pwd.getpwnam(found.user)
+    account = pwd.getpwnam(app.user)
     os.setgroups([])
     os.setgid(account.pw_gid)
     os.setuid(account.pw_uid)
@@ -126,30 +119,25 @@ def run_database(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoRetu
 
 
 def become(words: Sequence[str]) -> NoReturn:
-    """Have a program in the place of this one."""
     os.execvp(words[0], list(words))
 
 
 def relationships(found: Instance) -> dict[str, Mapping[str, Any]]:
-    """The endpoints that an instance relates to, by the relationship's name."""
-    given = json.loads(base64.b64decode(found.environment.get(RELATIONSHIPS, "e30=")))
-    return {name: items[0] for name, items in sorted(given.items())}
+    """Return the first endpoint of each of an instance's relationships, by name."""
+    decoded = json.loads(base64.b64decode(found.environment.get(RELATIONSHIPS, "e30=")))
+    return {name: items[0] for name, items in sorted(decoded.items())}
 
 
 def database_of(known: Mapping[str, Mapping[str, Any]], name: str) -> Mapping[str, Any]:
-    """The database of a relationship.
-
-    Raises:
-        AgentError: there is none of that name; names those that there are.
-    """
+    """Return the endpoint of the named database relationship."""
     databases = [item for item, access in known.items() if access.get("scheme") == SCHEME]
     if name not in databases:
-        raise AgentError(f"the application has no database {name!r}; it has {', '.join(databases) or 'none'}")
+        raise AgentError(f"the application has no database {name!r} (available: {', '.join(databases) or 'none'})")
     return known[name]
 
 
 def client_options(access: Mapping[str, Any]) -> str:
-    """An option file of MariaDB's clients (MariaDB, *Configuring MariaDB with option files*)."""
+    """Build a MariaDB client option file (MariaDB, *Configuring MariaDB with option files*)."""
     values = {"host": access["host"], "port": access["port"], "user": access["username"]}
     escaped = str(access["password"]).replace("\\", "\\\\").replace('"', '\\"')
     lines = [f"{key}={value}" for key, value in values.items()]

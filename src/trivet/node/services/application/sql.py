@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""SQL with the rights of the application, of the database and of the node alike: the statements may be its own."""
+"""Run SQL as the application's database user and system user, because the statements may come from its code."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ SECONDS = 300.0
 
 @dataclass(frozen=True)
 class Database:
-    """One database of a server.
+    """A database and the settings to connect to it.
 
     Attributes:
-        user: account of the node that its clients run as; empty for the caller's own.
-        options: their option file.
-        prefix: that the names of its tables begin with.
+        user: System user that the clients run as; empty for the calling user.
+        options: Contents of the client option file.
+        prefix: Table name prefix.
     """
 
     name: str
@@ -34,34 +34,30 @@ class Database:
     prefix: str = ""
 
     def table(self, name: str) -> str:
-        """A table of Magento as SQL names it here."""
+        """Return the prefixed and quoted name of a Magento table."""
         return identifier(self.prefix + name)
 
     def ask(self, statements: str) -> str:
-        """The rows that statements give: a line each, with tabs between columns, nothing escaped.
+        """Run statements and return their rows, one per line, tab-separated and unescaped.
 
         Raises:
-            AgentError: one fails; those before it are done.
+            AgentError: A statement failed. Earlier statements are not rolled back.
         """
         return self._run(["mariadb", "--batch", "--raw", "--skip-column-names", "--", self.name], statements)
 
     def dump(self, tables: list[str], *options: str) -> str:
-        """Tables as SQL, without their triggers. Nobody waits for it.
-
-        Raises:
-            AgentError: they cannot be read.
-        """
-        plain = ["--single-transaction", "--skip-triggers", "--skip-add-locks", "--no-tablespaces", "--hex-blob"]
-        return self._run(["mariadb-dump", *plain, *options, "--", self.name, *tables], "")
+        """Dump tables as SQL, without their triggers and without blocking other sessions."""
+        base_options = ["--single-transaction", "--skip-triggers", "--skip-add-locks", "--no-tablespaces", "--hex-blob"]
+        return self._run(["mariadb-dump", *base_options, *options, "--", self.name, *tables], "")
 
     def _run(self, words: list[str], given: str) -> str:
         with os.fdopen(os.memfd_create("client"), "wb", buffering=0) as options:
             options.write(self.options.encode())
             os.fchmod(options.fileno(), READ_BY_ALL)
-            own = f"--defaults-file=/proc/self/fd/{options.fileno()}"
-            argv = [words[0], own, "--max-allowed-packet=1G", *words[1:]]
+            defaults_option = f"--defaults-file=/proc/self/fd/{options.fileno()}"
+            argv = [words[0], defaults_option, "--max-allowed-packet=1G", *words[1:]]
             try:
-                done = subprocess.run(
+                result = subprocess.run(
                     hooks.as_user(self.user, *argv) if self.user else argv,
                     input=given.encode(errors="surrogateescape"),
                     capture_output=True,
@@ -69,39 +65,31 @@ class Database:
                     timeout=SECONDS,
                     check=False,
                 )
-            except subprocess.TimeoutExpired as problem:
-                raise AgentError(f"{words[0]} did not end within {SECONDS:.0f} s") from problem
-        if done.returncode != 0:
-            raise AgentError(done.stderr.decode(errors="replace").strip().rpartition("\n")[2] or f"{words[0]} failed")
-        return done.stdout.decode(errors="surrogateescape")
+            except subprocess.TimeoutExpired as error:
+                raise AgentError(f"{words[0]} timed out after {SECONDS:.0f} s") from error
+        if result.returncode != 0:
+            raise AgentError(result.stderr.decode(errors="replace").strip().rpartition("\n")[2] or f"{words[0]} failed")
+        return result.stdout.decode(errors="surrogateescape")
 
 
 def settings_of(found: Instance) -> dict[str, Any]:
-    """What ``env.php`` of a Magento says.
-
-    Raises:
-        AgentError: there is none.
-    """
+    """Return the contents of a Magento instance's ``env.php``."""
     return hooks.ask_php(found, f"$answer = require '{magento.SETTINGS_FOLDER}/{magento.SETTINGS}';", SECONDS)
 
 
 def database_in(settings: Mapping[str, Any], user: str) -> Database:
-    """The database that ``env.php`` names.
-
-    Raises:
-        AgentError: it names none.
-    """
+    """Return the default database configured in ``env.php``."""
     try:
         access = settings["db"]["connection"]["default"]
         host, _, port = access["host"].partition(":")
-        # With 0 a client takes the default port, as PHP does.
+        # Port 0 makes the client use the default port, as PHP does.
         options = client_options({**access, "host": host, "port": port or 0})
         return Database(access["dbname"], user, options, settings["db"].get("table_prefix") or "")
-    except (KeyError, TypeError) as problem:
-        raise AgentError(f"{magento.SETTINGS} names no database") from problem
+    except (KeyError, TypeError) as error:
+        raise AgentError(f"{magento.SETTINGS} does not configure a database") from error
 
 
 def script(statements: list[str]) -> str:
-    """Statements as Magento runs those of its schema (``Pdo\\Mysql::startSetup``). Each reaches the server whole."""
+    """Build a script that runs each statement verbatim, with the settings of Magento's ``Pdo\\Mysql::startSetup``."""
     lines = (f"EXECUTE IMMEDIATE _utf8mb4 X'{statement.encode().hex()}';" for statement in statements)
     return "\n".join(["SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', foreign_key_checks = 0;", *lines, ""])

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Static content of a Magento is made before its deploy hook, and only when what it is made of has changed.
+"""Generate Magento's static content before the deploy hook, and only if its sources have changed.
 
-It is made of files of the release, and of the stores, themes and languages in the database. A note beside it has a
-checksum of each. The hook may change the database: so the second one is taken once more afterwards.
+The sources are the release's files and the stores, themes and locales in the database. A checksum of each is stored
+with the content. The hook may change the database, so that checksum is computed again afterwards.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ QUESTIONS = {
 
 
 def applies(found: Instance) -> bool:
-    """Whether the deploy hook makes static content by its recipe alone, in folders of the instance."""
+    """Return whether only a recipe in the deploy hook generates static content, into per-instance directories."""
     return (
         bool(generated.mounts_of(found))
         and (recipe := recipes.of(found)) is not None
@@ -53,50 +53,47 @@ def applies(found: Instance) -> bool:
 
 
 def is_made(found: Instance) -> bool:
-    """Whether an instance has its static content on this node."""
+    """Return whether this node has the instance's static content."""
     return bool(_noted(found))
 
 
 def provide(found: Instance, serving: Instance, seconds: float, seen: Mapping[str, str]) -> str:
-    """Have the static content of an instance; why it was made anew, in words, and nothing when it was taken over.
+    """Reuse or regenerate an instance's static content. Return why it was regenerated, or an empty string.
 
     Args:
-        seen: folders that the recipe sees in the place of the instance's mounts, by path.
-
-    Raises:
-        AgentError: it cannot be made.
+        overrides: Directories to mount instead of the instance's mounts, by target path.
     """
     (generated.folder_of(found) / NOTE).unlink(missing_ok=True)
-    was, now = _noted(serving), {"files": of_files(found.code), "stores": _of_stores(found)}
-    if was == now:
+    previous, current = _noted(serving), {"files": of_files(found.code), "stores": _of_stores(found)}
+    if previous == current:
         generated.begin(found, serving, anew=True)
-        _note(found, now)
+        _note(found, current)
         return ""
     generated.begin(found, serving)
-    # The first step of the hook: Magento must know the modules of this release, and nothing of those before.
+    # The hook's first step: Magento must see this release's module list, not the previous one.
     copy = f"cp -R {BUILT}/{magento.SETTINGS_FOLDER}/. {magento.SETTINGS_FOLDER}/"
     hooks.run_script(found, "deploy", copy, seconds, seen)
     settings.settle(found, serving)
     _make(found, seconds, seen)
-    _note(found, now)
-    if not was:
-        return "nothing says what the former was made of"
-    return "files have changed" if was["files"] != now["files"] else "stores, themes or their settings have changed"
+    _note(found, current)
+    if not previous:
+        return "the sources of the previous content are unknown"
+    return (
+        "files have changed"
+        if previous["files"] != current["files"]
+        else "stores, themes or their settings have changed"
+    )
 
 
 def settle(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
-    """After the hook: note what it has made, or make anew what it has outdated.
-
-    Raises:
-        AgentError: it cannot be made.
-    """
-    if not (was := _noted(found)):
-        # Without a note the next deploy makes it anew.
+    """After the hook, record the sources of the content it generated, or regenerate content that it invalidated."""
+    if not (previous := _noted(found)):
+        # If this fails, the next deploy regenerates the content.
         with contextlib.suppress(AgentError):
             _note(found, {"files": of_files(found.code), "stores": _of_stores(found)})
-    elif (stores := _of_stores(found)) != was["stores"]:
+    elif (stores := _of_stores(found)) != previous["stores"]:
         _make(found, seconds, seen)
-        _note(found, {**was, "stores": stores})
+        _note(found, {**previous, "stores": stores})
 
 
 def _make(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
@@ -108,21 +105,21 @@ def _make(found: Instance, seconds: float, seen: Mapping[str, str]) -> None:
 
 
 def of_files(code: Path) -> str:
-    """Checksum of the files of a release that static content may depend on: all but those known to be of no account.
+    """Return a checksum of all release files except those known not to affect static content.
 
-    None is read: the time of a file in a release is made of its content (``trivet.release.build.archive``).
+    No file is read: in a release, a file's mtime is derived from its content (``trivet.release.build.archive``).
     """
     stages = code / ".magento.env.yaml"
     minifies = stages.is_file() and MINIFIES_TEMPLATES.search(stages.read_text(encoding="utf-8", errors="replace"))
-    digest, folders = hashlib.sha256(), [""]
-    while folders:
-        inside = folders.pop()
-        for entry in sorted(os.scandir(f"{code}/{inside}"), key=lambda item: item.name):
-            path = inside + entry.name
+    digest, directories = hashlib.sha256(), [""]
+    while directories:
+        directory = directories.pop()
+        for entry in sorted(os.scandir(f"{code}/{directory}"), key=lambda item: item.name):
+            path = directory + entry.name
             if path in OF_EACH_BUILD:
                 continue
             if entry.is_dir(follow_symlinks=False):
-                folders.append(f"{path}/")
+                directories.append(f"{path}/")
             elif "/web/" in path or not (NO_SOURCE.search(path) or (TEMPLATE.search(path) and not minifies)):
                 state = entry.stat(follow_symlinks=False)
                 target = Path(entry).readlink() if entry.is_symlink() else ""
@@ -131,18 +128,18 @@ def of_files(code: Path) -> str:
 
 
 def _of_stores(found: Instance) -> str:
-    said = sql.settings_of(found)
-    database = sql.database_in(said, found.user)
+    env_php = sql.settings_of(found)
+    database = sql.database_in(env_php, found.user)
     rows = database.ask(";".join(text.format(database.table(name)) for name, text in QUESTIONS.items()))
-    given = {**found.environment, **hooks.variables_of(found)}
-    parts = [rows, said.get("system"), {name: value for name, value in given.items() if VARIABLE.search(name)}]
+    variables = {**found.environment, **hooks.variables_of(found)}
+    parts = [rows, env_php.get("system"), {name: value for name, value in variables.items() if VARIABLE.search(name)}]
     return hashlib.sha256(json.dumps(parts, sort_keys=True).encode()).hexdigest()
 
 
 def _noted(found: Instance) -> dict[str, str]:
     try:
-        said = STATIC_SOURCES.checked(json.loads((generated.folder_of(found) / NOTE).read_text(encoding="utf-8")))
-        return {"files": said["files"], "stores": said["stores"]}
+        sources = STATIC_SOURCES.checked(json.loads((generated.folder_of(found) / NOTE).read_text(encoding="utf-8")))
+        return {"files": sources["files"], "stores": sources["stores"]}
     except (OSError, ValueError, KeyError):
         return {}
 

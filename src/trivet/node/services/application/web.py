@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which instance nginx serves: the one that customers get, and a candidate that only this node can ask.
+"""Configure nginx for the active instance, and for a candidate instance that only this node can reach.
 
-nginx reads every file of ``/etc/nginx/trivet/``. The server of an instance is the default one of its addresses, so it
-takes the place of the one that the role writes. Both change by a reload, which drops no request: old workers end theirs
-with the configuration that they began with.
+nginx includes every file in ``/etc/nginx/trivet/``. An instance's server is the default for its addresses, so it
+replaces the server written by the role. Changes are applied by a reload, which drops no requests: old workers finish
+theirs with the old configuration.
 """
 
 from __future__ import annotations
@@ -31,10 +31,10 @@ CANDIDATE = SERVERS / "candidate.conf"
 NGINX = "nginx.service"
 TAKEN_SECONDS = 30.0
 DRAINED_SECONDS = 90.0
-"""Longer than nginx lets its old workers live (``nginx_worker_shutdown_timeout_seconds``)."""
+"""Must exceed the lifetime of old nginx workers (``nginx_worker_shutdown_timeout_seconds``)."""
 PAGE_SECONDS = 60.0
 REDIRECTS = 3
-"""Followed within the host. A Magento sends its visitors to HTTPS before it makes any page."""
+"""Maximum same-host redirects to follow. Magento redirects to HTTPS before it renders a page."""
 POLL_SECONDS = 0.05
 WHICH = "/trivet-instance"
 LOCAL_ONLY = "if ($server_addr != 127.0.0.1) { return 404; }"
@@ -42,7 +42,7 @@ LOCAL_ONLY = "if ($server_addr != 127.0.0.1) { return 404; }"
 
 @dataclass(frozen=True)
 class Warmed:
-    """The answer to a page that was asked for; ``status`` is 0 when there was none."""
+    """The result of a page request. ``status`` is 0 if there was no response."""
 
     path: str
     status: int
@@ -50,17 +50,16 @@ class Warmed:
     error: str | None = None
 
     def to_dict(self) -> dict[str, object]:
-        """Plain data, ready for JSON."""
         return asdict(self)
 
 
 def serving_server(instance: Instance, config: NodeConfig) -> str:
-    """The server that customers' requests come to."""
+    """Render the nginx configuration for the active instance."""
     port = config.terms[NGINX_PORT]
-    applications = "".join(_upstream(one, port) for one in instance.together)
-    beside = "".join(_server_beside(one, port) for one in instance.beside)
+    applications = "".join(_upstream(app, port) for app in instance.together)
+    companions = "".join(_server_beside(app, port) for app in instance.beside)
     sites = "".join(_site_server(host, text, config.address, port) for host, text in instance.sites.items())
-    return f"""{applications}{beside}{sites}server {{
+    return f"""{applications}{companions}{sites}server {{
     listen {config.address}:{port} default_server;
     listen 127.0.0.1:{port} default_server;
     listen {instance.address}:{port} default_server;
@@ -74,15 +73,16 @@ def serving_server(instance: Instance, config: NodeConfig) -> str:
 
 
 def _upstream(instance: Instance, port: int) -> str:
-    """Where the servers of sites ask an application.
+    """Render the upstream through which site servers reach an application.
 
-    The address of the first is in every configuration: an old worker of nginx, which has closed its own, may still ask.
+    Every configuration listens on the main application's address, because an old nginx worker that has closed its own
+    listener may still connect to it.
     """
     return f"upstream trivet_{instance.application} {{ server {instance.address}:{port}; }}\n"
 
 
 def _server_beside(instance: Instance, port: int) -> str:
-    """The server of another application: sites lead to it, and the applications that relate to it."""
+    """Render a companion's server, used by sites and by applications that have a relationship to it."""
     return f"""server {{
     listen {instance.address}:{port} default_server;
     server_name _;
@@ -93,7 +93,7 @@ def _server_beside(instance: Instance, port: int) -> str:
 
 
 def _site_server(host: str, text: str, address: str, port: int) -> str:
-    """The server of a host whose answers are kept or put together before the application's own server."""
+    """Render the server for a host whose responses are cached or assembled in front of the application's server."""
     return f"""server {{
     listen {address}:{port};
     listen 127.0.0.1:{port};
@@ -104,12 +104,12 @@ def _site_server(host: str, text: str, address: str, port: int) -> str:
 
 
 def candidate_server(instance: Instance) -> str:
-    """The server of an instance that no customer gets."""
+    """Render the server for an instance that receives no traffic yet."""
     return f"""server {{
     listen unix:{_candidate_socket(instance)};
     server_name _;
     absolute_redirect off;
-    # A socket has no address, and applications refuse a visitor without one.
+    # A Unix socket has no client address, and applications reject requests without one.
     set_real_ip_from unix:;
     real_ip_header X-Forwarded-For;
 {instance.nginx}
@@ -122,18 +122,14 @@ def _candidate_socket(instance: Instance) -> Path:
 
 
 def offer(instance: Instance) -> None:
-    """Have nginx serve an instance to this node alone.
-
-    Raises:
-        AgentError: nginx refuses its configuration, which is then as before.
-    """
+    """Serve an instance on a local socket. If nginx rejects the configuration, the previous one is restored."""
     _put(CANDIDATE, "".join(map(candidate_server, instance.together)))
     if is_active(NGINX):
         _reload()
 
 
 def withdraw() -> None:
-    """Have no candidate. Harmless when there is none."""
+    """Remove the candidate server, if any."""
     if CANDIDATE.exists():
         CANDIDATE.unlink()
         if is_active(NGINX):
@@ -141,33 +137,30 @@ def withdraw() -> None:
 
 
 def warm(instance: Instance, redirects: int = REDIRECTS) -> list[Warmed]:
-    """Ask the candidate for its health page and every page that is to be warm, and those beside it.
+    """Request the health and warm-up pages of the candidate and its companions.
 
-    The paths of another application have its name before them.
-
-    Raises:
-        AgentError: nginx does not offer it.
+    A companion's paths are prefixed with its application name.
     """
-    beside = [
-        replace(page, path=f"{one.application}:{page.path}")
-        for one in instance.beside
-        for page in _warm_one(one, redirects)
+    companions = [
+        replace(page, path=f"{app.application}:{page.path}")
+        for app in instance.beside
+        for page in _warm_one(app, redirects)
     ]
-    return [*_warm_one(instance, redirects), *beside]
+    return [*_warm_one(instance, redirects), *companions]
 
 
 def _warm_one(instance: Instance, redirects: int) -> list[Warmed]:
-    place = _candidate_socket(instance)
-    end = time.monotonic() + TAKEN_SECONDS
-    while not _listens(place):
-        if time.monotonic() > end:
-            raise AgentError(f"nginx does not offer {instance.name}")
+    endpoint = _candidate_socket(instance)
+    deadline = time.monotonic() + TAKEN_SECONDS
+    while not _listens(endpoint):
+        if time.monotonic() > deadline:
+            raise AgentError(f"timed out waiting for nginx to listen for {instance.name}")
         time.sleep(POLL_SECONDS)
-    return _pages(instance, place, redirects)
+    return _pages(instance, endpoint, redirects)
 
 
 def _listens(place: Path) -> bool:
-    """Whether somebody takes connections: nginx makes the file of a socket a moment before it listens."""
+    """Return whether a socket accepts connections. nginx creates the file shortly before it listens."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
         try:
             connection.connect(str(place))
@@ -177,7 +170,7 @@ def _listens(place: Path) -> bool:
 
 
 def visitor_headers(instance: Instance) -> dict[str, str]:
-    """What a visitor of this node brings to a candidate: a proxy would say for whom it asks."""
+    """Return the headers that a proxy would send for a local client."""
     return {
         "Host": instance.domain,
         "User-Agent": "trivet-agent",
@@ -187,30 +180,30 @@ def visitor_headers(instance: Instance) -> dict[str, str]:
 
 
 def visit(instance: Instance, config: NodeConfig) -> list[Warmed]:
-    """Ask what serves for the same pages, as a proxy does."""
+    """Request the active instance's health and warm-up pages through the port that the proxy uses."""
     return _pages(instance, (config.address, config.terms[NGINX_PORT]))
 
 
 def _pages(instance: Instance, place: Path | tuple[str, int], redirects: int = REDIRECTS) -> list[Warmed]:
-    """No proxy follows a redirect of the health page."""
+    """Request the pages. Redirects of the health page are not followed, because proxies do not follow them."""
     paths = dict.fromkeys((*instance.warm_up, instance.health_page))
     headers = visitor_headers(instance)
     return [_ask(place, path, headers, 0 if path == instance.health_page else redirects) for path in paths]
 
 
 def _ask(place: Path | tuple[str, int], path: str, headers: Mapping[str, str], redirects: int) -> Warmed:
-    began, url = time.monotonic(), f"http://{headers['Host']}{path}"
+    started, url = time.monotonic(), f"http://{headers['Host']}{path}"
     try:
-        answer = _get(place, path, headers)
+        response = _get(place, path, headers)
         for _ in range(redirects):
-            target = urlsplit(url := urljoin(url, answer.location))
-            if answer.status // 100 != 3 or target.netloc != headers["Host"]:
+            target = urlsplit(url := urljoin(url, response.location))
+            if response.status // 100 != 3 or target.netloc != headers["Host"]:
                 break
             page = urlunsplit(("", "", target.path or "/", target.query, ""))
-            answer = _get(place, page, {**headers, "X-Forwarded-Proto": target.scheme})
-    except (OSError, ValueError, NoAnswer) as problem:
-        return Warmed(path, 0, round(time.monotonic() - began, 3), str(problem) or type(problem).__name__)
-    return Warmed(path, answer.status, round(time.monotonic() - began, 3))
+            response = _get(place, page, {**headers, "X-Forwarded-Proto": target.scheme})
+    except (OSError, ValueError, NoAnswer) as error:
+        return Warmed(path, 0, round(time.monotonic() - started, 3), str(error) or type(error).__name__)
+    return Warmed(path, response.status, round(time.monotonic() - started, 3))
 
 
 def _get(place: Path | tuple[str, int], path: str, headers: Mapping[str, str]) -> Response:
@@ -222,12 +215,12 @@ def _get(place: Path | tuple[str, int], path: str, headers: Mapping[str, str]) -
 
 
 def serve(instance: Instance, config: NodeConfig) -> float:
-    """Have customers get an instance from this node: one reload; seconds until the old workers had ended.
+    """Activate an instance with one nginx reload. Return the seconds until the old workers exited.
 
     Raises:
-        AgentError: nginx refuses its configuration, which is then as before, or does not take it.
+        AgentError: nginx did not load the configuration, or rejected it. A rejected configuration is reverted.
     """
-    began = time.monotonic()
+    started = time.monotonic()
     CANDIDATE.unlink(missing_ok=True)
     _put(SERVING, serving_server(instance, config))
     if is_active(NGINX):
@@ -239,62 +232,53 @@ def serve(instance: Instance, config: NodeConfig) -> float:
     link.unlink(missing_ok=True)
     link.symlink_to(instance.name)
     link.replace(INSTANCES.default / CURRENT)
-    # The pool of the inventory has nobody any more.
+    # The inventory's pool no longer receives requests.
     pool = f"php{config.terms[PHP_VERSION]}-fpm.service"
     if is_active(pool):
         run_command(["systemctl", "stop", pool], DRAINED_SECONDS)
-    return round(time.monotonic() - began, 3)
+    return round(time.monotonic() - started, 3)
 
 
 def serves(instance: Instance, config: NodeConfig) -> bool:
-    """Whether nginx is configured for an instance on this node, as it is now."""
+    """Return whether nginx has the up-to-date configuration for an instance."""
     with contextlib.suppress(OSError):
         return SERVING.read_text(encoding="utf-8") == serving_server(instance, config)
     return False
 
 
 def _wait_taken(instance: Instance, config: NodeConfig) -> None:
-    end = time.monotonic() + TAKEN_SECONDS
+    deadline = time.monotonic() + TAKEN_SECONDS
     while True:
         with contextlib.suppress(NoAnswer):
-            answer = http_get("127.0.0.1", config.terms[NGINX_PORT], WHICH, Deadline(5.0))
-            if answer.status == 200 and answer.body.decode().strip() == instance.name:
+            response = http_get("127.0.0.1", config.terms[NGINX_PORT], WHICH, Deadline(5.0))
+            if response.status == 200 and response.body.decode().strip() == instance.name:
                 return
-        if time.monotonic() > end:
-            raise AgentError(f"nginx did not take {instance.name} within {TAKEN_SECONDS:.0f} s")
+        if time.monotonic() > deadline:
+            raise AgentError(f"nginx did not switch to {instance.name} within {TAKEN_SECONDS:.0f} s")
         time.sleep(POLL_SECONDS)
 
 
 def _workers() -> set[int]:
-    """Process ids of nginx's workers."""
-    shown = run_command(["systemctl", "show", "--property=MainPID", "--value", NGINX], 30.0).stdout.strip()
-    return _children(shown)
+    master_pid = run_command(["systemctl", "show", "--property=MainPID", "--value", NGINX], 30.0).stdout.strip()
+    return _children(master_pid)
 
 
 def _children(master: str) -> set[int]:
-    words = Path(f"/proc/{master}/task/{master}/children").read_text(encoding="utf-8").split()
-    return {int(word) for word in words}
+    pids = Path(f"/proc/{master}/task/{master}/children").read_text(encoding="utf-8").split()
+    return {int(pid) for pid in pids}
 
 
 def _wait_ended(workers: Iterable[int]) -> None:
-    """Wait for old workers: only then has the old instance no request left that could still come.
-
-    Raises:
-        AgentError: they do not end.
-    """
-    end = time.monotonic() + DRAINED_SECONDS
+    """Wait for old nginx workers to exit. Until then, the old instance can still receive requests."""
+    deadline = time.monotonic() + DRAINED_SECONDS
     while any(Path(f"/proc/{worker}").exists() for worker in workers):
-        if time.monotonic() > end:
-            raise AgentError(f"old workers of nginx still answer requests after {DRAINED_SECONDS:.0f} s")
+        if time.monotonic() > deadline:
+            raise AgentError(f"old nginx workers are still handling requests after {DRAINED_SECONDS:.0f} s")
         time.sleep(POLL_SECONDS)
 
 
 def _put(path: Path, text: str) -> None:
-    """Write a file that nginx reads; what it refuses is taken back.
-
-    Raises:
-        AgentError: it refuses.
-    """
+    """Write an nginx configuration file. If ``nginx -t`` rejects it, restore the previous content and raise."""
     SERVERS.mkdir(exist_ok=True)
     before = path.read_text(encoding="utf-8") if path.exists() else None
     path.write_text(text, encoding="utf-8")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The application's workers: one process of each on every node, begun again when it ends, ended softly."""
+"""Application workers: one process per worker on every node, restarted on exit and stopped gracefully."""
 
 from __future__ import annotations
 
@@ -17,42 +17,41 @@ STOP_SECONDS = 120.0
 
 
 def unit_of(found: Instance, worker: str) -> str:
-    """The unit of a worker of an instance."""
     return f"{WORKER}{found.name}.{worker}.service"
 
 
 def start(found: Instance) -> list[str]:
-    """Have every worker run; those that were begun now."""
-    begun = [worker for worker in found.workers if not is_active(unit_of(found, worker))]
-    for worker in begun:
+    """Start the workers that are not running and return their names."""
+    started = [worker for worker in found.workers if not is_active(unit_of(found, worker))]
+    for worker in started:
         _write(found, worker)
-    if begun:
+    if started:
         run_command(["systemctl", "daemon-reload"], 60.0)
-        run_command(["systemctl", "start", *(unit_of(found, worker) for worker in begun)], 60.0)
-    return begun
+        run_command(["systemctl", "start", *(unit_of(found, worker) for worker in started)], 60.0)
+    return started
 
 
 def stop(found: Instance) -> list[str]:
-    """End every worker (SIGTERM, and SIGKILL at the unit's limit), and leave nothing of it; the units that ran."""
+    """Stop every worker (SIGTERM, then SIGKILL after a timeout) and remove its files. Return the stopped units."""
     pattern = f"{WORKER}{found.name}.*"
-    words = ["systemctl", "list-units", "--plain", "--no-legend", "--all", pattern]
-    ended = [line.split()[0] for line in run_command(words, 30.0).stdout.splitlines() if line.strip()]
-    if ended:
-        run_command(["systemctl", "stop", *ended], STOP_SECONDS)
+    argv = ["systemctl", "list-units", "--plain", "--no-legend", "--all", pattern]
+    units = [line.split()[0] for line in run_command(argv, 30.0).stdout.splitlines() if line.strip()]
+    if units:
+        run_command(["systemctl", "stop", *units], STOP_SECONDS)
     for worker in found.workers:
         shutil.rmtree(UNITS / f"{unit_of(found, worker)}.d", ignore_errors=True)
         (SCRIPTS / f"{found.name}.{worker}").unlink(missing_ok=True)
-    return ended
+    return units
 
 
 def _write(found: Instance, worker: str) -> None:
-    """Its drop-in. The command is a file of its own: a line of a unit would be read by systemd's rules."""
+    """Write a worker's drop-in. The command goes in a script file, so that systemd does not interpret it."""
     SCRIPTS.mkdir(mode=0o755, exist_ok=True)
     script = SCRIPTS / f"{found.name}.{worker}"
     script.write_text(found.workers[worker], encoding="utf-8")
     script.chmod(0o644)
-    folder = UNITS / f"{unit_of(found, worker)}.d"
-    folder.mkdir(exist_ok=True)
+    directory = UNITS / f"{unit_of(found, worker)}.d"
+    directory.mkdir(exist_ok=True)
     lines = [
         "[Service]",
         f"User={found.user}",
@@ -61,4 +60,4 @@ def _write(found: Instance, worker: str) -> None:
         f"ExecStart={SHELL} {script}",
         *unit_lines([*command_line(found), *namespace(found)]),
     ]
-    (folder / "worker.conf").write_text("\n".join(lines) + "\n", encoding="utf-8")
+    (directory / "worker.conf").write_text("\n".join(lines) + "\n", encoding="utf-8")

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The application's crons. One node schedules them; different crons run side by side."""
+"""Application crons. One node schedules them; different crons run concurrently."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The commands ``trivet-agent cron …``."""
+"""The ``trivet-agent cron`` commands."""
 
 from __future__ import annotations
 
@@ -21,18 +21,17 @@ LOOKED_AHEAD_MINUTES = 7 * 24 * 60
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``cron …`` to the agent's command line."""
-    commands = subparsers.add_parser("cron", help="the application's crons").add_subparsers(required=True)
-    commands.add_parser("serve", help="run what is due while this node has the lock").set_defaults(run=run_serve)
-    commands.add_parser("list", help="crons, and the node that runs them").set_defaults(run=run_list)
-    run = commands.add_parser("run", help="run one now; what it says goes to standard error")
+    commands = subparsers.add_parser("cron", help="manage application crons").add_subparsers(required=True)
+    commands.add_parser("serve", help="run the cron scheduler").set_defaults(run=run_serve)
+    commands.add_parser("list", help="list the crons and the node that runs them").set_defaults(run=run_list)
+    run = commands.add_parser("run", help="run a cron now and stream its output to standard error")
     run.add_argument("name")
     run.set_defaults(run=run_one)
-    pause = commands.add_parser("pause", help="begin none for a time, on any node")
+    pause = commands.add_parser("pause", help="pause cron scheduling on all nodes")
     pause.add_argument("--owner", required=True)
     pause.add_argument("--expires", required=True, type=float, metavar="SECONDS")
     pause.set_defaults(run=run_pause)
-    resume = commands.add_parser("resume", help="start what is due again")
+    resume = commands.add_parser("resume", help="resume cron scheduling")
     resume.set_defaults(run=run_resume)
     for parser in (pause, resume):
         parser.add_argument(
@@ -41,13 +40,12 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
             action="store_const",
             const=OPERATOR_PAUSE,
             default=CHANGE_PAUSE,
-            help="the pause that outlasts a deploy",
+            help="use the operator's pause, which a deploy does not clear",
         )
-    commands.add_parser("stop", help="end those that run on this node").set_defaults(run=run_stop)
+    commands.add_parser("stop", help="stop the crons running on this node").set_defaults(run=run_stop)
 
 
 def run_serve(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Run what is due, forever."""
     node = NodeConfig.from_mapping(config)
     store = Store(node)
     Scheduler(node.name, CronState(store.directory)).serve(store)
@@ -55,9 +53,9 @@ def run_serve(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 
 
 def run_list(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """List the crons. ``due`` has those that wait or run."""
+    """List the crons. ``due`` names those that are waiting or running."""
     state = CronState(Store(NodeConfig.from_mapping(config)).directory)
-    crons = found.all_crons if (found := serving()) else ()
+    crons = active.all_crons if (active := serving()) else ()
     now = int(time.time()) // 60
     done, is_paused = state.done(now), state.pauses.get(OPERATOR_PAUSE) is not None
     runs = {cron: state.last_run(cron.name) for cron in crons}
@@ -79,7 +77,7 @@ def _cron_entry(cron: Cron) -> dict[str, Any]:
 
 
 def next_due(cron: Cron, now: int) -> int | None:
-    """When a cron is due next, in epoch seconds; None when that is not within LOOKED_AHEAD_MINUTES.
+    """Return a cron's next run time in epoch seconds, or None if it is beyond LOOKAHEAD_MINUTES.
 
     Args:
         now: minutes since the epoch.
@@ -91,32 +89,29 @@ def next_due(cron: Cron, now: int) -> int | None:
 
 
 def run_one(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Run one now, beside the schedule."""
-    found = serving()
-    cron = next((cron for cron in found.all_crons if cron.name == args.name), None) if found else None
-    owner = found.owner(cron) if found and cron else None
+    """Run a cron immediately, outside its schedule."""
+    active = serving()
+    cron = next((cron for cron in active.all_crons if cron.name == args.name), None) if active else None
+    owner = active.owner(cron) if active and cron else None
     if owner is None or cron is None:
         raise AgentError(f"the application has no cron {args.name}")
     unit = f"{units.UNIT}{cron.name}-by-hand.service"
-    words = hooks.within(owner, unit, cron.timeout_seconds, [hooks.SHELL, "-c", cron.command])
-    code, last = hooks.shown(words, cron.timeout_seconds)
+    argv = hooks.within(owner, unit, cron.timeout_seconds, [hooks.SHELL, "-c", cron.command])
+    code, last = hooks.shown(argv, cron.timeout_seconds)
     return {"cron": cron.name, "code": code, "last": last}
 
 
 def run_pause(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Have no node begin one."""
     if args.expires <= 0:
-        raise AgentError("--expires needs a positive number of seconds")
+        raise AgentError("--expires must be a positive number of seconds")
     return {"paused": True, "until": _state(config).pauses.set(args.flag, args.owner, args.expires).expires}
 
 
 def run_resume(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """End a pause, if there is one."""
     return {"resumed": _state(config).pauses.clear(args.flag)}
 
 
 def run_stop(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Stop the runs on this node."""
     return {"stopped": units.stop_all()}
 
 

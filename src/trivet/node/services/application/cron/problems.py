@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which crons need attention. Pure."""
+"""Detect stopped, overdue and failing crons."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ FAILURES = 3
 
 
 class CronProblem(NamedTuple):
-    """A note in the status, and an alert."""
+    """A cron problem, reported as a status note and as an alert."""
 
     subject: str
     kind: str
@@ -23,7 +23,7 @@ class CronProblem(NamedTuple):
 
 
 def cron_problems(facts: NodeFacts) -> Iterator[CronProblem]:
-    """The problems of the whole environment, as one node reads them."""
+    """Yield the environment's cron problems from one node's facts."""
     status = facts.of(ApplicationFacts).crons
     if status is None:
         return
@@ -32,8 +32,8 @@ def cron_problems(facts: NodeFacts) -> Iterator[CronProblem]:
         return
     for name, since in status.waiting.items():
         if status.written_at - since > OVERDUE_SECONDS:
-            reason = f"the cron {name} is overdue since {utc(since)}: its previous run has not ended"
+            reason = f"cron {name} has been overdue since {utc(since)}: its previous run has not finished"
             yield CronProblem(f"cron {name}", "overdue", reason)
     for name, count in status.failures.items():
         if count >= FAILURES:
-            yield CronProblem(f"cron {name}", "fails", f"the cron {name} has failed {count} times in a row")
+            yield CronProblem(f"cron {name}", "fails", f"cron {name} has failed {count} times in a row")

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Starts the crons that are due, on the node that has the lock on the shared volume.
+"""Start due crons on the node that holds the lock on the shared volume.
 
-A node that dies loses the lock. A node that has lost its quorum may still believe that it has it, so each run is also
-claimed. Two runs of one cron never overlap: the node of a run writes a heartbeat, also after it has lost the lock.
+A node that dies loses the lock. A node without quorum may believe that it still holds it, so each run is also claimed.
+Runs of one cron never overlap: the node running a cron writes a heartbeat, even after it has lost the lock.
 """
 
 from __future__ import annotations
@@ -37,13 +37,12 @@ RETRY_SECONDS = 5.0
 
 
 def serving() -> Instance | None:
-    """The active instance of this node."""
     name = instance.current()
     return instance.load(name) if name is not None else None
 
 
 class Scheduler:
-    """The scheduler of one node."""
+    """One node's cron scheduler."""
 
     def __init__(self, node: str, state: CronState) -> None:
         self._node = node
@@ -53,7 +52,7 @@ class Scheduler:
         self._next_cleanup = 0.0
 
     def serve(self, store: Store) -> None:
-        """Run forever. A problem is logged once, and the attempt is repeated."""
+        """Run forever, retrying after errors. A repeated error is logged once."""
         logged = ""
         while True:
             try:
@@ -62,13 +61,13 @@ class Scheduler:
                 with self._locked() as held:
                     logged = ""
                     if held:
-                        _log("this node runs the crons")
+                        _log("acquired the cron lock")
                         self._while_held()
-                        _log("another node runs them now")
-            except (OSError, AgentError) as problem:
-                if str(problem) != logged:
-                    logged = str(problem)
-                    _log(f"this node runs no cron: {problem}")
+                        _log("lost the cron lock to another node")
+            except (OSError, AgentError) as error:
+                if str(error) != logged:
+                    logged = str(error)
+                    _log(f"cannot schedule crons on this node: {error}")
             time.sleep(RETRY_SECONDS)
 
     @contextlib.contextmanager
@@ -94,15 +93,15 @@ class Scheduler:
                     break
 
     def start_due(self, now: int) -> bool:
-        """Start each cron that is due and not running. Return whether one still waits.
+        """Start each cron that is due and not running. Return whether any is still waiting.
 
         Args:
             now: Minutes since the epoch.
         """
-        found, done = serving(), self._state.done(now)
+        active, done = serving(), self._state.done(now)
         waiting: dict[str, float] = {}
         failures: dict[str, int] = {}
-        for owner in found.together if found else ():
+        for owner in active.together if active else ():
             for cron in owner.crons:
                 last = self._state.last_run(cron.name)
                 if last.failures:
@@ -122,13 +121,13 @@ class Scheduler:
     def _start(self, owner: Instance, cron: Cron, run: LastRun) -> None:
         if not self._state.claim(cron.name, run.minute, self._node):
             return
-        # Recorded first: a restart of this process must find the run.
+        # Record the run before starting it, so that a restarted scheduler finds it.
         self._state.set_last_run(cron.name, run)
         self._own_runs[cron.name], self._started[cron.name] = run, time.monotonic()
         try:
             units.start(owner, cron, units.unit_of(cron.name, run.minute))
-        except AgentError as problem:
-            self._finish(cron.name, str(problem))
+        except AgentError as error:
+            self._finish(cron.name, str(error))
 
     @property
     def _own_runs(self) -> dict[str, LastRun]:
@@ -137,7 +136,7 @@ class Scheduler:
         return self._runs
 
     def watch(self) -> bool:
-        """Record the state of this node's runs. Return whether one has ended."""
+        """Record the state of this node's runs. Return whether any has finished."""
         has_ended = False
         for name, run in list(self._own_runs.items()):
             if (code := units.exit_code(units.unit_of(name, run.minute))) is not None:
@@ -156,7 +155,7 @@ class Scheduler:
     def _clean_up(self) -> None:
         if time.time() >= self._next_cleanup:
             self._next_cleanup = time.time() + CLAIMS_KEPT_SECONDS
-            # First, since the reset loses exit codes.
+            # Read the exit codes before reset-failed discards them.
             self.watch()
             units.reset_failed()
             self._state.remove_old_claims()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the nodes share about crons, as files on the shared volume."""
+"""Cron state shared between nodes through files on the shared volume."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from trivet.node.services.application.schedule import Cron
 LOCK, HOLDER, CLAIMS, PAUSED, DONE = "cron.lock", "cron-node", "crons", "cron-paused", "cron-done"
 STATUS = f"{CLAIMS}/status"
 CHANGE_PAUSE, OPERATOR_PAUSE = "crons", "operator"
-"""Two flags, so that the end of a deploy does not resume what an operator has paused."""
+"""Separate flags, so that the end of a deploy does not clear an operator's pause."""
 LONGEST_WAIT_MINUTES = 24 * 60
-"""A run that was due earlier than this is not made up for."""
+"""Missed runs older than this are skipped."""
 HEARTBEAT_SECONDS = 10.0
 LOST_SECONDS = 30.0
-"""A run without a heartbeat for this long has ended with its node."""
+"""A run without a heartbeat for this long is considered lost with its node."""
 CLAIMS_KEPT_SECONDS = 3600.0
 
 
@@ -36,7 +36,7 @@ class LastRun:
     Attributes:
         minute: When it was due, in minutes since the epoch.
         heartbeat: When its node last saw it running; 0 once it has ended.
-        failures: How many runs in a row have failed.
+        failures: Number of consecutive failed runs.
     """
 
     minute: int = 0
@@ -46,12 +46,12 @@ class LastRun:
 
     @property
     def is_running(self) -> bool:
-        """On any node."""
+        """Whether the cron is running on any node."""
         return time.time() - self.heartbeat < LOST_SECONDS
 
 
 class CronState:
-    """The files in Trivet's folder of the shared volume."""
+    """The cron state files in Trivet's directory on the shared volume."""
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
@@ -59,30 +59,30 @@ class CronState:
         self._claims = directory / CLAIMS
 
     def holder(self) -> str | None:
-        """The node that took the lock last."""
+        """Return the node that last acquired the lock."""
         with contextlib.suppress(OSError):
             return (self.directory / HOLDER).read_text(encoding="utf-8").strip() or None
         return None
 
     def paused_by(self) -> str | None:
-        """The owner of a pause that is in force."""
+        """Return the owner of the current pause, if any."""
         return next((flag.owner for flag in map(self.pauses.get, (OPERATOR_PAUSE, CHANGE_PAUSE)) if flag), None)
 
     def done(self, now: int) -> int:
-        """The last minute of which every due cron has started; the previous one if no cron ever ran."""
+        """Return the last minute whose due crons have all started; the previous minute if no cron has ever run."""
         with contextlib.suppress(OSError, ValueError):
             return max(int((self.directory / DONE).read_text(encoding="utf-8")), now - LONGEST_WAIT_MINUTES)
         return now - 1
 
     def set_done(self, minute: int) -> None:
-        """Record that every cron that was due up to a minute has started."""
+        """Record that all crons due up to ``minute`` have started."""
         replace_file(self.directory / DONE, str(minute), PRIVATE)
 
     def last_run(self, name: str) -> LastRun:
-        """An empty one if the cron has never run."""
+        """Return a cron's latest run, or an empty record if it has never run."""
         with contextlib.suppress(FileNotFoundError, ValueError, TypeError):
-            found: LastRun = decode(LastRun, json.loads((self._claims / f"{name}.last").read_bytes()))
-            return found
+            run: LastRun = decode(LastRun, json.loads((self._claims / f"{name}.last").read_bytes()))
+            return run
         return LastRun()
 
     def set_last_run(self, name: str, run: LastRun) -> None:
@@ -91,17 +91,17 @@ class CronState:
             replace_file(self._claims / f"{name}.last", json.dumps(asdict(run)), PRIVATE, sync=False)
 
     def unfinished(self, node: str) -> dict[str, LastRun]:
-        """The runs of a node whose end is not recorded, by cron."""
+        """Return a node's runs that have no recorded end, by cron name."""
         runs = {path.stem: self.last_run(path.stem) for path in self._claims.glob("*.last")}
         return {name: run for name, run in runs.items() if run.node == node and run.heartbeat}
 
     def set_status(self, status: CronStatus) -> None:
-        """Write what the health check reads."""
+        """Write the status that the health check reads."""
         self._claims.mkdir(mode=0o700, exist_ok=True)
         replace_file(self.directory / STATUS, json.dumps(asdict(status)), PRIVATE, sync=False)
 
     def claim(self, name: str, minute: int, node: str) -> bool:
-        """Whether a run is this node's: only one node can create the file of its minute."""
+        """Claim a run and return whether that succeeded. Only one node can create the file for a given minute."""
         self._claims.mkdir(mode=0o700, exist_ok=True)
         try:
             handle = os.open(self._claims / f"{name}.{minute}", os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
@@ -114,7 +114,7 @@ class CronState:
         return True
 
     def remove_old_claims(self) -> None:
-        """After an hour, the record of the last run prevents a repetition."""
+        """Remove claims older than an hour. By then the last-run record prevents a repeat."""
         for path in self._claims.glob("*.*"):
             minute = path.name.rpartition(".")[2]
             if minute.isdecimal() and int(minute) * 60 < time.time() - CLAIMS_KEPT_SECONDS:
@@ -122,5 +122,5 @@ class CronState:
 
 
 def due_minutes(cron: Cron, after: int, now: int) -> Sequence[int]:
-    """The minutes after one and up to another in which a cron was due. It runs once for all of them."""
+    """Return the minutes in (``after``, ``now``] in which a cron was due. One run covers all of them."""
     return [minute for minute in range(after + 1, now + 1) if cron.due(minute)]

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ``setup:upgrade`` of a new Magento release would do, and the part of it that needs no long hold.
+"""Predict what ``setup:upgrade`` would do for a new Magento release, and apply the changes that need only a short hold.
 
-That command drops every trigger of the indexers and makes it anew, even when nothing has changed
-(``Magento\\Indexer\\Setup\\Recurring``). Beside customers it would abort their transactions, and no indexer would hear
-of what they write in between. So it runs while requests wait, or not at all.
+``setup:upgrade`` drops and recreates every indexer trigger, even if nothing has changed
+(``Magento\\Indexer\\Setup\\Recurring``). Under live traffic it would abort transactions, and the indexers would miss
+the writes made in between. So it either runs while requests are held, or is skipped.
 """

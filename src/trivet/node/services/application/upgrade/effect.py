@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a statement did to a table, read off ``SHOW CREATE TABLE`` before and after it. Pure."""
+"""Determine a statement's effect on a table by comparing ``SHOW CREATE TABLE`` before and after it."""
 
 from __future__ import annotations
 
@@ -13,10 +13,11 @@ COUNTER = re.compile(r" AUTO_INCREMENT=\d+")
 
 @dataclass(frozen=True)
 class Effect:
-    """A change of a table.
+    """A change to a table.
 
     Attributes:
-        only_adds: every row that could be written before can be written afterwards, and nothing is gone.
+        words: Description of the change.
+        only_adds: Nothing is removed, and every row that was valid before is still valid.
     """
 
     words: str
@@ -24,28 +25,31 @@ class Effect:
 
 
 def effect_of(table: str, before: str, after: str) -> Effect | None:
-    """None when the table is as it was. A definition is empty where there is no such table."""
-    was, now = _parts(before), _parts(after)
-    if was == now:
+    """Compare two table definitions; return None if they are equal. A missing table has an empty definition."""
+    old_parts, new_parts = _parts(before), _parts(after)
+    if old_parts == new_parts:
         return None
-    if not was or not now:
-        return Effect(f"the table {table} {'goes' if was else 'is new'}", only_adds=not was)
-    gone, new = [part for part in was if part not in now], [part for part in now if part not in was]
-    if gone or not new:
-        return Effect(f"{table} changes or loses {_named(gone) or 'its order'}", only_adds=False)
-    if limits := [part for part in new if _limits(part)]:
-        return Effect(f"{table} gets {_named(limits)}, which may refuse rows", only_adds=False)
-    return Effect(f"{table} gets {_named(new)}", only_adds=True)
+    if not old_parts or not new_parts:
+        return Effect(f"table {table} {'is dropped' if old_parts else 'is created'}", only_adds=not old_parts)
+    removed, added = (
+        [part for part in old_parts if part not in new_parts],
+        [part for part in new_parts if part not in old_parts],
+    )
+    if removed or not added:
+        return Effect(f"{table} changes or drops {_named(removed) or 'its column order'}", only_adds=False)
+    if restrictive := [part for part in added if _limits(part)]:
+        return Effect(f"{table} adds {_named(restrictive)}, which may reject rows", only_adds=False)
+    return Effect(f"{table} adds {_named(added)}", only_adds=True)
 
 
 def _parts(definition: str) -> list[str]:
-    """Columns, keys, constraints and options: the server writes each on a line."""
+    """Split a definition into columns, keys, constraints and options. The server prints one per line."""
     lines = (line.strip().removesuffix(",") for line in definition.strip().split("\n")[1:])
     return [COUNTER.sub("", line, count=1) if line.startswith(")") else line for line in lines]
 
 
 def _limits(part: str) -> bool:
-    """Whether code that does not know of it could be refused a row."""
+    """Return whether a new column or key could reject a row written by code that does not know about it."""
     if not part.startswith("`"):
         return not part.startswith(("KEY ", "FULLTEXT KEY "))
     bare = QUOTED.sub("?", part)
@@ -57,9 +61,9 @@ def _named(parts: list[str]) -> str:
 
 
 def _name(part: str) -> str:
-    named = re.search(NAME, part)
-    if named is None or part.startswith(")"):
+    match = re.search(NAME, part)
+    if match is None or part.startswith(")"):
         return "its options"
     if part.startswith("PRIMARY"):
         return "the primary key"
-    return f"the {'column' if part.startswith('`') else 'key'} {named[1].replace('``', '`')}"
+    return f"the {'column' if part.startswith('`') else 'key'} {match[1].replace('``', '`')}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decides whether a release needs ``setup:upgrade``, and adds what it needs when that is all."""
+"""Decide whether a release needs ``setup:upgrade``, and apply its schema changes directly if they are all additive."""
 
 from __future__ import annotations
 
@@ -19,20 +19,20 @@ from trivet.node.services.application.upgrade.rehearsal import Rehearsed, rehear
 from trivet.node.specs.application import LOCAL
 
 QUICK_SECONDS = 10.0
-"""Additions that take longer are left to the hook. Requests wait for them either way, and the hook has no limit."""
+"""Slower additions are left to the hook. Requests are held either way, and the hook has no time limit."""
 REHEARSAL = LOCAL.default / ".rehearsal"
 DUE = "additions.json"
-"""In the folder of an instance that needs no ``setup:upgrade``: the statements that are yet to be run instead."""
+"""File with the statements still to run in place of ``setup:upgrade``. Exists only if the instance can skip it."""
 
 
 @dataclass(frozen=True)
 class Forecast:
-    """What a release needs of the database.
+    """The database changes that a release needs.
 
     Attributes:
-        reasons: why ``setup:upgrade`` must run, in words; none when it need not.
-        additions: what is added instead, in words.
-        seconds: that the changes of tables are expected to take.
+        reasons: Why ``setup:upgrade`` must run; empty if it can be skipped.
+        additions: Descriptions of the additive changes applied instead.
+        seconds: Estimated duration of the table changes.
     """
 
     reasons: tuple[str, ...] = ()
@@ -41,56 +41,58 @@ class Forecast:
 
 
 def judge(reasons: Sequence[str], lacks: Pending, changes: Sequence[Rehearsed]) -> Forecast:
-    """What follows from what was found out. Pure."""
-    seconds = round(sum(one.seconds for one in changes), 2)
-    found = [one.effect.words for one in changes if not one.effect.only_adds or seconds > QUICK_SECONDS]
-    found += [*lacks.reasons, *reasons]
+    seconds = round(sum(change.seconds for change in changes), 2)
+    all_reasons = [change.effect.words for change in changes if not change.effect.only_adds or seconds > QUICK_SECONDS]
+    all_reasons += [*lacks.reasons, *reasons]
     if lacks.triggers:
-        found.append(f"triggers of {lacks.triggers[0].table} are not those of the indexers")
-    return Forecast(tuple(found), () if found else tuple(one.effect.words for one in changes), seconds)
+        all_reasons.append(f"the triggers of {lacks.triggers[0].table} do not match the indexers")
+    return Forecast(
+        tuple(all_reasons), () if all_reasons else tuple(change.effect.words for change in changes), seconds
+    )
 
 
 def foresee(found: Instance, serving: Instance) -> Forecast:
-    """Find out what a release needs. Whatever is not known for sure is a reason for ``setup:upgrade``."""
+    """Predict a release's database changes. Any uncertainty is a reason to run ``setup:upgrade``."""
     forget(found)
     reasons = []
     if relationships(found).keys() != relationships(serving).keys() or _queues(found) != _queues(serving):
-        reasons.append("the application has other services")
+        reasons.append("the application's services have changed")
     try:
         live = sql.database_in(sql.settings_of(found), found.user)
         if not stamp.fits(found, live):
-            named = [f"{name} has another setup" for name in schema.set_up_otherwise(serving.code, found.code)]
-            reasons += named or ["the database was last set up elsewhere, or for another release"]
-        lacks = pending.ask(found, pending.SCHEMA, *([] if reasons else [pending.TRIGGERS]))
-        changes = rehearse(lacks.statements, live, REHEARSAL)
-    except AgentError as problem:
-        return Forecast((*reasons, f"what it changes could not be found out ({problem})"))
-    forecast = judge(reasons, lacks, changes)
+            changed = [
+                f"the setup files of {name} have changed" for name in schema.set_up_otherwise(serving.code, found.code)
+            ]
+            reasons += changed or ["the database was last set up elsewhere, or for another release"]
+        missing = pending.ask(found, pending.SCHEMA, *([] if reasons else [pending.TRIGGERS]))
+        changes = rehearse(missing.statements, live, REHEARSAL)
+    except AgentError as error:
+        return Forecast((*reasons, f"the database changes could not be determined ({error})"))
+    forecast = judge(reasons, missing, changes)
     if not forecast.reasons:
-        _keep(found, live, [one.statement for one in changes])
+        _keep(found, live, [change.statement for change in changes])
     return forecast
 
 
 def _queues(found: Instance) -> object:
-    """``setup:upgrade`` makes the queues on whichever broker this names."""
+    """Return the queue configuration, which selects the broker on which ``setup:upgrade`` creates the queues."""
     return hooks.variables_of(found).get("QUEUE_CONFIGURATION")
 
 
 def forget(found: Instance) -> None:
-    """Have the hook of an instance run ``setup:upgrade``."""
+    """Discard the planned statements, so that the instance's hook runs ``setup:upgrade``."""
     (found.directory / DUE).unlink(missing_ok=True)
 
 
 def is_upgraded(found: Instance) -> bool:
-    """Whether the database is known to be as a release wants it."""
+    """Return whether the database is known to be up to date for a release."""
     return (found.directory / DUE).is_file() and not _due(found)[1]
 
 
 def extend(found: Instance) -> int:
-    """Run the statements that are due; how many. Requests wait meanwhile: Galera aborts what has their tables open.
+    """Run the planned statements and return their count.
 
-    Raises:
-        AgentError: one fails.
+    Requests must be held meanwhile: Galera aborts transactions that have the affected tables open.
     """
     live, statements = _due(found)
     live.ask(sql.script([item.text for item in statements]))
@@ -99,11 +101,7 @@ def extend(found: Instance) -> int:
 
 
 def follow_up(found: Instance) -> int:
-    """Have the triggers due that must know of new columns; how many.
-
-    Raises:
-        AgentError: the release does not say.
-    """
+    """Plan the trigger updates for newly added columns and return their count."""
     triggers = pending.ask(found, pending.TRIGGERS).triggers
     _keep(found, _due(found)[0], triggers)
     return len(triggers)
@@ -119,10 +117,10 @@ def _keep(found: Instance, live: sql.Database, statements: Sequence[Statement]) 
 
 def _due(found: Instance) -> tuple[sql.Database, list[Statement]]:
     try:
-        kept = ADDITIONS.checked(json.loads((found.directory / DUE).read_text(encoding="utf-8")))
-    except FileNotFoundError as problem:
-        raise AgentError(f"nothing was foreseen for {found.name} on this node") from problem
-    except LaterFormat as problem:
-        raise AgentError(f"{found.directory / DUE}: {problem}") from problem
-    statements = [Statement(**known_keys(Statement, item)) for item in kept["statements"]]
-    return sql.Database(**known_keys(sql.Database, kept["database"])), statements
+        plan = ADDITIONS.checked(json.loads((found.directory / DUE).read_text(encoding="utf-8")))
+    except FileNotFoundError as error:
+        raise AgentError(f"no database changes were planned for {found.name} on this node") from error
+    except LaterFormat as error:
+        raise AgentError(f"{found.directory / DUE}: {error}") from error
+    statements = [Statement(**known_keys(Statement, item)) for item in plan["statements"]]
+    return sql.Database(**known_keys(sql.Database, plan["database"])), statements

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks a Magento what its database lacks. ``setup:db:status`` asks the same classes, and tells only yes or no."""
+"""Query Magento for pending database changes. ``setup:db:status`` uses the same classes but reports only yes or no."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.node.services.application.schema import CONFIGURATION
 
 SECONDS = 300.0
 BUILT = (CONFIGURATION, "app/etc/di.xml", "app/etc/db_schema.xml")
-"""In their mount these are the old release's until the deploy hook has run."""
+"""Until the deploy hook has run, the mount still has the old release's versions of these files."""
 
 BEGIN = r"""
 use Magento\Framework as F;
@@ -20,15 +20,15 @@ use Magento\Framework\Setup\Declaration\Schema as S;
 require 'app/bootstrap.php';
 $objects = F\App\Bootstrap::create(BP, $_SERVER)->getObjectManager();
 $connection = $objects->get(F\App\ResourceConnection::class)->getConnection();
-// The cache does not know of a column that was added a moment ago.
+// The DDL cache would miss a column that was just added.
 $connection->disallowDdlCache();
 $answer = ['reasons' => [], 'statements' => [], 'triggers' => []];
 """
 SCHEMA = r"""
 $checks = [
-    F\Setup\Patch\UpToDateSchema::class => 'a schema patch is to be applied',
-    F\Setup\Patch\UpToDateData::class => 'a data patch is to be applied',
-    F\Setup\OldDbValidator::class => 'a module has another setup_version',
+    F\Setup\Patch\UpToDateSchema::class => 'a schema patch is pending',
+    F\Setup\Patch\UpToDateData::class => 'a data patch is pending',
+    F\Setup\OldDbValidator::class => 'the setup_version of a module has changed',
 ];
 foreach ($checks as $class => $reason) {
     if (!$objects->get($class)->isUpToDate()) {
@@ -36,7 +36,7 @@ foreach ($checks as $class => $reason) {
     }
 }
 if ($objects->get(Magento\Deploy\Model\DeploymentConfig\ChangeDetector::class)->hasChanges()) {
-    $answer['reasons'][] = 'settings of app/etc are to be imported';
+    $answer['reasons'][] = 'configuration from app/etc must be imported';
 }
 $writer = new class extends S\Db\MySQL\DbSchemaWriter {
     public $banks = [];
@@ -61,7 +61,7 @@ foreach ($writer->banks as $bank) {
         if ($part->getResource() !== 'default' && count($objects->get(S\Sharding::class)->getResources()) > 1) {
             $answer['reasons'][] = "$table is in another database";
         }
-        // A Magento that does not know the server's version takes utf8 and utf8mb3 for two things, in every table.
+        // If Magento does not know the server version, it treats utf8 and utf8mb3 as different in every table.
         if (preg_match("/^DEFAULT (?:CHARSET|COLLATE)='?utf8(_\w+)?'?$/", $part->getStatement(), $named)) {
             $is = $found->getTableByName($table);
             if (in_array('utf8mb3' . ($named[1] ?? ''), [$is->getCharset(), $is->getCollation()], true)) {
@@ -85,7 +85,7 @@ $lines = fn ($text) => array_filter(array_map('trim', explode("\n", $text)));
 $seen = [];
 foreach ($objects->create(F\Mview\View\Collection::class)->getViewsByStateMode('enabled') as $view) {
     foreach ($view->getSubscriptions() as $subscription) {
-        // The triggers of a table serve all views that listen to it.
+        // A table's triggers cover all views that subscribe to it.
         if (isset($seen[$subscription['name']])) {
             continue;
         }
@@ -112,12 +112,12 @@ class Statement:
 
 @dataclass(frozen=True)
 class Pending:
-    """What a database lacks.
+    """Pending database changes.
 
     Attributes:
-        reasons: for what ``setup:upgrade`` alone can do, in words.
-        statements: make the tables as they are declared. Some may change nothing.
-        triggers: make the triggers as the indexers want them, for the tables as they are now.
+        reasons: Descriptions of the changes that only ``setup:upgrade`` can make.
+        statements: SQL that brings the tables to their declared schema. Some statements may have no effect.
+        triggers: SQL that creates the indexers' triggers for the current tables.
     """
 
     reasons: tuple[str, ...] = ()
@@ -126,14 +126,10 @@ class Pending:
 
 
 def ask(found: Instance, *questions: str) -> Pending:
-    """Put :data:`SCHEMA`, :data:`TRIGGERS` or both to a release. Changes nothing of the database.
-
-    Raises:
-        AgentError: it does not say.
-    """
+    """Run the :data:`SCHEMA` check, the :data:`TRIGGERS` check or both in a release, without changing the database."""
     for path in BUILT:
         instance.need_mount_point(found, path, hooks.account_of(found))
-    seen = (instance.built(found, path) for path in BUILT)
-    said = hooks.ask_php(found, "".join((BEGIN, *questions)), SECONDS, *seen)
-    statements, triggers = (tuple(Statement(*item) for item in said[key]) for key in ("statements", "triggers"))
-    return Pending(tuple(dict.fromkeys(said["reasons"])), statements, triggers)
+    bind_mounts = (instance.built(found, path) for path in BUILT)
+    result = hooks.ask_php(found, "".join((BEGIN, *questions)), SECONDS, *bind_mounts)
+    statements, triggers = (tuple(Statement(*item) for item in result[key]) for key in ("statements", "triggers"))
+    return Pending(tuple(dict.fromkeys(result["reasons"])), statements, triggers)

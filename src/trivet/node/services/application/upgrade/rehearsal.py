@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs statements on copies of their tables, in a server that is thrown away: what each does, and how long it takes."""
+"""Run statements on table copies in a temporary server to determine their effects and duration."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from trivet.node.services.application.upgrade.effect import Effect, effect_of
 from trivet.node.services.application.upgrade.pending import Statement
 
 SAMPLE_ROWS, SAMPLE_BYTES = 50_000, 32 * 2**20
-"""Of a table at most. The time for all of its rows is reckoned from these."""
+"""Maximum sample per table. The duration for the whole table is extrapolated from it."""
 START_SECONDS = 60.0
 POLL_SECONDS = 0.1
 COPY = "copy"
 INSTANT = ", ALGORITHM=INSTANT"
-"""Has the server refuse what would read the rows."""
+"""Makes the server reject a change that would read the rows."""
 SERVER = (
     *("--skip-networking", "--skip-grant-tables", "--character-set-server=utf8mb4", "--max-allowed-packet=1G"),
     *("--skip-ssl", "--skip-log-bin"),
@@ -40,11 +40,11 @@ SIZES = (
 
 @dataclass(frozen=True)
 class Rehearsed:
-    """A statement that changes something.
+    """A statement that has an effect.
 
     Attributes:
-        statement: as it was run.
-        seconds: that it is expected to take on the table itself.
+        statement: The form in which it was run.
+        seconds: Estimated duration on the live table.
     """
 
     statement: Statement
@@ -53,33 +53,31 @@ class Rehearsed:
 
 
 def rehearse(statements: Sequence[Statement], live: Database, folder: Path) -> list[Rehearsed]:
-    """Those of the statements that change something, in their order. The database itself is only read.
+    """Return the statements that have an effect, in order. The live database is only read.
 
     Args:
-        folder: for the server; it is gone afterwards.
-
-    Raises:
-        AgentError: a statement fails, or there is no copy to be had.
+        directory: Data directory for the temporary server; removed afterwards.
     """
     if not statements:
         return []
     rows = (line.split("\t") for line in live.ask(SIZES).split("\n") if line)
     sizes = {name: (int(count), int(width)) for name, count, width in rows}
     with _server(folder, live.user) as copy:
-        # Empty tables tell what a statement does. Rows are copied for those alone whose time depends on them.
+        # Empty tables are enough to see a statement's effect. Copy rows only if the duration depends on them.
         _copy_empty(statements, sizes, live, copy)
         statements = _with_net_effect(statements, copy)
         _copy_empty(statements, sizes, live, copy)
-        done = [one for item in statements if (one := _tried(item, copy)) is not None]
-        slow = {one.statement.table for one in done if _reads_rows(one.statement)} & sizes.keys()
+        changes = [change for item in statements if (change := _tried(item, copy)) is not None]
+        slow = {change.statement.table for change in changes if _reads_rows(change.statement)} & sizes.keys()
         factors = {table: _sample(table, *sizes[table], live, copy) for table in sorted(slow)}
         return [
-            _scaled(one, factors[one.statement.table], copy) if one.statement.table in slow else one for one in done
+            _scaled(change, factors[change.statement.table], copy) if change.statement.table in slow else change
+            for change in changes
         ]
 
 
 def _copy_empty(statements: Sequence[Statement], existing: Collection[str], live: Database, copy: Database) -> None:
-    """Give the copy the statements' tables as the live database has them, without rows."""
+    """Copy the definitions of the statements' tables from the live database, without rows."""
     if new := {item.table for item in statements}.difference(existing):
         copy.ask(script([f"DROP TABLE IF EXISTS {', '.join(map(identifier, sorted(new)))}"]))
     if tables := sorted({item.table for item in statements}.intersection(existing)):
@@ -87,17 +85,17 @@ def _copy_empty(statements: Sequence[Statement], existing: Collection[str], live
 
 
 def _with_net_effect(statements: Sequence[Statement], copy: Database) -> Sequence[Statement]:
-    """The statements of the tables that differ after all of them have run.
+    """Return the statements for tables that differ after all statements have run.
 
-    On a MariaDB that it does not know, Magento takes every nullable column for changed. It drops the column's foreign
-    keys, and adds them again in a later statement.
+    On a MariaDB version that it does not know, Magento treats every nullable column as changed. It drops the column's
+    foreign keys and adds them again in a later statement.
     """
     tables = {item.table for item in statements}
     before = _definitions(tables, copy)
     try:
         copy.ask(script([item.text for item in statements]))
     except AgentError:
-        # Running them one by one names the table.
+        # The caller runs them one at a time, which identifies the failing table.
         return statements
     after = _definitions(tables, copy)
     changed = {table for table in tables if effect_of(table, before.get(table, ""), after.get(table, ""))}
@@ -129,23 +127,23 @@ def _scaled(one: Rehearsed, factor: float, copy: Database) -> Rehearsed:
 
 
 def _sample(table: str, rows: int, width: int, live: Database, copy: Database) -> float:
-    """Have the table as it is, with its first rows; how many times longer all of them take."""
-    most = max(2, min(SAMPLE_ROWS, SAMPLE_BYTES // max(width, 1)))
-    copy.ask(live.dump([table], f"--where=TRUE LIMIT {most}"))
-    if int(copy.ask(f"SELECT COUNT(*) FROM {identifier(table)}")) < most:
+    """Copy a table with a sample of its rows. Return the factor that scales a duration to the whole table."""
+    limit = max(2, min(SAMPLE_ROWS, SAMPLE_BYTES // max(width, 1)))
+    copy.ask(live.dump([table], f"--where=TRUE LIMIT {limit}"))
+    if int(copy.ask(f"SELECT COUNT(*) FROM {identifier(table)}")) < limit:
         return 1.0
-    if rows <= most:  # The server's statistics are behind.
-        rows = max(most, int(live.ask(f"SELECT COUNT(*) FROM {identifier(table)}")))
-    # Keys are made by sorting.
-    return rows * math.log(rows) / (most * math.log(most))
+    if rows <= limit:  # The server's statistics are stale.
+        rows = max(limit, int(live.ask(f"SELECT COUNT(*) FROM {identifier(table)}")))
+    # Building an index is a sort: O(n log n).
+    return rows * math.log(rows) / (limit * math.log(limit))
 
 
 def _timed(statement: Statement, copy: Database) -> float:
-    taken = "SELECT TIMESTAMPDIFF(MICROSECOND, @began, NOW(6))"
+    elapsed_query = "SELECT TIMESTAMPDIFF(MICROSECOND, @began, NOW(6))"
     try:
-        return int(copy.ask(f"SET @began = NOW(6);\n{script([statement.text])}{taken}")) / 1e6
-    except AgentError as problem:
-        raise AgentError(f"the change of {statement.table} fails in a copy of it: {problem}") from problem
+        return int(copy.ask(f"SET @began = NOW(6);\n{script([statement.text])}{elapsed_query}")) / 1e6
+    except AgentError as error:
+        raise AgentError(f"the change to {statement.table} failed on a test copy: {error}") from error
 
 
 def _definition(table: str, copy: Database) -> str:
@@ -153,7 +151,7 @@ def _definition(table: str, copy: Database) -> str:
 
 
 def _definitions(tables: Collection[str], copy: Database) -> dict[str, str]:
-    """Of those that exist."""
+    """Return the definitions of the tables that exist."""
     existing = [table for table in copy.ask("SHOW TABLES").split("\n") if table in tables]
     output = copy.ask("".join(f"SHOW CREATE TABLE {identifier(table)}; SELECT CHAR(0);" for table in existing))
     return dict(zip(existing, output.split("\0\n"), strict=False))
@@ -161,23 +159,28 @@ def _definitions(tables: Collection[str], copy: Database) -> dict[str, str]:
 
 @contextlib.contextmanager
 def _server(folder: Path, user: str) -> Iterator[Database]:
-    """An empty server that nobody but an account reaches. It ends with this program, however that ends."""
+    """Run an empty server that only ``user`` can reach. It is killed when this process exits for any reason."""
     shutil.rmtree(folder, ignore_errors=True)
     (folder / COPY).mkdir(parents=True)
     folder.chmod(0o700)
-    places = [f"--datadir={folder}", f"--tmpdir={folder}", f"--socket={folder}/socket", f"--pid-file={folder}/pid"]
-    words = hooks.as_user(user, "--pdeathsig=KILL", "/usr/sbin/mariadbd", "--no-defaults", *places, *SERVER)
+    path_options = [
+        f"--datadir={folder}",
+        f"--tmpdir={folder}",
+        f"--socket={folder}/socket",
+        f"--pid-file={folder}/pid",
+    ]
+    argv = hooks.as_user(user, "--pdeathsig=KILL", "/usr/sbin/mariadbd", "--no-defaults", *path_options, *SERVER)
     copy = Database(COPY, user, f"[client]\nsocket={folder}/socket\ndefault-character-set=utf8mb4\nskip-ssl\n")
     with (folder / "log").open("w+", errors="replace") as log:
         for path in (folder / COPY, folder):
             shutil.chown(path, user)
-        server = subprocess.Popen([*words, f"--user={user}"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        server = subprocess.Popen([*argv, f"--user={user}"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         try:
-            end = time.monotonic() + START_SECONDS
+            deadline = time.monotonic() + START_SECONDS
             while not _answers(copy):
-                if server.poll() is not None or time.monotonic() > end:
+                if server.poll() is not None or time.monotonic() > deadline:
                     log.seek(0)
-                    raise AgentError(f"the server for a copy does not start: {'; '.join(log.read().splitlines()[-3:])}")
+                    raise AgentError(f"the test database failed to start: {'; '.join(log.read().splitlines()[-3:])}")
                 time.sleep(POLL_SECONDS)
             yield copy
         finally:

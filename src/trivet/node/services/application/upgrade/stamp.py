@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A row in Magento's table ``flag`` that says for which files ``setup:upgrade`` last ran to its end.
+"""A row in Magento's ``flag`` table that records the setup files for which ``setup:upgrade`` last completed.
 
-It travels with the data. So a database that was loaded, synced or restored is known not to be set up for a release.
+The stamp is part of the data, so a loaded, synced or restored database that does not match the release is detected.
 """
 
 from __future__ import annotations
@@ -17,24 +17,20 @@ CODE = "trivet_setup"
 
 
 def fits(found: Instance, database: sql.Database) -> bool:
-    """Whether a database was set up for what a release has.
-
-    Raises:
-        AgentError: it does not say.
-    """
+    """Return whether the database's stamp matches a release's setup files."""
     return _read(database) == f"{_of(found)}\n"
 
 
 @contextlib.contextmanager
 def renewed(found: Instance) -> Iterator[None]:
-    """Around a hook that runs ``setup:upgrade``. One that fails leaves no stamp.
+    """Remove the stamp before a hook that runs ``setup:upgrade``, and write a new one if the hook succeeds.
 
     Raises:
-        AgentError: the stamp that is there cannot be removed; the hook has not run.
+        AgentError: The existing stamp cannot be removed. The hook has not run.
     """
     _remove(found)
     yield
-    # Without a stamp the next deploy upgrades, and says why.
+    # Without a stamp, the next deploy runs setup:upgrade and reports why.
     with contextlib.suppress(AgentError):
         database = sql.database_in(sql.settings_of(found), found.user)
         database.ask(f"INSERT INTO {database.table('flag')} (flag_code, flag_data) VALUES ('{CODE}', '{_of(found)}')")
@@ -53,6 +49,6 @@ def _remove(found: Instance) -> None:
         database = sql.database_in(sql.settings_of(found), found.user)
         _read(database)
     except AgentError:
-        # Magento is not installed yet, or its settings are those of another place until the hook has run.
+        # Magento is not installed yet, or env.php belongs to another environment until the hook has run.
         return
     database.ask(f"DELETE FROM {database.table('flag')} WHERE flag_code = '{CODE}'")
