@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups: a copy of database and shared files in an encrypted store, made by one node at a time."""
+"""Backups of the database and shared files in an encrypted restic repository, created by one node at a time."""

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takes the binary logs into the store each minute, so that any moment between two backups can be restored.
+"""Upload the binary logs every minute, for point-in-time restores between two backups.
 
-Each time all that are closed go, and what the store has of them is not sent again. So the newest snapshot of a stretch
-between two backups has all of the stretch, and the ones before it may go.
+Each upload includes all closed logs, and restic skips the data it already has. The newest snapshot after a backup
+therefore covers the whole interval, and the earlier ones can be deleted.
 """
 
 from __future__ import annotations
@@ -24,55 +24,51 @@ from trivet.node.specs.backup import BINARY_LOG
 
 PART = "log"
 UNTIL = "until"
-"""The tag with the moment up to which all changes are in them, epoch seconds."""
+"""Snapshot tag with the time, in epoch seconds, up to which the logs contain every change."""
 SHIP_SECONDS = 600.0
 DAY = 86400.0
 
 
 def position() -> str:
-    """The GTID of the last change; empty where nothing was ever written, or no binary log is."""
+    """Return the GTID of the last change; empty if nothing has been written or binary logging is off."""
     try:
         return ask("SELECT @@global.gtid_binlog_pos", Deadline(10)).strip()
-    except NoAnswer as problem:
-        raise AgentError(str(problem)) from problem
+    except NoAnswer as error:
+        raise AgentError(str(error)) from error
 
 
 def ship(node: str, store: Store, notes: Notes) -> dict[str, object]:
-    """Take what was written since the last time; what is known of it then.
-
-    Raises:
-        AgentError: it did not arrive.
-    """
-    before = notes.read(SHIPPED) or {}
-    began, reached = time.time(), position()
-    if not reached:
-        raise AgentError("MariaDB has no binary log yet: nothing was written, or it waits for `trivet node restart`")
-    if reached == before.get("position"):
-        # Nothing was written: the store has this moment as well.
-        return _noted(notes, {**before, "at": began})
+    """Upload the changes written since the last upload, and return the new upload state."""
+    previous = notes.read(SHIPPED) or {}
+    started, gtid = time.time(), position()
+    if not gtid:
+        raise AgentError("MariaDB has no binary log yet: nothing has been written, or it needs `trivet node restart`")
+    if gtid == previous.get("position"):
+        # Nothing was written, so the last upload also covers the current time.
+        return _noted(notes, {**previous, "at": started})
     last = notes.read(LAST) or {}
-    if last.get("position") and not _go_on(last["position"], last.get("ended", began)):
-        # As after a whole copy of another member. In the store they would take the place of logs that do go on.
+    if last.get("position") and not _go_on(last["position"], last.get("ended", started)):
+        # This happens after a full state transfer. Uploading these logs would replace usable ones.
         notes.write(GAP, {"backup": last["id"], "node": node})
-        return {"why": f"the binary logs of {node} do not go on from {last['id']}: the next backup is due"}
+        return {"why": f"the binary logs of {node} do not continue from backup {last['id']}: a new backup is due"}
     ask("FLUSH LOCAL BINARY LOGS", Deadline(30))
     closed = logs()[:-1]
-    tags = {"part": PART, "node": node, "cluster": cluster_uuid(), UNTIL: str(int(began))}
+    tags = {"part": PART, "node": node, "cluster": cluster_uuid(), UNTIL: str(int(started))}
     saved = store.take([str(path) for path in closed], tags, SHIP_SECONDS)
-    old = list(before.get("old", ()))
-    if before.get("snapshot") and before.get("backup") == last.get("id") and before.get("node") == node:
-        old.append(before["snapshot"])
-    # The store forgets nothing while it takes a backup.
+    obsolete = list(previous.get("old", ()))
+    if previous.get("snapshot") and previous.get("backup") == last.get("id") and previous.get("node") == node:
+        obsolete.append(previous["snapshot"])
+    # restic cannot delete snapshots while a backup is running.
     with contextlib.suppress(AgentError):
-        store.forget(old)
-        old = []
+        store.forget(obsolete)
+        obsolete = []
     return _noted(
         notes,
         {
-            "at": began,
-            "position": reached,
+            "at": started,
+            "position": gtid,
             "snapshot": saved.snapshot,
-            "old": old,
+            "old": obsolete,
             "backup": last.get("id"),
             "node": node,
         },
@@ -80,8 +76,8 @@ def ship(node: str, store: Store, notes: Notes) -> dict[str, object]:
 
 
 def _go_on(position: str, ended: float) -> bool:
-    own = logs()
-    return lead_on(own, position) and not counts_anew(own[-NEWEST:], position, ended)
+    paths = logs()
+    return lead_on(paths, position) and not counts_anew(paths[-NEWEST:], position, ended)
 
 
 def _noted(notes: Notes, content: dict[str, object]) -> dict[str, object]:
@@ -90,17 +86,17 @@ def _noted(notes: Notes, content: dict[str, object]) -> dict[str, object]:
 
 
 def logs(directory: Path = MARIADB_DIRECTORY) -> list[Path]:
-    """The binary logs of this node in their order; the last one is being written."""
+    """Return this node's binary logs in order. The last one is still being written."""
     index = directory / f"{BINARY_LOG.default}.index"
     try:
         names = index.read_text(encoding="utf-8").split()
-    except OSError as problem:
-        raise AgentError(f"MariaDB has no binary logs: {problem}") from problem
+    except OSError as error:
+        raise AgentError(f"MariaDB has no binary logs: {error}") from error
     return [directory / Path(name).name for name in names]
 
 
 def prune(settings: Settings, store: Store, now: float) -> int:
-    """Forget binary logs of moments that are too old to be restored; how many."""
-    old = [item.id for item in store.snapshots(part=PART) if now - item.time > settings.point_in_time_days * DAY]
-    store.forget(old)
-    return len(old)
+    """Delete the log snapshots older than the point-in-time window and return their count."""
+    obsolete = [item.id for item in store.snapshots(part=PART) if now - item.time > settings.point_in_time_days * DAY]
+    store.forget(obsolete)
+    return len(obsolete)

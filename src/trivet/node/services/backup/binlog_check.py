@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How much of binary logs can be repeated.
+"""Determine how far binary logs can be replayed.
 
-``mariadb-binlog`` passes over a log that is missing, and over what a disk has changed unless it is asked.
+``mariadb-binlog`` ignores missing logs, and detects corruption only if asked to verify checksums.
 
-A server that lost its power leaves a log whose last change is not whole. The next log, which begins with the
-start of the server, goes on without it. Where commits are not synced, InnoDB may have more changes than such a log.
+After a power failure, a log ends with an incomplete transaction. The next log begins at server startup and continues
+without it. If commits are not synced, InnoDB may contain transactions that the log does not.
 """
 
 from __future__ import annotations
@@ -27,23 +27,23 @@ READER = ("mariadb-binlog", "--no-defaults", "--verify-binlog-checksum")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "TZ": "UTC"}
 HEAD_BYTES = 4096
 NEWEST = 4
-"""So many are looked at for a gap: it is before the first log with a change since the server started."""
+"""Number of recent logs to check for a gap. A gap precedes the first log with a change after a server start."""
 _EVENT = re.compile(rb"^#(\d{6} +\d+:\d\d:\d\d) server id \d+ +end_log_pos (\d+)")
 _CHANGE = re.compile(rb"\tGTID (\d+)-\d+-(\d+)")
 _ENDS = (b"\tXid = ", b"\tQuery\t")
-"""What the last event of a change has."""
+"""Markers of a transaction's last event."""
 _LIST = re.compile(rb"\tGtid list \[([^\]]*)\]")
 _POSITION = re.compile(rb"(\d+)-\d+-(\d+)")
 
 
 @dataclass(slots=True)
 class _End:
-    """The end of what can be read of a log.
+    """The end of the readable part of a log.
 
     Attributes:
-        moment: when the last event was written, epoch seconds.
-        size: where the last event ends that names its end, bytes. No whole change is after it.
-        changes: number of the last change that is whole, by its domain (MariaDB's GTID).
+        moment: Time of the last event, in epoch seconds.
+        size: Offset after the last event that states its end position. No complete transaction follows it.
+        changes: Sequence number of the last complete transaction, by GTID domain.
     """
 
     changes: dict[bytes, int]
@@ -52,29 +52,29 @@ class _End:
 
 
 def intact(logs: Sequence[Path], until: float, tell: Callable[[str], None], position: str = "") -> list[Path]:
-    """The logs that can be repeated up to a moment. One that is damaged is cut after its last whole change.
+    """Return the logs that can be replayed up to a given time. A damaged log is cut after its last complete change.
 
     Args:
-        logs: copies, in their order.
-        until: epoch seconds; infinite for everything.
-        tell: takes what is lost.
-        position: the GTID of the backup that they go on from: what is missing before it is missed by nobody.
+        logs: Copies of the logs, in order.
+        until: Epoch seconds, or infinity for all changes.
+        report: Receives a message if changes are lost.
+        position: The backup's GTID. Gaps before it do not matter.
 
     Raises:
-        AgentError: something before the moment is missing; says up to when there is everything.
+        AgentError: Changes before ``until`` are missing. The message gives the latest restorable time.
     """
-    good: list[Path] = []
+    usable: list[Path] = []
     if logs and position and _begins_later(logs[0], position):
-        raise AgentError(f"the binary logs begin after the backup, with {logs[0].name}")
+        raise AgentError(f"there is a gap between the backup and the first binary log, {logs[0].name}")
     for number, path in enumerate(logs):
-        if good and int(path.suffix[1:]) != int(good[-1].suffix[1:]) + 1:
-            raise AgentError(f"the store lacks the binary log before {path.name}: {_instead(_end(good[-1]).moment)}")
-        if good and _lacks(path, good[-1], position):
-            last = _last_change(good)
+        if usable and int(path.suffix[1:]) != int(usable[-1].suffix[1:]) + 1:
+            raise AgentError(f"the binary log before {path.name} is missing: {_instead(_end(usable[-1]).moment)}")
+        if usable and _lacks(path, usable[-1], position):
+            last = _last_change(usable)
             if until <= last:
-                return good
-            raise AgentError(f"changes before the binary log {path.name} were lost with their node: {_instead(last)}")
-        good.append(path)
+                return usable
+            raise AgentError(f"changes before binary log {path.name} were lost in a node failure: {_instead(last)}")
+        usable.append(path)
         if _whole(path):
             continue
         end, after = _end(path), logs[number + 1 : number + 2]
@@ -82,31 +82,29 @@ def intact(logs: Sequence[Path], until: float, tell: Callable[[str], None], posi
         if after and _goes_on(after[0], end):
             continue
         if until <= end.moment:
-            return good
+            return usable
         if until < float("inf") or after:
-            raise AgentError(f"the binary log {path.name} is damaged: {_instead(end.moment)}")
-        tell(f"the last binary log is not whole: what came after {_written(end.moment)} is lost")
-    return good
+            raise AgentError(f"binary log {path.name} is damaged: {_instead(end.moment)}")
+        tell(f"the last binary log is incomplete: changes after {_written(end.moment)} are lost")
+    return usable
 
 
 def lead_on(logs: Sequence[Path], position: str) -> bool:
-    """Whether a node's own logs go on from a backup, as far as their begin and the newest ones tell; reads only.
-
-    Args:
-        position: the GTID of the backup.
-    """
+    """Return whether a node's logs continue from a backup's GTID. Reads only the first and the most recent logs."""
     newest = itertools.pairwise(logs[-NEWEST:])
-    return not _begins_later(logs[0], position) and not any(_lacks(path, former, position) for former, path in newest)
+    return not _begins_later(logs[0], position) and not any(
+        _lacks(path, previous, position) for previous, path in newest
+    )
 
 
 def counts_anew(logs: Sequence[Path], position: str, ended: float) -> bool:
-    """Whether a log begins with the cluster's change number 1 although a backup before it had counted further.
+    """Return whether the cluster's sequence numbers restarted at 1 after a backup.
 
-    A member may do that once all were down. Its numbers then do not tell which changes a backup has.
+    This can happen after all members were down. The numbers then no longer show which changes the backup contains.
 
     Args:
-        position: the GTID of the backup.
-        ended: when the backup ended, epoch seconds.
+        position: The backup's GTID.
+        ended: When the backup finished, in epoch seconds.
     """
     if b"0" not in _numbers(position.encode()):
         return False
@@ -124,15 +122,15 @@ def _moment_of(event: re.Match[bytes]) -> float:
 
 
 def _begins_later(path: Path, position: str) -> bool:
-    """Whether changes after a position came before a log."""
+    """Return whether there are changes between a GTID position and the start of a log."""
     known = _numbers(position.encode())
     return any(number > known.get(domain, number) for domain, number in _begin(path)[1].items())
 
 
 def _lacks(path: Path, former: Path, position: str) -> bool:
-    """Whether the first change of a log does not follow the last one before it: numbers of changes have no gaps.
+    """Return whether sequence numbers are missing between a log and the previous one.
 
-    A server that lost its power gets from its cluster what it missed, and not what its binary log has lost.
+    After a power failure, a server receives the changes it missed from the cluster, but not those its log lost.
     """
     with _read(path) as text:
         first = _CHANGE.search(text.read(HEAD_BYTES))
@@ -143,18 +141,18 @@ def _lacks(path: Path, former: Path, position: str) -> bool:
     known = _numbers(position.encode()).get(domain, 0)
     if before is None or number <= max(before, known) + 1:
         return False
-    # After a power loss a server may name an earlier change than the last one that it has written.
+    # After a power failure, the log header may list an earlier change than the last one written.
     return number > _end(former).changes.get(domain, 0) + 1
 
 
 def _last_change(logs: Sequence[Path]) -> float:
-    """When the last log ended that has a change, epoch seconds: one without may be of a later start of the server."""
+    """Return the end time of the last log that contains a change. An empty log may be from a later server start."""
     ends = ((_end(path), _begin(path)[1]) for path in reversed(logs))
     return next((end.moment for end, before in ends if end.changes != before), 0.0)
 
 
 def _instead(moment: float) -> str:
-    return f"everything up to {_written(moment)} can be restored, by --to '{_written(moment)}'"
+    return f"use --to '{_written(moment)}' to restore everything up to that time"
 
 
 def _written(moment: float) -> str:
@@ -168,7 +166,7 @@ def _whole(path: Path) -> bool:
 
 @contextmanager
 def _read(path: Path) -> Iterator[IO[bytes]]:
-    """The text of a log, as far as it can be read."""
+    """Stream the readable part of a log as text."""
     command = [*READER, str(path)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=ENVIRONMENT) as process:
         assert process.stdout is not None
@@ -177,34 +175,30 @@ def _read(path: Path) -> Iterator[IO[bytes]]:
 
 
 def _end(path: Path) -> _End:
-    """Look for the end of what can be read.
-
-    Raises:
-        AgentError: nothing can.
-    """
-    found, begun = _End(_begin(path)[1]), None
+    """Find the end of the readable part of a log."""
+    end, transaction = _End(_begin(path)[1]), None
     with _read(path) as lines:
         for line in lines:
             if event := _EVENT.match(line):
-                found.moment = _moment_of(event)
-                # MariaDB 11 gives no end for the events between the start of a change and its commit.
-                found.size = int(event[2]) or found.size
-                begun = _CHANGE.search(line) or begun
-                if begun and any(word in line for word in _ENDS):
-                    found.changes[_domain(begun[1])] = int(begun[2])
-    if not found.size:
-        raise AgentError(f"nothing of the binary log {path.name} can be read")
-    return found
+                end.moment = _moment_of(event)
+                # MariaDB 11 gives no end position for events between the start of a transaction and its commit.
+                end.size = int(event[2]) or end.size
+                transaction = _CHANGE.search(line) or transaction
+                if transaction and any(word in line for word in _ENDS):
+                    end.changes[_domain(transaction[1])] = int(transaction[2])
+    if not end.size:
+        raise AgentError(f"binary log {path.name} is unreadable")
+    return end
 
 
 def _goes_on(path: Path, end: _End) -> bool:
-    """Whether a log is of a server that began after a power loss, with no change more than the log before has."""
+    """Return whether a log starts at a server restart and needs no change that the previous log lacks."""
     started, changes = _begin(path)
     return started and all(number <= end.changes.get(domain, 0) for domain, number in changes.items())
 
 
 def _begin(path: Path) -> tuple[bool, dict[bytes, int]]:
-    """Whether a log began with a start of the server, and the last change before it, by its domain."""
+    """Return whether a log begins at server startup, and the last sequence number before it, by domain."""
     with _read(path) as text:
         head = text.read(HEAD_BYTES)
     listed = _LIST.search(head)
@@ -212,7 +206,7 @@ def _begin(path: Path) -> tuple[bool, dict[bytes, int]]:
 
 
 def _numbers(positions: bytes) -> dict[bytes, int]:
-    """The number of the last change of each domain."""
+    """Return the highest sequence number of each GTID domain."""
     changes: dict[bytes, int] = {}
     for domain, number in _POSITION.findall(positions):
         changes[_domain(domain)] = max(int(number), changes.get(_domain(domain), 0))
@@ -220,5 +214,5 @@ def _numbers(positions: bytes) -> dict[bytes, int]:
 
 
 def _domain(written: bytes) -> bytes:
-    """A cluster that an earlier Trivet formed counts in domain 1, and counts on in 0 once all members were down."""
+    """Map domain 1 to 0. Clusters formed by earlier Trivet versions switch from 1 to 0 after a full outage."""
     return b"0" if written == b"1" else written

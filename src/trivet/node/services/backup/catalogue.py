@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The backups of an environment: what each has, which are proven, and which may go. Pure."""
+"""Backup manifests, verification results and the retention policy."""
 
 from __future__ import annotations
 
@@ -12,29 +12,29 @@ from trivet.node.health.decode import decode
 
 DAY = 86400.0
 LATEST = float("inf")
-"""Stands for the moment of the last change that the store has."""
+"""Restore target that means the last change in the repository."""
 EVERY_DAYS = 3
-"""Days of which every backup is kept. This table is that of Platform.sh's dedicated environments."""
+"""Every backup is retained for this many days. The schedule matches Platform.sh's dedicated environments."""
 KEPT = (
     (7.0, 1.0),
     (42.0, 7.0),
     (84.0, 14.0),
     (154.0, 30.0),
 )
-"""Older ones: up to an age in days, one for so many days."""
+"""Retention of older backups, as (maximum age in days, days between retained backups)."""
 
 
 @dataclass(frozen=True)
 class Verification:
-    """What became of a backup that was restored to try it.
+    """The result of a test restore of a backup.
 
     Attributes:
-        at: when, epoch seconds.
-        good: whether everything was there.
-        seconds: from the first byte that was read until the database answered with all its data.
-        where: the machine that tried.
-        problems: what was missing or damaged, in words.
-        page: the page that the application was asked for; empty where its release was not at hand.
+        at: Time of the verification, in epoch seconds.
+        good: Whether the backup was complete.
+        seconds: Time from the start of the download until the restored database responded.
+        where: The machine that ran the verification.
+        problems: Descriptions of missing or damaged data.
+        page: The application page that was requested; empty if the release was not available.
     """
 
     at: float
@@ -47,15 +47,15 @@ class Verification:
 
 @dataclass(frozen=True)
 class Database:
-    """The database of a backup.
+    """The database part of a backup.
 
     Attributes:
-        snapshot: of the store.
-        version: of the server, whose tools read it.
-        cluster: UUID of the Galera cluster, whose binary logs alone go on from here.
-        position: the GTID up to which it has everything; empty without binary logs.
-        counts: rows of each table at that very position, by ``database.table``.
-        exact: whether the rows were counted at that position, and not a moment beside it.
+        snapshot: ID of the restic snapshot.
+        version: Server version, which determines the tools that can read it.
+        cluster: UUID of the Galera cluster. Only that cluster's binary logs can be replayed on it.
+        position: GTID of the last included change; empty without binary logs.
+        counts: Row counts at that position, by ``database.table``.
+        exact: Whether the rows were counted at exactly that position.
     """
 
     snapshot: str
@@ -73,8 +73,8 @@ class Files:
     """The shared files of a backup.
 
     Attributes:
-        root: the folder that was taken.
-        sample: checksums (SHA-256) of some files, by their path.
+        root: The directory that was backed up.
+        sample: SHA-256 checksums of a sample of the files, by path.
     """
 
     snapshot: str
@@ -87,16 +87,17 @@ class Files:
 
 @dataclass(frozen=True)
 class Backup:
-    """A whole backup: its manifest is written last, so one that was broken off is none.
+    """A complete backup. Its manifest is written last, so an interrupted backup is never listed.
 
     Attributes:
-        began, ended: epoch seconds.
-        node: that made it.
-        keep: the name by which it is kept for good; empty for one that goes by its age.
-        instance: of the application that served.
-        manifest: the snapshot that has this.
-        php: the PHP version of that instance; empty in backups of earlier versions of Trivet.
-        extensions: the PHP extensions that it loads; empty for the base list.
+        began, ended: Epoch seconds.
+        node: The node that created it.
+        keep: Name under which it is retained indefinitely; empty if the retention policy applies.
+        instance: The application instance that was active.
+        manifest: ID of the snapshot that contains this manifest.
+        proof: The result of the latest verification, if any.
+        php: The instance's PHP version; empty in backups from earlier Trivet versions.
+        extensions: The instance's PHP extensions; empty for the base list.
     """
 
     id: str
@@ -115,93 +116,84 @@ class Backup:
 
     @property
     def proven(self) -> bool:
-        """Whether it was restored, and everything was there."""
+        """Whether the backup has passed verification."""
         return self.proof is not None and self.proof.good
 
     @property
     def snapshots(self) -> tuple[str, ...]:
-        """What the store has of it."""
+        """The IDs of the backup's restic snapshots."""
         return tuple(filter(None, (self.manifest, self.database.snapshot, self.files.snapshot)))
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data; :func:`backup_of` reads it back."""
+        """Return the backup as JSON-serializable data."""
         return asdict(self)
 
 
 def backup_of(data: Mapping[str, Any], manifest: str = "", proof: Verification | None = None) -> Backup:
-    """Read what :meth:`Backup.to_dict` gave; keys that nobody knows here are passed over.
+    """Parse the output of :meth:`Backup.to_dict`, ignoring unknown keys.
 
     Raises:
-        LaterFormat: a later Trivet wrote it in another format.
-        ValueError: it is no backup.
+        LaterFormat: A newer Trivet version wrote it in an unsupported format.
+        ValueError: The data is not a backup manifest.
     """
     try:
-        found: Backup = decode(Backup, formats.BACKUP_MANIFEST.checked(dict(data)))
-    except (TypeError, AttributeError) as problem:
-        raise ValueError(f"no manifest of a backup: {problem}") from problem
-    return replace(found, manifest=manifest or found.manifest, proof=proof or found.proof)
+        backup: Backup = decode(Backup, formats.BACKUP_MANIFEST.checked(dict(data)))
+    except (TypeError, AttributeError) as error:
+        raise ValueError(f"invalid backup manifest: {error}") from error
+    return replace(backup, manifest=manifest or backup.manifest, proof=proof or backup.proof)
 
 
 def proof_of(data: Mapping[str, Any]) -> Verification:
-    """Read a proof from JSON data.
-
-    Raises:
-        ValueError: it is none.
-    """
+    """Parse a verification result, or raise ``ValueError``."""
     try:
-        found: Verification = decode(Verification, formats.BACKUP_PROOF.checked(dict(data)))
-    except TypeError as problem:
-        raise ValueError(f"no proof of a backup: {problem}") from problem
-    return found
+        verification: Verification = decode(Verification, formats.BACKUP_PROOF.checked(dict(data)))
+    except TypeError as error:
+        raise ValueError(f"invalid verification result: {error}") from error
+    return verification
 
 
 def with_proofs(backups: Iterable[Backup], proofs: Mapping[str, Verification | None]) -> list[Backup]:
-    """The backups, the oldest first, each with what its last proof said; None where nobody can tell."""
-    found = (replace(item, proof=proofs.get(item.id, item.proof)) for item in backups)
-    return sorted(found, key=lambda item: item.began)
+    """Return the backups, oldest first, each with its latest verification (None if that is unreadable)."""
+    updated = (replace(backup, proof=proofs.get(backup.id, backup.proof)) for backup in backups)
+    return sorted(updated, key=lambda backup: backup.began)
 
 
 def last_proven(backups: Sequence[Backup]) -> Backup | None:
-    """The newest backup that is known to be good."""
-    return next((item for item in reversed(backups) if item.proven), None)
+    """Return the newest backup that has passed verification."""
+    return next((backup for backup in reversed(backups) if backup.proven), None)
 
 
 def to_prove(backups: Sequence[Backup]) -> Backup | None:
-    """The backup that is to be tried next: the newest, unless it was."""
+    """Return the newest backup if it has no verification result yet."""
     return backups[-1] if backups and backups[-1].proof is None else None
 
 
 def superfluous(backups: Sequence[Backup], now: float) -> list[Backup]:
-    """Those that may go by their age.
+    """Return the backups that the retention policy allows to be deleted. ``backups`` must be ordered oldest first.
 
-    Never one that is kept by a name, nor one without a newer one that is proven: what is good must not go before it is
-    known that something else is.
-
-    Args:
-        backups: the oldest first.
-        now: epoch seconds.
+    A named backup never expires, and no backup expires until a newer one has passed verification.
     """
-    good = last_proven(backups)
-    if good is None:
+    verified = last_proven(backups)
+    if verified is None:
         return []
-    kept: set[tuple[float, int]] = set()
-    going = []
-    for item in backups:
-        place = _place(item, now)
-        if item.keep or item.began >= good.began:
+    filled_slots: set[tuple[float, int]] = set()
+    expired = []
+    for backup in backups:
+        slot = _place(backup, now)
+        if backup.keep or backup.began >= verified.began:
             continue
-        if place is None or (place != EVERY and place in kept):
-            going.append(item)
+        if slot is None or (slot != EVERY and slot in filled_slots):
+            expired.append(backup)
         else:
-            kept.add(place)
-    return going
+            filled_slots.add(slot)
+    return expired
 
 
 EVERY = (0.0, 0)
 
 
 def _place(item: Backup, now: float) -> tuple[float, int] | None:
-    """The place of the table that a backup fills, which one alone may; None when it is too old for all."""
+    """Return the retention slot of a backup, or None if it is too old for any. Each slot retains one backup."""
     age = (now - item.began) / DAY
     if age < EVERY_DAYS:
         return EVERY
@@ -212,14 +204,13 @@ def _place(item: Backup, now: float) -> tuple[float, int] | None:
 
 
 def due(last: float | None, hours: float, now: float) -> bool:
-    """Whether the next backup is to be made. One that lies ahead counts as none: the clock was set back.
+    """Return whether a backup is due, given the start time of the last one in epoch seconds.
 
-    Args:
-        last: when the last one began, epoch seconds; None when there is none.
+    A start time in the future is ignored, because the clock was set back.
     """
     return last is None or not 0 <= (now - last) / 3600 < hours
 
 
 def before(backups: Sequence[Backup], moment: float) -> Backup | None:
-    """The newest backup that was complete at a moment."""
-    return next((item for item in reversed(backups) if item.ended <= moment), None)
+    """Return the newest backup that had finished at the given time."""
+    return next((backup for backup in reversed(backups) if backup.ended <= moment), None)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The notes on the shared volume, and the flag of this node."""
+"""Collect backup facts from the state files on the shared volume and from this node's flag."""
 
 from __future__ import annotations
 
@@ -24,29 +24,28 @@ READ = f"""
 test -d "$1" || mountpoint -q "$2" || exit
 for name in {" ".join(NOTES)}; do cat "$1/$name.json" 2>/dev/null || echo null; echo; done
 """
-"""Fails while the volume is away: that there are no notes says nothing then."""
+"""Fails if the volume is unavailable, because missing state files would then be misleading."""
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> BackupFacts:
-    """Gather what is known of the backups."""
-    folder = config.terms[MOUNT] / STORE / FOLDER
-    # A program of its own: a volume that hangs must not hang the collector with it.
-    read = run(["sh", "-c", READ, "sh", str(folder), str(config.terms[MOUNT])], deadline)
-    if read.code != 0:
+    directory = config.terms[MOUNT] / STORE / FOLDER
+    # Read in a subprocess, so that a hung volume cannot block the collector.
+    result = run(["sh", "-c", READ, "sh", str(directory), str(config.terms[MOUNT])], deadline)
+    if result.code != 0:
         raise NoAnswer(f"{config.terms[MOUNT]} is not mounted")
-    lines = read.stdout.split("\n")
+    lines = result.stdout.split("\n")
     flag = flags().get(FLAG)
     try:
         settings = load()
-        notes = [json.loads(line) or {} for line in lines if line.strip()]
-    except (AgentError, ValueError) as problem:
-        raise NoAnswer(str(problem)) from problem
-    return parse(settings.hours, settings.proof_hours, flag.owner if flag else "", *notes)
+        records = [json.loads(line) or {} for line in lines if line.strip()]
+    except (AgentError, ValueError) as error:
+        raise NoAnswer(str(error)) from error
+    return parse(settings.hours, settings.proof_hours, flag.owner if flag else "", *records)
 
 
 def parse(hours: float, proof_hours: float, made_by: str, *notes: Mapping[str, Any]) -> BackupFacts:
-    """Facts from the notes in the order of NOTES, each empty where there is none."""
-    last, failed, proven, unproven, shipped, running = notes
+    """Build the facts from the state files, given in the order of STATE_FILES. A missing file is an empty mapping."""
+    last, failed, verified, failed_verification, shipped, running = notes
     return BackupFacts(
         hours=hours,
         proof_hours=proof_hours,
@@ -56,13 +55,13 @@ def parse(hours: float, proof_hours: float, made_by: str, *notes: Mapping[str, A
         lacks=tuple(last.get("lacks", ())),
         unreplicated=tuple(last.get("unreplicated", ())),
         first_began=last.get("first"),
-        proven=proven.get("id", ""),
-        proven_began=proven.get("began"),
-        proof_seconds=proven.get("seconds"),
+        proven=verified.get("id", ""),
+        proven_began=verified.get("began"),
+        proof_seconds=verified.get("seconds"),
         failed_at=failed.get("at"),
         failure=failed.get("reason", ""),
-        unproven=unproven.get("id", ""),
-        problems=tuple(unproven.get("problems", ())),
+        unproven=failed_verification.get("id", ""),
+        problems=tuple(failed_verification.get("problems", ())),
         log_at=shipped.get("at"),
         made_by=made_by,
         running_on=running.get("node", ""),

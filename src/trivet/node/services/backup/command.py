@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``backup …``: make, list, read, prove and restore backups, and take the binary logs into the store."""
+"""The ``trivet-agent backup`` commands: create, list, verify and restore backups, and upload binary logs."""
 
 from __future__ import annotations
 
@@ -40,238 +40,235 @@ from trivet.node.services.backup.store import Store
 
 UNITS = ("trivet-backup.service", "trivet-backup-by-hand.service")
 PATIENCE_HOURS = 1.0
-"""After so long any node that can make the backup does, be it the writer: better a slow minute than none."""
+"""Once a backup is this overdue, even the writer's node may create it: a slow minute is better than no backup."""
 ALONE_SECONDS = 150.0
-"""After so long without binary logs of another node, the one with the writer sends its own."""
+"""If no other node has uploaded binary logs for this long, the writer's node uploads its own."""
 GAP_HOURS = 5 / 60
-"""Between two backups while the binary logs of a node do not go on from the last one."""
+"""Backup interval while a node's binary logs do not continue from the last backup."""
 STOP_SECONDS = 120.0
 STOPPED_PAUSE_SECONDS = 3600.0
-"""Whoever stops a backup wants none for a while."""
+"""Delay before the next scheduled backup after an operator has stopped one."""
 STRANGER = (
-    "the store has backups of before this environment was set up anew: have them back by `trivet restore`, or begin "
-    "with what is here by `trivet backup create`"
+    "the repository has backups from before this environment was rebuilt: restore one with `trivet restore`, or back "
+    "up the current data with `trivet backup create`"
 )
 
 Config = Mapping[str, Any]
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``backup …`` to the agent's command line."""
-    commands = subparsers.add_parser("backup", help="backups of the environment").add_subparsers(required=True)
+    commands = subparsers.add_parser("backup", help="manage backups").add_subparsers(required=True)
 
     def add(name: str, run: Callable[[argparse.Namespace, Config], Any], text: str) -> argparse.ArgumentParser:
         command = commands.add_parser(name, help=text)
         command.set_defaults(run=run)
         return command
 
-    create = add("create", run_create, "make one here; progress goes to standard error")
-    create.add_argument("--keep", default="", metavar="NAME", help="keep it for good, by this name")
+    create = add("create", run_create, "create a backup on this node; progress goes to standard error")
+    create.add_argument("--keep", default="", metavar="NAME", help="retain it indefinitely under this name")
     create.add_argument("--owner", required=True)
-    create.add_argument("--anywhere", action="store_true", help="also on the node that has the database writer")
-    add("store", run_store, "create the store if there is none")
-    add("due", run_due, "make a backup if it is time and this node is fit")
-    add("log", run_log, "take the binary logs into the store")
-    add("list", run_list, "list the backups in the store")
-    add("fit", run_fit, "tell why this node makes no backup now")
-    stop = add("stop", run_stop, "stop the backup that is being made here")
-    stop.add_argument("--owner", default="", help="who wants none for a while; without, another node makes it anew")
-    add("prune", run_prune, "delete the backups that are too old")
-    add("forget", run_forget, "delete backups from the store").add_argument("id", nargs="+")
-    add("next", run_next, "show the backup to prove next")
-    proved = add("proved", run_proved, "record the result of a proof; read it as JSON from standard input")
+    create.add_argument("--anywhere", action="store_true", help="run even on the database writer's node")
+    add("store", run_store, "initialize the repository if it does not exist")
+    add("due", run_due, "create a backup if one is due and this node is eligible")
+    add("log", run_log, "upload the binary logs")
+    add("list", run_list, "list the backups in the repository")
+    add("fit", run_fit, "check whether this node can create a backup")
+    stop = add("stop", run_stop, "stop the backup running on this node")
+    stop.add_argument("--owner", default="", help="also pause scheduled backups, on behalf of this user")
+    add("prune", run_prune, "delete expired backups")
+    add("forget", run_forget, "delete backups from the repository").add_argument("id", nargs="+")
+    add("next", run_next, "show the next backup to verify")
+    proved = add("proved", run_proved, "record a verification result, read as JSON from standard input")
     proved.add_argument("id")
-    dump = add("dump", run_dump, "write a part of a backup to standard output")
+    dump = add("dump", run_dump, "write one part of a backup to standard output")
     dump.add_argument("id")
     dump.add_argument("part", choices=("database", "files"))
     _add_restore(add)
 
 
 def _add_restore(add: Callable[..., argparse.ArgumentParser]) -> None:
-    database = add("load", run_load, "load a database from a backup, beside the live one")
-    everything = add("prepare", run_prepare, "prepare the data of the whole database server, beside the live data")
-    install = add("install", run_install, "replace the live data with the prepared data, in a new cluster")
+    database = add("load", run_load, "load a database from a backup alongside the live one")
+    prepare = add("prepare", run_prepare, "prepare a restored data directory alongside the live one")
+    install = add("install", run_install, "form a new cluster from the prepared data")
     install.add_argument("--id", required=True)
     files = add("files", run_files, "restore shared files")
-    for command in (database, everything, files):
+    for command in (database, prepare, files):
         command.add_argument("--id", default="")
-        command.add_argument("--to", type=float, metavar="EPOCH", help="a moment; `inf` for the last change there is")
+        command.add_argument("--to", type=float, metavar="EPOCH", help="point in time; `inf` for the latest change")
     database.add_argument("--database", required=True)
     database.add_argument("--table", action="append", default=[])
     database.add_argument("--into", required=True)
     files.add_argument("--path", default="")
     files.add_argument("--into", default="")
-    place = add("exchange", run_exchange, "have a restored database in the place of the live one")
-    place.add_argument("database")
-    place.add_argument("restored")
-    place.add_argument("kept")
-    add("give-way", run_give_way, "stop this node's database, and have it take a whole copy at its next start")
+    swap = add("exchange", run_exchange, "swap a restored database with the live one")
+    swap.add_argument("database")
+    swap.add_argument("restored")
+    swap.add_argument("kept")
+    add("give-way", run_give_way, "stop MariaDB and force a full state transfer at its next start")
 
 
 def say(text: str) -> None:
-    """Tell a line of progress. Whoever listened may be gone: the backup goes on."""
+    """Print a progress line. The backup continues if the caller has disconnected."""
     with contextlib.suppress(BrokenPipeError):
         sys.stderr.write(f"{text}\n")
         sys.stderr.flush()
 
 
 def _broken_off(_number: int, _frame: FrameType | None) -> NoReturn:
-    raise AgentError("it was broken off")
+    raise AgentError("the backup was interrupted")
 
 
 def _alone(config: NodeConfig, work: Callable[[], dict[str, Any]]) -> dict[str, Any]:
-    """Do it while no other node makes a backup; asked to end, this one cleans up first."""
-    for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-        signal.signal(number, _broken_off)
-    notes = Notes(config)
-    with notes.alone(BACKUP) as free:
-        if not free:
-            raise AgentError(f"{notes.doing(BACKUP)} makes a backup just now")
+    """Run ``work`` under the cluster-wide backup lock. Signals become errors, so that cleanup runs."""
+    for signal_number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
+        signal.signal(signal_number, _broken_off)
+    state = Notes(config)
+    with state.alone(BACKUP) as acquired:
+        if not acquired:
+            raise AgentError(f"a backup is already running on {state.doing(BACKUP)}")
         return work()
 
 
 def run_store(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Harmless when it is there. A new one has none of the backups that the notes name, and gets its first at once."""
-    made, node = Store(load()).ensure(), NodeConfig.from_mapping(config)
-    if made and Notes(node).read(LAST):
+    """Initialize the repository if needed. A new repository resets the shared state, so a backup is due at once."""
+    created, node = Store(load()).ensure(), NodeConfig.from_mapping(config)
+    if created and Notes(node).read(LAST):
         restore.begin_anew(node)
         Notes(node).remove(PROVEN)
-    return {"made": made}
+    return {"made": created}
 
 
 def run_create(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Make one now."""
     node, settings = NodeConfig.from_mapping(config), load()
-    if not args.anywhere and (why := why_not(node)):
-        raise AgentError(f"{node.name} {why}")
+    if not args.anywhere and (reason := why_not(node)):
+        raise AgentError(f"{node.name} {reason}")
     return _alone(node, lambda: make.make(node, settings, args.keep, args.owner, say).to_dict())
 
 
 def run_due(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Make one, unless it is not time or another node is to."""
+    """Create a backup if one is due and this node is eligible."""
     node, settings = NodeConfig.from_mapping(config), load()
     last, now = (Notes(node).read(LAST) or {}).get("began"), time.time()
     hours = min(settings.hours, GAP_HOURS) if Notes(node).gap() else settings.hours
     if not due(last, hours, now) or Notes(node).waits():
         return {"made": None}
-    why = why_not(node)
-    late = last is not None and due(last, settings.hours + PATIENCE_HOURS, now)
-    if why and not (late and why == WRITER):
-        return {"made": None, "why": why}
+    reason = why_not(node)
+    is_overdue = last is not None and due(last, settings.hours + PATIENCE_HOURS, now)
+    if reason and not (is_overdue and reason == WRITER):
+        return {"made": None, "why": reason}
 
     if last is None and stored.read_all(Store(settings)).any:
         _refuse_to_follow(node)
         return {"made": None, "why": STRANGER}
 
     def work() -> dict[str, Any]:
-        # Another node may have made it while this one asked.
+        # Another node may have finished a backup in the meantime.
         if (Notes(node).read(LAST) or {}).get("began") != last:
             return {"made": None}
-        made = make.make(node, settings, "", f"backup@{node.name}", say)
+        backup = make.make(node, settings, "", f"backup@{node.name}", say)
         try:
             make.prune(settings, Store(settings), time.time(), Notes(node))
-        except AgentError as problem:
-            # The backup is whole all the same, and the next one prunes too.
-            say(f"old backups stay for now: {problem}")
-        return {"made": made.id}
+        except AgentError as error:
+            # The backup itself succeeded, and the next one prunes again.
+            say(f"could not delete expired backups: {error}")
+        return {"made": backup.id}
 
     return _alone(node, work)
 
 
 def _refuse_to_follow(node: NodeConfig) -> None:
-    """Make no backup of an environment that was set up anew while the store has those of the one before.
+    """Record that a rebuilt environment is not backed up while the repository has its earlier backups.
 
-    It would be the newest, and have nothing: whoever restores in a hurry would get it.
+    The new, empty backup would be the newest, so an operator restoring in a hurry would get it.
     """
     Notes(node).failed(STRANGER)
 
 
 def run_log(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Take the binary logs, as the one node that does."""
+    """Upload the binary logs, unless this node is ineligible or another node is uploading."""
     node, settings = NodeConfig.from_mapping(config), load()
     Store(settings).tidy()
-    notes = Notes(node)
-    if not (notes.read(LAST) or {}).get("id"):
-        return {"why": "there is no backup that they could go on from"}
-    why = why_not(node, in_changes=True)
-    shipped = (notes.read(SHIPPED) or {}).get("at", 0.0)
-    # While the other nodes are away, drained or without their logs, the one with the writer alone can.
-    if why and not (why == WRITER and (time.time() - shipped > ALONE_SECONDS or notes.gap())):
-        return {"why": why}
-    with notes.alone(LOG) as free:
-        if not free:
-            return {"why": f"{notes.doing(LOG)} does it"}
-        return binary_logs.ship(node.name, Store(settings), notes)
+    state = Notes(node)
+    if not (state.read(LAST) or {}).get("id"):
+        return {"why": "there is no backup yet to replay binary logs on"}
+    reason = why_not(node, in_changes=True)
+    shipped = (state.read(SHIPPED) or {}).get("at", 0.0)
+    # If the other nodes are down, drained or missing logs, only the writer's node can upload.
+    if reason and not (reason == WRITER and (time.time() - shipped > ALONE_SECONDS or state.gap())):
+        return {"why": reason}
+    with state.alone(LOG) as acquired:
+        if not acquired:
+            return {"why": f"{state.doing(LOG)} is already uploading"}
+        return binary_logs.ship(node.name, Store(settings), state)
 
 
 def run_list(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Every whole backup, the oldest first, those that cannot be restored, and what is under way or wrong."""
-    there = stored.read_all(Store(load()))
-    told: list[str] = []
-    # After a total loss there may be a store, and no volume with notes yet.
+    """List the complete backups (oldest first), the damaged ones, and any running backup or problem."""
+    contents = stored.read_all(Store(load()))
+    messages: list[str] = []
+    # After a total loss, the repository may exist before the shared volume does.
     with contextlib.suppress(NoAnswer):
         facts = collect(NodeConfig.from_mapping(config), Deadline(LOOK_SECONDS))
-        found = (*under_way(facts, time.time()), *troubles(facts, time.time()))
-        # Whether there is none, the list says itself.
-        told = [item.reason for item in found if item.problem != "none"]
-    if there.unread:
-        told.append(f"snapshots that the store cannot read: {', '.join(item[:8] for item in there.unread)}")
-    return {"backups": [item.to_dict() for item in there.backups], "damaged": there.damaged, "told": told}
+        notices = (*under_way(facts, time.time()), *troubles(facts, time.time()))
+        # The empty list already shows that there is no backup.
+        messages = [item.reason for item in notices if item.problem != "none"]
+    if contents.unread:
+        messages.append(f"unreadable snapshots in the repository: {', '.join(item[:8] for item in contents.unread)}")
+    return {"backups": [item.to_dict() for item in contents.backups], "damaged": contents.damaged, "told": messages}
 
 
 def run_next(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """The newest, unless it was tried. The store is asked only where the notes do not say it."""
-    notes = Notes(NodeConfig.from_mapping(config))
-    tried = {(notes.read(name) or {}).get("id") for name in (PROVEN, UNPROVEN)}
-    if (notes.read(LAST) or {}).get("id") in tried | {None}:
+    """Return the newest backup if it needs verification. The shared state is checked first, because it is faster."""
+    state = Notes(NodeConfig.from_mapping(config))
+    verified_ids = {(state.read(name) or {}).get("id") for name in (PROVEN, UNPROVEN)}
+    if (state.read(LAST) or {}).get("id") in verified_ids | {None}:
         return {"backup": None}
-    found = to_prove(stored.read_all(Store(load())).backups)
-    return {"backup": found.to_dict() if found else None}
+    backup = to_prove(stored.read_all(Store(load())).backups)
+    return {"backup": backup.to_dict() if backup else None}
 
 
 def run_proved(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Keep it in the store, where it outlives the nodes."""
+    """Save a verification result in the repository, where it survives the loss of the nodes, then prune."""
     node, settings = NodeConfig.from_mapping(config), load()
-    store = Store(settings)
-    make.note_proof(node, store, args.id, proof_of(json.load(sys.stdin)))
-    return {"pruned": make.prune(settings, store, time.time(), Notes(node))}
+    repository = Store(settings)
+    make.note_proof(node, repository, args.id, proof_of(json.load(sys.stdin)))
+    return {"pruned": make.prune(settings, repository, time.time(), Notes(node))}
 
 
 def run_prune(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """By the table of ages."""
     settings = load()
     return {"pruned": make.prune(settings, Store(settings), time.time(), Notes(NodeConfig.from_mapping(config)))}
 
 
 def run_fit(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """``why`` is null when it may; ``writer`` says whether it has the database writer."""
+    """Report why this node cannot create a backup (``why`` is null if it can), and whether it has the writer."""
     node = NodeConfig.from_mapping(config)
     return {"why": why_not(node), "writer": has_writer(node)}
 
 
 def run_stop(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """End it; another node, or this one later, makes it anew."""
+    """Stop the backup running on this node. Any node may start a new one later."""
     node = NodeConfig.from_mapping(config)
     stopped = _made_here(node)
-    # systemd refuses to stop a unit that it has not loaded, and a transient one is gone with its run.
-    words = ["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating,deactivating", *UNITS]
-    units = [line.split()[0] for line in run_command(words, 30.0).stdout.splitlines() if line.strip()]
+    # systemd refuses to stop a unit that is not loaded, and a transient unit is unloaded when it exits.
+    argv = ["systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating,deactivating", *UNITS]
+    units = [line.split()[0] for line in run_command(argv, 30.0).stdout.splitlines() if line.strip()]
     if units:
         run_command(["systemctl", "stop", *units], STOP_SECONDS)
     if flags().get(FLAG):
-        # It was killed before it could.
+        # The backup was killed before it could rejoin flow control.
         take_part()
     if stopped:
-        notes = Notes(node)
-        notes.remove(RUNNING)
-        notes.remove(FAILED)
+        state = Notes(node)
+        state.remove(RUNNING)
+        state.remove(FAILED)
         if args.owner:
-            notes.failed(f"{args.owner} stopped it", STOPPED_PAUSE_SECONDS)
+            state.failed(f"stopped by {args.owner}", STOPPED_PAUSE_SECONDS)
     return {"stopped": stopped}
 
 
 def _made_here(node: NodeConfig) -> bool:
-    """Whether this node makes a backup; a volume that is away, where that is noted, keeps none from being stopped."""
+    """Return whether this node is running a backup. Uses the local flag if the shared volume is unavailable."""
     try:
         return (Notes(node).read(RUNNING) or {}).get("node") == node.name
     except AgentError:
@@ -279,69 +276,69 @@ def _made_here(node: NodeConfig) -> bool:
 
 
 def run_forget(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """What only they had goes with them: a store that is full has room then."""
+    """Delete backups and prune their data, which frees space in a full repository."""
     settings = load()
     if settings.append_only:
-        raise AgentError("the store is append-only (backup_append_only): remove backups there, with restic")
-    store = Store(settings)
-    there = stored.read_all(store)
-    names = [name if name in there.damaged else stored.named(there, name).id for name in args.id]
-    store.forget(there.of(names), prune=True)
-    after = stored.read_all(store)
+        raise AgentError("the repository is append-only (backup_append_only): delete backups on its host with restic")
+    repository = Store(settings)
+    contents = stored.read_all(repository)
+    names = [name if name in contents.damaged else stored.named(contents, name).id for name in args.id]
+    repository.forget(contents.of(names), prune=True)
+    after = stored.read_all(repository)
     with contextlib.suppress(AgentError, OSError):
         make.correct(Notes(NodeConfig.from_mapping(config)), after, time.time())
-    if left := [name for name in names if after.of([name])]:
-        raise AgentError(f"the store still has {', '.join(left)}")
+    if remaining := [name for name in names if after.of([name])]:
+        raise AgentError(f"could not delete {', '.join(remaining)} from the repository")
     return {"forgotten": args.id}
 
 
 def run_dump(args: argparse.Namespace, _config: Config) -> NoReturn:
-    """Become restic: what it reads goes to standard output as it is."""
-    store = Store(load())
-    backup = stored.found(store, args.id)
+    """Stream one part of a backup to standard output, and exit with restic's exit code."""
+    repository = Store(load())
+    backup = stored.found(repository, args.id)
     if args.part == "database":
-        store.become(["dump", backup.database.snapshot, f"/{STREAM}"])
-    store.become(["dump", backup.files.snapshot, backup.files.root])
+        repository.become(["dump", backup.database.snapshot, f"/{STREAM}"])
+    repository.become(["dump", backup.files.snapshot, backup.files.root])
 
 
 def run_load(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """The live tables are not touched."""
-    store = Store(load())
-    backup = restore.chosen(store, args.id, args.to)
-    with restore.database_of(NodeConfig.from_mapping(config), store, backup, args.to, say) as server:
+    """Load a database from a backup under another name. The live tables are not changed."""
+    repository = Store(load())
+    backup = restore.chosen(repository, args.id, args.to)
+    with restore.database_of(NodeConfig.from_mapping(config), repository, backup, args.to, say) as server:
         rows = exchange.load_beside(server, args.database, args.table, args.into, say)
     return {"backup": backup.id, "into": args.into, "rows": rows}
 
 
 def run_exchange(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    """The live tables are kept."""
+    """Swap in a restored database. The live tables are retained under another name."""
     return exchange.exchange(args.database, args.restored, args.kept)
 
 
 def run_prepare(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """The live data are not touched."""
-    store = Store(load())
-    backup = restore.chosen(store, args.id, args.to)
-    restore.prepare(Restored(restore.FOLDER), NodeConfig.from_mapping(config), store, backup, args.to, say)
+    """Prepare a restored data directory. The live data is not changed."""
+    repository = Store(load())
+    backup = restore.chosen(repository, args.id, args.to)
+    restore.prepare(Restored(restore.FOLDER), NodeConfig.from_mapping(config), repository, backup, args.to, say)
     return {"backup": backup.id}
 
 
 def run_install(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """MariaDB must run on no other node."""
+    """Form a new cluster from the prepared data. MariaDB must be stopped on all other nodes."""
     kept = restore.install(args.id)
     restore.begin_anew(NodeConfig.from_mapping(config))
     return {"kept": kept}
 
 
 def run_give_way(_args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    """Its data are replaced when it starts."""
+    """Stop MariaDB so that a full state transfer replaces its data at the next start."""
     restore.give_way()
     return {"stopped": True}
 
 
 def run_files(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Whole, or one path."""
-    store = Store(load())
-    backup = restore.chosen(store, args.id, args.to)
-    done = restore.restore_files(NodeConfig.from_mapping(config), store, backup, args.path, args.into)
-    return {"backup": backup.id, **done}
+    """Restore all shared files, or one path."""
+    repository = Store(load())
+    backup = restore.chosen(repository, args.id, args.to)
+    result = restore.restore_files(NodeConfig.from_mapping(config), repository, backup, args.path, args.into)
+    return {"backup": backup.id, **result}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takes the database of this node into the store, while it goes on serving.
+"""Back up this node's database while it keeps serving.
 
-The node is out of flow control meanwhile: what it cannot apply in time waits here, and holds no writer back.
+The node leaves Galera flow control for the duration, so changes that it cannot apply in time do not slow the writer.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ from trivet.node.services.database.server import ask
 from trivet.node.specs.backup import DIRECTORY, FLAGS_DIRECTORY
 
 STREAM = "database.mbstream"
-"""Name of the copy in the store, in the format of mariadb-backup."""
+"""File name of the mariadb-backup stream in the repository."""
 FLAG = "database"
 FLAG_SECONDS = 24 * 3600.0
 LAST = "Acquired locks for BACKUP STAGE BLOCK_COMMIT"
-"""mariadb-backup says so when nothing is written any more: what the database has now is what the copy has."""
+"""mariadb-backup prints this once commits are blocked. At that point the database and the copy are identical."""
 _POSITION = re.compile(r"binlog position: .*GTID of the last change '([^']*)'")
 CHUNK_MIB = 10
-"""What mariadb-backup reads in one go; its throttle counts these."""
+"""mariadb-backup's read size, and the unit of its ``--throttle`` option."""
 TOLD_SECONDS = 10.0
 MIB = 2**20
 UNREPLICATED = (
@@ -45,19 +45,19 @@ UNREPLICATED = (
     " WHERE TABLE_SCHEMA NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')"
     " AND ENGINE NOT IN ('InnoDB', 'MEMORY') ORDER BY 1"
 )
-"""No backup has the rows of a MEMORY table, and no restart keeps them."""
+"""MEMORY tables are excluded: their rows survive neither a backup nor a restart."""
 
 Tell = Callable[[str], None]
 
 
 def flags() -> FlagFiles:
-    """The flag of this node while its database is out of flow control."""
+    """Return the flag files that record that this node's database is out of flow control."""
     return FlagFiles(FLAGS_DIRECTORY.default)
 
 
 @contextlib.contextmanager
 def out_of_flow_control(config: NodeConfig, owner: str) -> Iterator[None]:
-    """Have this member hold no writer back, and take part again at the end."""
+    """Take this member out of flow control for the duration of the context."""
     if len(config.members) == 1:
         yield
         return
@@ -70,29 +70,25 @@ def out_of_flow_control(config: NodeConfig, owner: str) -> Iterator[None]:
 
 
 def take_part() -> None:
-    """Have this member take part in flow control; harmless when it does."""
+    """Put this member back into flow control, if it is out."""
     if ask("SELECT @@global.wsrep_desync", Deadline(10)).strip() == "1":
         ask("SET GLOBAL wsrep_desync = OFF", Deadline(10))
     flags().clear(FLAG)
 
 
 def unreplicated(config: NodeConfig) -> list[str]:
-    """Tables whose rows stay on the node that wrote them, so that this one may lack some.
-
-    Raises:
-        AgentError: the server does not say.
-    """
+    """Return the tables that Galera does not replicate. This node may lack some of their rows."""
     try:
         return ask(UNREPLICATED, Deadline(300)).splitlines() if len(config.members) > 1 else []
-    except NoAnswer as problem:
-        raise AgentError(str(problem)) from problem
+    except NoAnswer as error:
+        raise AgentError(str(error)) from error
 
 
 class _Copy:
-    """What mariadb-backup says while it copies.
+    """Parses mariadb-backup's output during a copy.
 
     Args:
-        pause: has it wait while the rows are looked at, for no longer than that takes.
+        pause: Suspends mariadb-backup while the read view for the row counts is opened.
     """
 
     def __init__(self, rows: Rows, pause: Callable[[], AbstractContextManager[None]]) -> None:
@@ -103,23 +99,22 @@ class _Copy:
         self.last: deque[str] = deque(maxlen=5)
 
     def hear(self, line: str) -> None:
-        """Take a line."""
         self.last.append(line.strip())
         if LAST in line:
             with self._pause():
                 self._seen = self._rows.freeze()
-        if found := _POSITION.search(line):
-            self.position = found[1]
+        if match := _POSITION.search(line):
+            self.position = match[1]
 
     @property
     def exact(self) -> bool:
-        """Whether the rows are seen as of the very moment of the copy; without binary logs nobody can say."""
+        """Whether the read view is at exactly the copy's GTID. Always False without binary logs."""
         return bool(self.position) and self._seen == self.position
 
 
 @contextlib.contextmanager
 def _paused(process: subprocess.Popen[bytes]) -> Iterator[None]:
-    """Have a process wait: it would let changes go on before anybody has looked."""
+    """Suspend a process. mariadb-backup would otherwise unblock commits before the read view is open."""
     process.send_signal(signal.SIGSTOP)
     try:
         yield
@@ -130,33 +125,31 @@ def _paused(process: subprocess.Popen[bytes]) -> Iterator[None]:
 def copy_database(
     config: NodeConfig, settings: Settings, store: Store, tags: Mapping[str, str], owner: str, tell: Tell
 ) -> Database:
-    """Take the database into the store.
+    """Stream the database into the repository.
 
     Args:
-        owner: who does, for the flag.
-        tell: takes a line of progress.
-
-    Raises:
-        AgentError: it was not taken whole.
+        owner: Recorded as the owner of the flow control flag.
     """
-    work = DIRECTORY.default / "target"
-    work.mkdir(parents=True, exist_ok=True, mode=0o700)
+    work_directory = DIRECTORY.default / "target"
+    work_directory.mkdir(parents=True, exist_ok=True, mode=0o700)
     with out_of_flow_control(config, owner), Rows(str(MARIADB_SOCKET)) as rows:
         with (
-            subprocess.Popen(_words(settings, work), stdout=subprocess.PIPE, stderr=subprocess.PIPE) as backup,
-            store.taking(["--stdin", "--stdin-filename", STREAM], tags, stdin=_stream(backup.stdout)) as taken,
+            subprocess.Popen(
+                _words(settings, work_directory), stdout=subprocess.PIPE, stderr=subprocess.PIPE
+            ) as backup,
+            store.taking(["--stdin", "--stdin-filename", STREAM], tags, stdin=_stream(backup.stdout)) as upload,
         ):
-            # The store alone has the end of the pipe now: when it falls, the copy ends too.
+            # Leave restic as the pipe's only reader, so that the copy stops if restic dies.
             _stream(backup.stdout).close()
-            heard = _Copy(rows, partial(_paused, backup))
+            monitor = _Copy(rows, partial(_paused, backup))
             with _told(backup.pid, tell), _ended(backup):
                 for line in _stream(backup.stderr):
-                    heard.hear(line.decode(errors="replace"))
+                    monitor.hear(line.decode(errors="replace"))
             if backup.wait() != 0:
-                taken.process.terminate()
-                raise AgentError(f"mariadb-backup: {'; '.join(heard.last)[-800:]}")
-            saved = taken.result()
-        counts = rows.count() if heard.exact else {}
+                upload.process.terminate()
+                raise AgentError(f"mariadb-backup: {'; '.join(monitor.last)[-800:]}")
+            saved = upload.result()
+        counts = rows.count() if monitor.exact else {}
     version = ask("SELECT VERSION()", Deadline(10)).strip()
     return Database(
         snapshot=saved.snapshot,
@@ -164,14 +157,14 @@ def copy_database(
         added=saved.added,
         version=version,
         cluster=cluster_uuid(),
-        position=heard.position,
+        position=monitor.position,
         counts=counts,
-        exact=heard.exact,
+        exact=monitor.exact,
     )
 
 
 def cluster_uuid() -> str:
-    """That of the Galera cluster of this node: another one was formed of other data."""
+    """Return the UUID of this node's Galera cluster. A cluster formed from other data has a different one."""
     return ask("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'", Deadline(10)).partition("\t")[2].strip()
 
 
@@ -199,18 +192,18 @@ def _ended(process: subprocess.Popen[bytes]) -> Iterator[None]:
     try:
         yield
     except BaseException:
-        # It copies on after SIGTERM. It only reads, and the server frees the locks of a client that is gone.
+        # It ignores SIGTERM. SIGKILL is safe: it only reads, and the server releases a dead client's locks.
         process.kill()
         raise
 
 
 @contextlib.contextmanager
 def _told(pid: int, tell: Tell) -> Iterator[None]:
-    """Tell now and then how much has been copied."""
-    over = threading.Event()
+    """Report the amount copied at regular intervals."""
+    finished = threading.Event()
 
     def watch() -> None:
-        while not over.wait(TOLD_SECONDS):
+        while not finished.wait(TOLD_SECONDS):
             with contextlib.suppress(OSError):
                 tell(f"database: {written(pid) // MIB} MiB copied")
 
@@ -219,11 +212,11 @@ def _told(pid: int, tell: Tell) -> Iterator[None]:
     try:
         yield
     finally:
-        over.set()
+        finished.set()
         watcher.join()
 
 
 def written(pid: int) -> int:
-    """Bytes that a process has written."""
+    """Return the number of bytes that a process has written."""
     lines = Path(f"/proc/{pid}/io").read_text(encoding="ascii").splitlines()
     return int(dict(line.split(": ") for line in lines)["wchar"])

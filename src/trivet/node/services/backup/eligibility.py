@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a node may make a backup now: neither the writer nor one that somebody works on."""
+"""Decide whether a node may create a backup. The writer's node and nodes under maintenance may not."""
 
 from __future__ import annotations
 
@@ -15,15 +15,16 @@ from trivet.node.services.proxy.facts import ProxiesFacts
 
 LOOK_SECONDS = 10.0
 WRITER = "has the database writer"
+"""The controller compares this text, so it must not change."""
 SERVING = ("Synced", "Donor")
-"""How the state of a member begins that has everything."""
+"""Prefixes of the Galera states in which a member has all the data."""
 
 
 def why_not(config: NodeConfig, *, in_changes: bool = False) -> str | None:
-    """Why this node makes no backup now; None when it may.
+    """Return why this node cannot create a backup now, or None if it can.
 
     Args:
-        in_changes: also while somebody changes the environment, if this node is not drained for it.
+        during_changes: Allow it while a change holds the lease, unless this node is drained.
     """
     if config.web_only:
         return "is a web node"
@@ -36,12 +37,12 @@ def why_not(config: NodeConfig, *, in_changes: bool = False) -> str | None:
             proxy.collect(config, deadline),
             in_changes=in_changes,
         )
-    except NoAnswer as problem:
-        return str(problem)
+    except NoAnswer as error:
+        return str(error)
 
 
 def has_writer(config: NodeConfig) -> bool:
-    """Whether this node is known to have the database writer, whatever else keeps it from a backup."""
+    """Return whether this node is known to have the database writer."""
     try:
         return not config.web_only and proxy_writer(proxy.collect(config, Deadline(LOOK_SECONDS))) == config.name
     except NoAnswer:
@@ -51,16 +52,16 @@ def has_writer(config: NodeConfig) -> bool:
 def judged(
     config: NodeConfig, machine: HostFacts, member: DatabaseFacts, proxies: ProxiesFacts, *, in_changes: bool = False
 ) -> str | None:
-    """Why not, from the node's facts. Pure."""
+    """Return why a node with these facts cannot create a backup, or None if it can."""
     if not in_changes and machine.vote is not None and machine.vote.mode == LeaseMode.HANDS_OFF:
         return f"{machine.vote.owner} holds the lease for: {machine.vote.purpose}"
     if machine.drains:
         return f"is drained by {next(iter(machine.drains.values())).owner}"
     if member.error is not None:
-        return f"its database does not answer: {member.error}"
+        return f"has a database that is not responding: {member.error}"
     if len(config.members) > 1 and not (member.cluster_status == "Primary" and member.state.startswith(SERVING)):
-        return f"its database is {member.state or 'in no state'}"
-    # Last: who may pass over it knows that nothing else is in the way.
+        return f"has a database in state {member.state or 'unknown'}"
+    # Checked last, so that a caller who overrides this reason knows that there is no other.
     if len(config.members) > 1 and proxy_writer(proxies) == config.name:
         return WRITER
     return None

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks into a restored backup: is everything there that its manifest says?
+"""Verify a restored backup against its manifest.
 
-Runs in a container that is thrown away: ``python3 agent.pyz`` is not there, so it has an entry of its own.
+This runs in an ephemeral container without ``agent.pyz``, so it has its own entry point.
 """
 
 from __future__ import annotations
@@ -24,34 +24,34 @@ from trivet.node.services.backup.rows import lines
 from trivet.node.services.database.tables import WITH_ROWS
 
 SHOWN = 10
-"""Of many problems of a kind, so many are told."""
+"""Maximum number of reported problems of one kind."""
 FOLDER = Path("/var/lib/restored")
 SMALL_BYTES = 256 * 2**10
 KEPT_BYTES = 256 * 2**20
-"""Of small files so much is written at most."""
+"""Maximum total size of the small files written to disk."""
 
 
 def database(backup: Backup, stream: IO[bytes], folder: Path = FOLDER) -> dict[str, Any]:
-    """Restore a database from a stream, and look into it.
+    """Restore a database from a stream and check its tables.
 
     Returns:
-        ``seconds`` until it answered, and ``problems`` in words.
+        ``seconds`` until the server responded, and a list of ``problems``.
     """
-    began = time.monotonic()
+    started = time.monotonic()
     server = Restored(folder)
     try:
         server.fill(stream)
         server.prepare()
         with server.running():
-            seconds = round(time.monotonic() - began, 1)
+            seconds = round(time.monotonic() - started, 1)
             problems = [*_damaged(server), *different(backup.database.counts, server.rows())]
-    except AgentError as problem:
-        return {"seconds": round(time.monotonic() - began, 1), "problems": [str(problem)]}
+    except AgentError as error:
+        return {"seconds": round(time.monotonic() - started, 1), "problems": [str(error)]}
     return {"seconds": seconds, "problems": problems}
 
 
 def _damaged(server: Restored) -> Iterator[str]:
-    """What MariaDB finds wrong with a table."""
+    """Yield the errors that ``CHECK TABLE`` reports."""
     tables = server.ask(
         "SELECT CONCAT('`', REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`')"
         f" FROM information_schema.TABLES WHERE {WITH_ROWS}"
@@ -59,76 +59,76 @@ def _damaged(server: Restored) -> Iterator[str]:
     )
     for table in lines(tables):
         for line in server.ask(f"CHECK TABLE {table}").splitlines():
-            _name, _verb, kind, words = line.split("\t", 3)
-            if kind == "error" or (kind == "status" and words != "OK"):
-                yield f"{table}: {words}"
+            _name, _operation, kind, message = line.split("\t", 3)
+            if kind == "error" or (kind == "status" and message != "OK"):
+                yield f"{table}: {message}"
 
 
 def different(noted: Mapping[str, int], there: Mapping[str, int]) -> list[str]:
-    """Tables that do not have the rows that they should have, in words."""
-    wrong = [
-        f"{name}: {there.get(name, 'no table')} instead of {number} rows"
+    """Describe the tables whose row counts differ from the manifest."""
+    mismatches = [
+        f"{name}: expected {number} rows, found {there.get(name, 'no table')}"
         for name, number in sorted(noted.items())
         if there.get(name) != number
     ]
-    more = [f"and {len(wrong) - SHOWN} tables more"] if len(wrong) > SHOWN else []
-    return [*wrong[:SHOWN], *more]
+    more = [f"and {len(mismatches) - SHOWN} more tables"] if len(mismatches) > SHOWN else []
+    return [*mismatches[:SHOWN], *more]
 
 
 def files(noted: Files, stream: IO[bytes], kept: Callable[[Path, int], bool] | None = None) -> dict[str, Any]:
-    """Read an archive of the shared files to its end, and compare the checksums of the sample.
+    """Read an archive of the shared files, and check the file count and the sampled checksums.
 
     Args:
-        kept: whether a file of a size is written to its place on this machine.
+        should_extract: Returns whether to write a file to its original path, given its path and size.
     """
-    began, number, missing, problems = time.monotonic(), 0, dict(noted.sample), []
+    started, count, missing, problems = time.monotonic(), 0, dict(noted.sample), []
     with tarfile.open(fileobj=stream, mode="r|") as archive:
         for member in archive:
             if not member.isfile():
                 continue
-            number += 1
+            count += 1
             path = f"/{member.name.lstrip('/')}"
-            wanted = missing.pop(path, None)
+            checksum = missing.pop(path, None)
             keep = kept is not None and kept(Path(path), member.size)
-            if not keep and wanted is None:
+            if not keep and checksum is None:
                 continue
             digest = _digest(archive.extractfile(member), Path(path) if keep else None)
-            if wanted is not None and digest != wanted:
-                problems.append(f"{member.name} has another content")
+            if checksum is not None and digest != checksum:
+                problems.append(f"{member.name} does not match its checksum")
     problems += [f"{path} is missing" for path in sorted(missing)]
-    if number != noted.number:
-        problems.append(f"{number} instead of {noted.number} files")
-    return {"seconds": round(time.monotonic() - began, 1), "problems": problems[:SHOWN]}
+    if count != noted.number:
+        problems.append(f"expected {noted.number} files, found {count}")
+    return {"seconds": round(time.monotonic() - started, 1), "problems": problems[:SHOWN]}
 
 
 def _digest(stream: IO[bytes] | None, copy: Path | None) -> str:
     assert stream is not None
-    summed = hashlib.sha256()
+    digest = hashlib.sha256()
     if copy is not None:
         copy.parent.mkdir(parents=True, exist_ok=True)
     with copy.open("wb") if copy is not None else contextlib.nullcontext() as target:
         while block := stream.read(2**20):
-            summed.update(block)
+            digest.update(block)
             if target is not None:
                 target.write(block)
-    return summed.hexdigest()
+    return digest.hexdigest()
 
 
 def _for_page(backup: Backup) -> Callable[[Path, int], bool]:
-    """Whether the application may need a file to answer: its release, and small ones such as its settings."""
-    room = KEPT_BYTES
+    """Return a filter for the files that the application may need: its release, and small files such as settings."""
+    remaining = KEPT_BYTES
 
     def kept(path: Path, size: int) -> bool:
-        nonlocal room
-        small = size <= SMALL_BYTES and size <= room
-        room -= size if small else 0
+        nonlocal remaining
+        small = size <= SMALL_BYTES and size <= remaining
+        remaining -= size if small else 0
         return small or page.wanted(path, Path(backup.files.root), backup)
 
     return kept
 
 
 def main(part: str, manifest: Path) -> None:
-    """Examine what comes on standard input, and then the application that is made of it; the answer is JSON."""
+    """Verify one part of a backup and print the result as JSON. The database and files are read from standard input."""
     backup = backup_of(json.loads(manifest.read_text(encoding="utf-8")))
     parts = {
         "database": lambda: database(backup, sys.stdin.buffer),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node knows of the backups."""
+"""Facts that a node reports about backups."""
 
 from __future__ import annotations
 
@@ -10,44 +10,44 @@ from trivet.node.health.facts import ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class BackupFacts(ServiceFacts):
-    """What the nodes have noted of them. Moments are epoch seconds, None where there is nothing yet."""
+    """The shared backup state. Times are epoch seconds, or None if the event has not happened."""
 
     NAME = "backup"
 
     hours: float = 0.0
-    """Between two backups."""
+    """Interval between backups."""
     proof_hours: float = 0.0
-    """How old the newest proven one may be."""
+    """Maximum age of the newest verified backup."""
     last: str = ""
     last_began: float | None = None
     unread: int = 0
-    """Files that the last one lacks, since they could not be read."""
+    """Number of unreadable files missing from the last backup."""
     lacks: tuple[str, ...] = ()
-    """Some of them, and why."""
+    """Some of those files, with the reason."""
     unreplicated: tuple[str, ...] = ()
-    """Some tables that Galera does not replicate: the last one has only the rows of its own node."""
+    """Some of the tables that Galera does not replicate. The last backup has only its own node's rows of them."""
     first_began: float | None = None
-    """When the first one was made of these data."""
+    """Start of the first backup of the current data."""
     proven: str = ""
     proven_began: float | None = None
     proof_seconds: float | None = None
-    """What its restore took."""
+    """Duration of the test restore."""
     failed_at: float | None = None
-    """When the last one was begun that failed; None when a later one was made."""
+    """When the last backup failed; None if a later one succeeded."""
     failure: str = ""
     unproven: str = ""
-    """A backup that was tried and is not whole."""
+    """ID of a backup that failed verification."""
     problems: tuple[str, ...] = ()
-    """What it lacks."""
+    """The problems that its verification found."""
     log_at: float | None = None
-    """Up to when the store has the binary logs."""
+    """Time up to which the repository has the binary logs."""
     made_by: str = ""
-    """Whose backup the database of this node is out of flow control for."""
+    """Owner of the backup for which this node's database is out of flow control."""
     running_on: str = ""
-    """The node that makes a backup, or was making one when it fell silent."""
+    """The node that is running a backup, or was when its heartbeat stopped."""
     running_since: float | None = None
     running_at: float | None = None
-    """When it last said that it goes on."""
+    """The running backup's last heartbeat."""
     running_step: str = ""
 
 

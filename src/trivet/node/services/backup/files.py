@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takes the shared files into the store, and the archives of the application's releases with them."""
+"""Back up the shared files, including the application's release archives."""
 
 from __future__ import annotations
 
@@ -26,35 +26,28 @@ from trivet.node.specs.backup import FOLDER
 from trivet.node.specs.files import MOUNT
 
 PASSING = (FOLDER, CLAIMS, DONE, HOLDER, LOCK, PAUSED, "*/*.part")
-"""What the nodes tell one another on the volume: it says nothing later."""
+"""Short-lived coordination files, which are not backed up."""
 SAMPLE = 40
-"""Files whose checksums are noted: restic checks what it reads by its own, this checks restic."""
+"""Number of files whose checksums are recorded, as a check that is independent of restic's own."""
 SAMPLE_BYTES = 64 * 2**20
-"""A file is left out when it is larger."""
+"""Larger files are not sampled."""
 FILES_SECONDS = 6 * 3600.0
 CLOCKS_SECONDS = 60.0
-"""How far the clocks of the nodes may be apart, by which files are dated."""
+"""Tolerated clock skew between the nodes, which set file times."""
 
 
 def copy_files(
     config: NodeConfig, settings: Settings, store: Store, tags: Mapping[str, str]
 ) -> tuple[Files, tuple[Unread, ...]]:
-    """Take the shared files into the store.
-
-    Returns:
-        what was taken, and files that could not be read.
-
-    Raises:
-        AgentError: the volume is not mounted, or the store did not take them.
-    """
+    """Back up the shared files. Return the result and the files that could not be read."""
     root = config.terms[MOUNT]
     if not is_mounted(root):
         raise AgentError(f"{root} is not mounted")
-    left_out = [*(str(root / STORE / name) for name in PASSING), str(root / solr.LIVE), *settings.excluded]
-    words = [word for pattern in left_out for word in ("--exclude", pattern)]
-    began = time.time()
-    # The same file has another inode and change time on each node.
-    options = ["--ignore-ctime", "--ignore-inode", *words]
+    excluded = [*(str(root / STORE / name) for name in PASSING), str(root / solr.LIVE), *settings.excluded]
+    exclude_options = [word for pattern in excluded for word in ("--exclude", pattern)]
+    started = time.time()
+    # The same file has a different inode and ctime on each node.
+    options = ["--ignore-ctime", "--ignore-inode", *exclude_options]
     with copied(config) if config.terms[solr.ENABLED] else contextlib.nullcontext("") as problem:
         saved = store.take([*options, str(root)], tags, FILES_SECONDS, partly=True)
     files = Files(
@@ -63,19 +56,19 @@ def copy_files(
         bytes=saved.bytes,
         added=saved.added,
         root=str(root),
-        sample=dict(_sample(store, saved.snapshot, began - CLOCKS_SECONDS)),
+        sample=dict(_sample(store, saved.snapshot, started - CLOCKS_SECONDS)),
     )
     return files, (*saved.unread, *([Unread(str(root / solr.COPY), problem)] if problem else []))
 
 
 def _sample(store: Store, snapshot: str, moment: float) -> Iterator[tuple[str, str]]:
-    """Checksums of some files that nobody has written since a moment before they were taken."""
-    # The name of a file may have what Python takes for the end of a line, and JSON does not.
+    """Yield the checksums of a random sample of the snapshot's files that have not changed since ``cutoff``."""
+    # Not splitlines(): a file name may contain line separators that JSON does not escape.
     listed = map(json.loads, filter(None, store.run(["ls", "--json", snapshot]).split("\n")))
-    taken = [item for item in listed if item.get("type") == "file" and 0 < item.get("size", 0) <= SAMPLE_BYTES]
-    for item in random.sample(taken, min(SAMPLE, len(taken))):
+    candidates = [item for item in listed if item.get("type") == "file" and 0 < item.get("size", 0) <= SAMPLE_BYTES]
+    for item in random.sample(candidates, min(SAMPLE, len(candidates))):
         path = Path(item["path"])
-        # Removed or written meanwhile.
+        # The file may have been removed or changed since the backup.
         with contextlib.suppress(OSError):
             digest = checksum(path)
             if path.stat().st_mtime < moment:
@@ -83,6 +76,5 @@ def _sample(store: Store, snapshot: str, moment: float) -> Iterator[tuple[str, s
 
 
 def checksum(path: Path) -> str:
-    """SHA-256 of a file."""
     with path.open("rb") as stream:
         return hashlib.file_digest(stream, "sha256").hexdigest()

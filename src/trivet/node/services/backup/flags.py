@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The database of a node that is out of flow control while a backup is made of it."""
+"""The flag that is set while a node's database is out of flow control for a backup."""
 
 from __future__ import annotations
 
@@ -8,14 +8,12 @@ from trivet.node.services.backup.database import flags, take_part
 
 
 def look_copies(_config: Config) -> list[Listed]:
-    """Whose backup it is."""
-    return look_files(flags(), "backup", "the database holds no writer back: a backup is made of it")
+    return look_files(flags(), "backup", "the database is out of flow control for a backup")
 
 
 def undo_copy(_name: str, _config: Config) -> str:
-    """Have it take part in flow control again."""
     take_part()
-    return "takes part in flow control again"
+    return "rejoined flow control"
 
 
 FLAGS = {"backup": FlagKind(look_copies, undo_copy)}

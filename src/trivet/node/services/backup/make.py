@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes a backup on this node, notes what became of it, and has the old ones go."""
+"""Create a backup on this node, record the result, and prune expired backups."""
 
 from __future__ import annotations
 
@@ -24,55 +24,52 @@ from trivet.node.services.backup.stored import DATABASE, FILES, MANIFEST, PROOF,
 from trivet.node.specs.web import PHP_VERSION
 
 SHOWN = 5
-"""Of files that could not be read, so many are named."""
+"""Maximum number of unreadable files or unreplicated tables to record."""
 
 Tell = Callable[[str], None]
 
 
 def make(config: NodeConfig, settings: Settings, keep: str, owner: str, tell: Tell) -> Backup:
-    """Make a backup, and note how it went.
+    """Create a backup and record the result. After a failure, data already uploaded is not sent again.
 
     Args:
-        keep: the name by which it is kept for good; empty for one that goes by its age.
-        owner: who wants it, for the flag of the database.
-
-    Raises:
-        AgentError: it is not whole. What the store has of it already need not be sent again.
+        keep: Name under which to retain it indefinitely; empty to apply the retention policy.
+        owner: Recorded as the owner of the flow control flag.
     """
-    notes = Notes(config)
+    state = Notes(config)
     try:
-        with notes.running(owner, tell) as told:
+        with state.running(owner, tell) as report_progress:
             tables = unreplicated(config)
-            made, unread = _made(config, settings, keep, owner, told)
-    except BaseException as problem:
-        notes.failed(str(problem) or type(problem).__name__)
+            backup, unread = _made(config, settings, keep, owner, report_progress)
+    except BaseException as error:
+        state.failed(str(error) or type(error).__name__)
         raise
-    first = (notes.read(LAST) or {}).get("first") or made.began
-    note = {"id": made.id, "began": made.began, "ended": made.ended, "node": made.node, "first": first}
-    note |= {"unreplicated": tables[:SHOWN]}
-    lacks = [f"{item.path}: {item.reason}" for item in unread[:SHOWN]]
-    notes.write(LAST, {**note, "position": made.database.position, "unread": len(unread), "lacks": lacks})
-    notes.remove(FAILED)
-    return made
+    first = (state.read(LAST) or {}).get("first") or backup.began
+    record = {"id": backup.id, "began": backup.began, "ended": backup.ended, "node": backup.node, "first": first}
+    record |= {"unreplicated": tables[:SHOWN]}
+    unread_files = [f"{item.path}: {item.reason}" for item in unread[:SHOWN]]
+    state.write(LAST, {**record, "position": backup.database.position, "unread": len(unread), "lacks": unread_files})
+    state.remove(FAILED)
+    return backup
 
 
 def _made(
     config: NodeConfig, settings: Settings, keep: str, owner: str, tell: Tell
 ) -> tuple[Backup, tuple[Unread, ...]]:
-    store, began = Store(settings), time.time()
-    name = time.strftime("%Y%m%d-%H%M%S", time.gmtime(began))
-    store.free()
-    tell(f"backup {name}: the database")
-    database = copy_database(config, settings, store, {"backup": name, "part": DATABASE}, owner, tell)
-    tell(f"backup {name}: the shared files")
-    files, unread = copy_files(config, settings, store, {"backup": name, "part": FILES})
+    repository, started = Store(settings), time.time()
+    name = time.strftime("%Y%m%d-%H%M%S", time.gmtime(started))
+    repository.free()
+    tell(f"backup {name}: copying the database")
+    database = copy_database(config, settings, repository, {"backup": name, "part": DATABASE}, owner, tell)
+    tell(f"backup {name}: copying the shared files")
+    files, unread = copy_files(config, settings, repository, {"backup": name, "part": FILES})
     current = instance.current()
     php, extensions = _runtime(config, current)
-    made = Backup(
+    backup = Backup(
         id=name,
         environment=config.environment,
         node=config.name,
-        began=began,
+        began=started,
         ended=time.time(),
         database=database,
         files=files,
@@ -81,12 +78,12 @@ def _made(
         php=php,
         extensions=extensions,
     )
-    saved = store.save(f"{MANIFEST}.json", json.dumps(made.to_dict()), {"backup": name, "part": MANIFEST})
-    return backup_of(made.to_dict(), saved.snapshot), unread
+    saved = repository.save(f"{MANIFEST}.json", json.dumps(backup.to_dict()), {"backup": name, "part": MANIFEST})
+    return backup_of(backup.to_dict(), saved.snapshot), unread
 
 
 def _runtime(config: NodeConfig, name: str | None) -> tuple[str, tuple[str, ...]]:
-    """PHP version and extensions of an instance, which the backup's verification has to install."""
+    """Return an instance's PHP version and extensions, which verification must install."""
     if name not in instance.known():
         return "", ()
     active = instance.load(str(name))
@@ -94,15 +91,15 @@ def _runtime(config: NodeConfig, name: str | None) -> tuple[str, tuple[str, ...]
 
 
 def note_proof(config: NodeConfig, store: Store, name: str, proof: Verification) -> None:
-    """Keep what became of a backup that was tried."""
+    """Save a verification result in the repository and in the shared state."""
     backup = found(store, name)
     store.save(f"{PROOF}.json", json.dumps(asdict(proof)), {"backup": backup.id, "part": PROOF})
-    notes = Notes(config)
+    state = Notes(config)
     if proof.good:
-        _note_proven(notes, backup, proof)
-        notes.remove(UNPROVEN)
+        _note_proven(state, backup, proof)
+        state.remove(UNPROVEN)
     else:
-        notes.write(UNPROVEN, {"id": backup.id, "at": proof.at, "problems": list(proof.problems)})
+        state.write(UNPROVEN, {"id": backup.id, "at": proof.at, "problems": list(proof.problems)})
 
 
 def _note_proven(notes: Notes, backup: Backup, proof: Verification) -> None:
@@ -110,34 +107,33 @@ def _note_proven(notes: Notes, backup: Backup, proof: Verification) -> None:
 
 
 def correct(notes: Notes, there: Stored, now: float) -> None:
-    """Have the notes name a proven backup that the store still has."""
+    """Update the shared state if the verified backup that it names is no longer in the repository."""
     name = (notes.read(PROVEN) or {}).get("id")
-    gone = name in there.lost or (name not in there.damaged and not there.unread)
-    if name is None or not gone or any(item.id == name for item in there.backups):
+    is_gone = name in there.lost or (name not in there.damaged and not there.unread)
+    if name is None or not is_gone or any(item.id == name for item in there.backups):
         return
     if name in there.lost:
         notes.write(UNPROVEN, {"id": name, "at": now, "problems": [there.damaged[name]]})
-    good = last_proven(there.backups)
-    if good is None or good.proof is None:
+    verified = last_proven(there.backups)
+    if verified is None or verified.proof is None:
         notes.remove(PROVEN)
     else:
-        _note_proven(notes, good, good.proof)
+        _note_proven(notes, verified, verified.proof)
 
 
 def prune(settings: Settings, store: Store, now: float, notes: Notes | None = None) -> list[str]:
-    """Have go what is too old, and what backups left that were broken off; the names of those backups.
+    """Delete expired backups and the remains of interrupted ones. Return the IDs of the expired backups.
 
-    Whatever has the tag of a backup that has a manifest stays, be it one that cannot be read just now.
+    Snapshots of a backup that has a manifest are retained even if the manifest is currently unreadable.
 
     Args:
-        now: epoch seconds.
-        notes: to correct by what the store has.
+        state: If given, it is reconciled with the repository.
     """
-    there = read_all(store)
+    contents = read_all(store)
     if notes is not None:
         with contextlib.suppress(AgentError, OSError):
-            correct(notes, there, now)
-    going = [item.id for item in superfluous(there.backups, now)]
+            correct(notes, contents, now)
+    expired = [item.id for item in superfluous(contents.backups, now)]
     binary_logs.prune(settings, store, now)
-    store.forget([*there.of(going), *there.broken_off(now)], prune=True)
-    return going
+    store.forget([*contents.of(expired), *contents.broken_off(now)], prune=True)
+    return expired

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks the application of a restored backup for its health page: its release, its data, and nobody's customers.
+"""Request the health page of a restored backup's application, using its own release and data.
 
-Runs in a container that is thrown away and reaches nothing, after ``examine`` has put database and files there.
+This runs in an ephemeral container without network access, after the database and files have been restored there.
 """
 
 from __future__ import annotations
@@ -33,22 +33,22 @@ SAID_BYTES = 200
 
 
 def wanted(path: Path, root: Path, backup: Backup) -> bool:
-    """Whether the page needs a file, whatever its size: the release of the backup, and what it runs with."""
+    """Return whether a file is the backup's release archive or instance description."""
     if not backup.instance:
         return False
     release = backup.instance.rpartition("-")[0]
-    folder = root / STORE
-    return path in (folder / "releases" / f"{release}.tar.zst", folder / "instances" / f"{backup.instance}.json")
+    directory = root / STORE
+    return path in (directory / "releases" / f"{release}.tar.zst", directory / "instances" / f"{backup.instance}.json")
 
 
 def ask(backup: Backup, server: Restored) -> dict[str, Any]:
-    """Have the application answer, with the restored database.
+    """Start the application on the restored database and request its health page.
 
     Args:
-        server: has the data, and does not run.
+        server: Prepared, but not running.
 
     Returns:
-        ``page``, its path, empty when the backup has no release that can be tried here; and ``problems`` in words.
+        The ``page`` path, which is empty if the backup has no usable release, and a list of ``problems``.
     """
     root = Path(backup.files.root)
     description = root / STORE / "instances" / f"{backup.instance}.json"
@@ -68,7 +68,7 @@ def ask(backup: Backup, server: Restored) -> dict[str, Any]:
 
 
 def _unpack(instance: Instance, archive: Path) -> None:
-    """Have the code where it thinks it is, and its writable folders in it."""
+    """Unpack the code to /app and link its writable directories."""
     run_command(["tar", "--extract", "--zstd", "--file", str(archive), "--directory", "/", "--no-same-owner"], 900.0)
     for mount in instance.mounts:
         source, target = Path(mount.source), Path(HOME) / Path(mount.target).relative_to(HOME)
@@ -89,7 +89,7 @@ def _ports(instance: Instance, scheme: str) -> list[int]:
 
 @contextlib.contextmanager
 def _caches(instance: Instance) -> Iterator[None]:
-    """An empty Redis at each port where the application looks for one."""
+    """Run an empty Redis on each port that the application expects."""
     servers = {int(item["port"]): item["password"] for item in _relationships(instance, "redis")}
     with contextlib.ExitStack() as running:
         for port, password in servers.items():
@@ -112,22 +112,22 @@ def _started(command: list[str], environment: Mapping[str, str] | None = None) -
 
 
 def _answer(instance: Instance) -> str:
-    """What is wrong with the page; empty when it is well."""
-    folder = instance.environment[f"{VARIABLE}DOCUMENT_ROOT"]
-    command = ["php", "-d", "variables_order=EGPCS", "-S", f"127.0.0.1:{PORT}", "-t", folder]
+    """Request the health page. Return a description of the failure, or an empty string."""
+    directory = instance.environment[f"{VARIABLE}DOCUMENT_ROOT"]
+    command = ["php", "-d", "variables_order=EGPCS", "-S", f"127.0.0.1:{PORT}", "-t", directory]
     request = urllib.request.Request(
         f"http://127.0.0.1:{PORT}{instance.health_page}", headers={"Host": instance.domain}
     )
     with _started(command, {**os.environ, **instance.environment}):
-        until = time.monotonic() + START_SECONDS
+        deadline = time.monotonic() + START_SECONDS
         while True:
             try:
                 with urllib.request.urlopen(request, timeout=PAGE_SECONDS):
                     return ""
             except urllib.error.HTTPError as error:
-                said = error.read(SAID_BYTES).decode(errors="replace").strip()
-                return f"{instance.health_page} answers {error.code}: {said}"
+                body = error.read(SAID_BYTES).decode(errors="replace").strip()
+                return f"{instance.health_page} returned {error.code}: {body}"
             except OSError as error:
-                if time.monotonic() > until:
-                    return f"{instance.health_page} does not answer: {error}"
+                if time.monotonic() > deadline:
+                    return f"{instance.health_page} did not respond: {error}"
                 time.sleep(0.2)

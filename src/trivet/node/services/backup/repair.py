@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong with the backups is told to people: nobody else can mend a store."""
+"""Backup alerts. The agent cannot repair a repository, so it only notifies operators."""
 
 from __future__ import annotations
 
@@ -12,24 +12,24 @@ from trivet.node.services.backup.rules import SERVICE, troubles
 from trivet.node.specs.backup import ENABLED
 
 QUIET = ("none", "new")
-"""Those of a new environment: they are in `status`, and pass by themselves."""
+"""Problems that are normal in a new environment. They appear in `status` but raise no alert."""
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """Each trouble, told by one node."""
+    """Yield a cluster-wide symptom for each backup problem."""
     facts = view.own.of(BackupFacts)
     if not view.config.terms[ENABLED] or facts.error is not None:
         return
-    for trouble in troubles(facts, view.own.host.clock):
-        if trouble.problem not in QUIET:
+    for issue in troubles(facts, view.own.host.clock):
+        if issue.problem not in QUIET:
             yield Symptom(
                 service=SERVICE,
                 subject="store",
-                problem=trouble.problem,
-                reason=trouble.reason,
+                problem=issue.problem,
+                reason=issue.reason,
                 looks=DISTURBED_LOOKS,
                 cluster_wide=True,
-                next_command=trouble.command.format(environment=view.config.label),
+                next_command=issue.command.format(environment=view.config.label),
             )
 
 

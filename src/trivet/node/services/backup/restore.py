@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This node's part of a restore: it makes a server of a backup, and takes from it what is wanted."""
+"""The node side of a restore: start a server from a backup, install its data, or restore shared files."""
 
 from __future__ import annotations
 
@@ -34,30 +34,26 @@ from trivet.node.specs.files import MOUNT
 FOLDER = DIRECTORY.default / "restored"
 LOGS = DIRECTORY.default / "logs"
 ROOM = 1.3
-"""A restored database takes more than its copy while it is prepared."""
+"""Disk space factor: a database needs more than its backup size while it is prepared."""
 LOAD_SECONDS = 12 * 3600.0
 Tell = Callable[[str], None]
 
 
 def chosen(store: Store, name: str, until: float | None) -> Backup:
-    """The backup that a restore begins with: the named one, or the last that was complete at a moment.
-
-    Raises:
-        AgentError: there is none.
-    """
+    """Return the named backup, or else the newest one that had finished at ``until``."""
     if name or until is None:
         return found(store, name)
     backups = read_all(store).backups
-    fitting = before(backups, until)
-    if fitting is None:
-        oldest = f"the oldest is of {_moment(backups[0].ended)}" if backups else "it has none"
-        raise AgentError(f"the store has no backup from before {_moment(until)}: {oldest}")
-    return fitting
+    matching = before(backups, until)
+    if matching is None:
+        oldest = f"the oldest is from {_moment(backups[0].ended)}" if backups else "it is empty"
+        raise AgentError(f"the repository has no backup from before {_moment(until)}: {oldest}")
+    return matching
 
 
 def _moment(seconds: float) -> str:
     if seconds == LATEST:
-        return "the last one"
+        return "the latest change"
     return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(seconds))
 
 
@@ -65,13 +61,10 @@ def _moment(seconds: float) -> str:
 def database_of(
     config: NodeConfig, store: Store, backup: Backup, until: float | None, tell: Tell
 ) -> Iterator[Restored]:
-    """A server that runs with the database as it was, and nothing left of it afterwards.
+    """Run a temporary server with the restored database, and remove it afterwards.
 
     Args:
-        until: epoch seconds; None for the moment of the backup.
-
-    Raises:
-        AgentError: it cannot be had; the live database was not touched.
+        until: Point in time in epoch seconds; None for the time of the backup.
     """
     server = Restored(FOLDER)
     try:
@@ -85,21 +78,17 @@ def database_of(
 def prepare(
     server: Restored, config: NodeConfig, store: Store, backup: Backup, until: float | None, tell: Tell
 ) -> None:
-    """Have the data of a server as they were.
-
-    Raises:
-        AgentError: they cannot be had.
-    """
+    """Restore a backup into a server's data directory, and replay the binary logs up to ``until``."""
     try:
-        # First, since it is quick: nobody should wait for a database to be told that a log is damaged.
+        # Check the logs first: it is quick, and avoids a long download before a damaged log is reported.
         logs = _logs_for(config, store, backup, until, tell)
         need_room(backup.database.bytes)
-        tell(f"reading the database of {backup.id}")
+        tell(f"downloading the database of {backup.id}")
         _fill(server, store, backup)
-        tell("bringing it to one moment")
+        tell("preparing the data files")
         server.prepare()
         if logs and until is not None:
-            tell(f"repeating the changes up to {_moment(until)}")
+            tell(f"replaying binary logs up to {_moment(until)}")
             with server.running():
                 server.replay(logs, backup.database.position, until)
     finally:
@@ -107,98 +96,90 @@ def prepare(
 
 
 def _fill(server: Restored, store: Store, backup: Backup) -> None:
-    """Unpack while it is read."""
-    end, begin = os.pipe()
-    problems: list[AgentError] = []
+    """Download and unpack the database concurrently."""
+    read_fd, write_fd = os.pipe()
+    errors: list[AgentError] = []
 
     def read() -> None:
         try:
-            with os.fdopen(begin, "wb") as target:
+            with os.fdopen(write_fd, "wb") as target:
                 store.dump(backup.database.snapshot, f"/{STREAM}", target)
-        except AgentError as problem:
-            problems.append(problem)
+        except AgentError as error:
+            errors.append(error)
 
     reader = threading.Thread(target=read)
     reader.start()
     try:
-        with os.fdopen(end, "rb") as source:
+        with os.fdopen(read_fd, "rb") as source:
             server.fill(source)
-    except AgentError as problem:
+    except AgentError as error:
         reader.join()
-        raise problems[0] if problems else problem from problem
+        raise errors[0] if errors else error from error
     reader.join()
-    if problems:
-        raise problems[0]
+    if errors:
+        raise errors[0]
 
 
 def need_room(size: int, folder: Path = DIRECTORY.default) -> None:
-    """Refuse what would fill the disk.
-
-    Raises:
-        AgentError: says how much is missing.
-    """
+    """Raise ``AgentError`` if the disk is too small for a database backup of ``size`` bytes."""
     folder.mkdir(parents=True, exist_ok=True, mode=0o711)
     free = shutil.disk_usage(folder).free
     if free < size * ROOM:
         needed = int(size * ROOM) // 2**20
-        raise AgentError(f"{folder} has room for {free // 2**20} MiB; the database needs {needed}")
+        raise AgentError(f"not enough disk space in {folder}: {free // 2**20} MiB free, {needed} MiB needed")
 
 
 def _logs_for(config: NodeConfig, store: Store, backup: Backup, until: float | None, tell: Tell) -> list[Path]:
-    """The binary logs that reach from a backup to a moment, as far as they are whole; none without a moment.
+    """Download the intact binary logs from a backup up to ``until``; empty if ``until`` is None.
 
     Raises:
-        AgentError: no node's logs are whole up to there; says what is wrong with the first ones.
+        AgentError: No node's logs reach that time. The message is for the first node tried.
     """
     if until is None:
         return []
-    problems: list[AgentError] = []
+    errors: list[AgentError] = []
     for snapshot in _snapshots_for(config, store, backup, until):
-        # One that ends before the backup began is not needed, whatever became of it.
+        # Logs that ended before the backup started are not needed, even if they are damaged.
         needed = [path for path in _fetched(store, snapshot) if path.stat().st_mtime > backup.began - CLOCKS_SECONDS]
         try:
             if counts_anew(needed, backup.database.position, backup.ended):
                 node = snapshot.tags.get("node", "a node")
-                raise AgentError(f"{node} numbered its changes anew after {backup.id}: restore by --backup alone")
+                raise AgentError(f"{node} reset its GTID sequence after {backup.id}: restore with --backup only")
             return intact(needed, until, tell, backup.database.position)
-        except AgentError as problem:
-            problems.append(problem)
-    if problems:
-        raise problems[0]
+        except AgentError as error:
+            errors.append(error)
+    if errors:
+        raise errors[0]
     return []
 
 
 def _snapshots_for(config: NodeConfig, store: Store, backup: Backup, until: float) -> list[Snapshot]:
-    """Snapshots of binary logs that reach from a backup to a moment; none when nothing came after the backup.
-
-    Raises:
-        AgentError: there are none; says what can be restored.
-    """
+    """Return the log snapshots that reach from a backup to ``until``; empty if nothing followed the backup."""
     if not backup.database.position:
-        raise AgentError(f"{backup.id} was made without binary logs: it can be restored as it is only")
+        raise AgentError(f"{backup.id} was created without binary logs, so it does not support point-in-time restores")
     logs = store.snapshots(part=binary_logs.PART, cluster=backup.database.cluster)
-    taken = [item for item in logs if item.time >= backup.began]
+    uploaded = [item for item in logs if item.time >= backup.began]
     if until == LATEST:
-        return taken[-1:]
-    fitting = [item for item in taken if _reaches(item) >= until]
-    if not fitting and taken and (Notes(config).read(SHIPPED) or {}).get("at", 0) >= until:
-        # Nothing was written since: the last ones reach to there.
-        return taken[-1:]
-    if not fitting:
-        last = f"they end at {_moment(_reaches(taken[-1]))}" if taken else "it has none"
-        raise AgentError(f"the store has no binary logs up to {_moment(until)} after {backup.id}: {last}")
-    return by_node(fitting, backup)
+        return uploaded[-1:]
+    matching = [item for item in uploaded if _reaches(item) >= until]
+    if not matching and uploaded and (Notes(config).read(SHIPPED) or {}).get("at", 0) >= until:
+        # Nothing was written after the last upload, so it covers the requested time.
+        return uploaded[-1:]
+    if not matching:
+        last = f"they end at {_moment(_reaches(uploaded[-1]))}" if uploaded else "it has none"
+        raise AgentError(f"the repository has no binary logs from {backup.id} up to {_moment(until)}: {last}")
+    return by_node(matching, backup)
 
 
 def by_node(fitting: Sequence[Snapshot], backup: Backup) -> list[Snapshot]:
-    """The first snapshot of each node, that of the backup's own node before the others.
+    """Return the first snapshot of each node, starting with the node that created the backup.
 
-    After a failure of several nodes, some may number their changes in another way than the backup's node does.
-    Later than a day after the backup, a node may have removed the begin of its logs: only the first is taken then.
+    After a failure of several nodes, some may number their changes differently from the backup's node. Snapshots taken
+    more than a day after the backup may lack the oldest logs, so only the first of those is used.
     """
-    young = [item for item in fitting[1:] if item.time - backup.began < binary_logs.DAY]
+    recent = [item for item in fitting[1:] if item.time - backup.began < binary_logs.DAY]
     first: dict[str, Snapshot] = {}
-    for item in (fitting[0], *young):
+    for item in (fitting[0], *recent):
         first.setdefault(item.tags.get("node", ""), item)
     return sorted(first.values(), key=lambda item: item.tags.get("node") != backup.node)
 
@@ -214,23 +195,17 @@ def _fetched(store: Store, logs: Snapshot) -> list[Path]:
     return sorted(LOGS.rglob(f"{BINARY_LOG.default}.[0-9]*"), key=lambda path: int(path.suffix[1:]))
 
 
-# ---------------------------------------------------------------- everything anew
+# ---------------------------------------------------------------- full restore
 
 
 def install(name: str) -> str:
-    """Have the prepared data in the place of this node's, and form a new cluster with them.
+    """Replace this node's data with the prepared data and form a new cluster. Return where the old data was moved.
 
-    MariaDB runs on no other node then.
-
-    Returns:
-        where the data of before are kept.
-
-    Raises:
-        AgentError: none were prepared, or the server does not start with them.
+    MariaDB must be stopped on all other nodes.
     """
     server = Restored(FOLDER)
     if not server.data.is_dir():
-        raise AgentError(f"no data of {name} were prepared on this node")
+        raise AgentError(f"backup {name} has not been prepared on this node")
     kept = _unused(DIRECTORY.default / f"before-{name}")
     kept.mkdir(mode=0o700)
     run_command(["systemctl", "stop", "mariadb"], STOP_SECONDS)
@@ -244,18 +219,14 @@ def install(name: str) -> str:
 
 
 def give_way() -> None:
-    """Stop this member, and have it ask the others for a whole copy at its next start.
-
-    Raises:
-        AgentError: it does not stop.
-    """
+    """Stop this member and force a full state transfer at its next start."""
     run_command(["systemctl", "stop", "mariadb"], STOP_SECONDS)
     for name in GALERA_FILES:
         (MARIADB_DIRECTORY / name).unlink(missing_ok=True)
 
 
 def begin_anew(config: NodeConfig) -> None:
-    """Have the next backup made soon: the binary logs of before do not lead to what comes now."""
+    """Make a backup due immediately, because the old binary logs do not lead to the current data."""
     notes = Notes(config)
     notes.write(LAST, NEVER)
     notes.remove(SHIPPED)
@@ -266,26 +237,23 @@ def begin_anew(config: NodeConfig) -> None:
 
 
 def restore_files(config: NodeConfig, store: Store, backup: Backup, path: str, into: str) -> dict[str, str]:
-    """Bring shared files back; Solr starts anew with its cores, where they are among them.
+    """Restore shared files. If they include Solr's cores, Solr restarts with them.
 
     Args:
-        path: below the shared folder; empty for everything, which goes over what is there.
-        into: for a path, the place that it gets; empty for its own. What was there is kept.
+        path: Path under the shared directory; empty to restore everything over the existing files.
+        into: Destination for ``path``; empty to restore in place, after moving the existing entry aside.
 
     Returns:
-        ``restored``, and ``kept`` where something was there.
-
-    Raises:
-        AgentError: the backup does not have it.
+        The ``restored`` path and, if an entry was moved aside, where it is ``kept``.
     """
     root = config.terms[MOUNT]
     copy = root / solr.COPY
     if into or not config.terms[solr.ENABLED] or (path and _below(root, path) != copy):
         return _restore_files(root, store, backup, path, into)
-    # Of a backup that was killed.
+    # Remove a copy left by a killed backup.
     shutil.rmtree(copy, ignore_errors=True)
-    answer = _restore_files(root, store, backup, path, into)
-    return answer | take_restored(config) if copy.exists() else answer
+    result = _restore_files(root, store, backup, path, into)
+    return result | take_restored(config) if copy.exists() else result
 
 
 def _restore_files(root: Path, store: Store, backup: Backup, path: str, into: str) -> dict[str, str]:
@@ -298,37 +266,37 @@ def _restore_files(root: Path, store: Store, backup: Backup, path: str, into: st
         store.run(
             ["restore", backup.files.snapshot, "--target", str(work), "--include", _literal(source)], LOAD_SECONDS
         )
-        came = work / source.relative_to("/")
-        if not os.path.lexists(came):
-            raise AgentError(f"{backup.id} has no {source}")
+        restored = work / source.relative_to("/")
+        if not os.path.lexists(restored):
+            raise AgentError(f"backup {backup.id} does not contain {source}")
         target = _below(root, into) if into else source
         if into and os.path.lexists(target):
-            raise AgentError(f"{target} is there already")
-        answer = {"restored": str(target)}
+            raise AgentError(f"{target} already exists")
+        result = {"restored": str(target)}
         if os.path.lexists(target):
             kept = _unused(target.with_name(f"{target.name}.before-{backup.id}"))
             target.rename(kept)
-            answer["kept"] = str(kept)
+            result["kept"] = str(kept)
         target.parent.mkdir(parents=True, exist_ok=True)
-        came.rename(target)
+        restored.rename(target)
     finally:
         shutil.rmtree(work, ignore_errors=True)
-    return answer
+    return result
 
 
 def _unused(path: Path) -> Path:
-    """A second restore of a backup must not overwrite what the first has kept: that may be the only copy."""
+    """Return an unused variant of a path. What an earlier restore moved aside may be the only copy."""
     numbered = (path.with_name(f"{path.name}-{number}") for number in itertools.count(2))
     return next(item for item in itertools.chain([path], numbered) if not os.path.lexists(item))
 
 
 def _literal(path: Path) -> str:
-    """A path as restic's pattern for it alone."""
+    """Escape a path for use as a restic pattern."""
     return re.sub(r"([\\*?\[])", r"\\\1", str(path))
 
 
 def _below(root: Path, path: str) -> Path:
-    whole = Path(os.path.normpath(root / path.lstrip("/")))
-    if root not in whole.parents:
-        raise AgentError(f"{path} leads out of {root}")
-    return whole
+    resolved = Path(os.path.normpath(root / path.lstrip("/")))
+    if root not in resolved.parents:
+        raise AgentError(f"{path} is outside {root}")
+    return resolved

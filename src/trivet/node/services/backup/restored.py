@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A database server made of a backup: one of its own, beside whatever else runs, reached by its socket alone.
+"""A standalone MariaDB server started from a backup, used for restores and verification.
 
-A restore takes its data from it, and a proof looks into it. It listens on no network and is part of no cluster.
+It is not part of any cluster, and by default it listens only on its Unix socket.
 """
 
 from __future__ import annotations
@@ -27,16 +27,11 @@ MEMORY_MIB = 128
 ACCOUNT = "mysql"
 GALERA_FILES = ("galera.cache", "grastate.dat", "gvwstate.dat")
 _NOTHING_LOCAL = re.compile(rb"(ERROR: Binary logs never reached expected GTID state of 1\d{3}-\d+-\d+\s*)+")
-"""Said after all was read, of a domain that is one node's own: it has the rows of MyISAM, Aria and MEMORY."""
+"""Harmless error, printed after all logs are read, about a node-local GTID domain (MyISAM, Aria and MEMORY rows)."""
 
 
 class Restored:
-    """The server in a folder.
-
-    Args:
-        folder: for its data and socket; only root enters it.
-        memory_mib: for its buffers.
-    """
+    """A MariaDB server with its data and socket in a private directory."""
 
     def __init__(self, folder: Path, memory_mib: int = MEMORY_MIB) -> None:
         self.folder = folder
@@ -47,14 +42,10 @@ class Restored:
         self._process: subprocess.Popen[bytes] | None = None
 
     def fill(self, stream: IO[bytes] | int) -> None:
-        """Unpack a backup, in the format of mariadb-backup.
-
-        Raises:
-            AgentError: it is not whole.
-        """
+        """Unpack a mariadb-backup stream."""
         shutil.rmtree(self.folder, ignore_errors=True)
         self.data.mkdir(parents=True, mode=0o700)
-        done = subprocess.run(
+        result = subprocess.run(
             ["mbstream", "--extract", "--directory", str(self.data)],
             stdin=stream,
             capture_output=True,
@@ -62,27 +53,23 @@ class Restored:
             errors="replace",
             check=False,
         )
-        if done.returncode != 0:
-            raise AgentError(f"the copy of the database cannot be unpacked: {_complaint(done.stderr)}")
+        if result.returncode != 0:
+            raise AgentError(f"cannot unpack the database backup: {_complaint(result.stderr)}")
 
     def prepare(self) -> None:
-        """Bring the files to one moment.
-
-        Raises:
-            AgentError: they are damaged.
-        """
-        words = ["mariadb-backup", "--prepare", f"--target-dir={self.data}", f"--use-memory={self._memory}M"]
-        run_command(words, PREPARE_SECONDS)
+        """Make the data files consistent."""
+        argv = ["mariadb-backup", "--prepare", f"--target-dir={self.data}", f"--use-memory={self._memory}M"]
+        run_command(argv, PREPARE_SECONDS)
         for name in GALERA_FILES:
             (self.data / name).unlink(missing_ok=True)
         run_command(["chown", "--recursive", f"{ACCOUNT}:{ACCOUNT}", str(self.folder)], 600.0)
 
     @contextlib.contextmanager
     def running(self, ports: Sequence[int] = ()) -> Iterator[Restored]:
-        """Have the server run.
+        """Run the server for the duration of the context.
 
         Args:
-            ports: of this machine alone at which it answers beside its socket, two at most.
+            ports: Up to two loopback ports to listen on, in addition to the socket.
         """
         self._start(ports)
         try:
@@ -91,9 +78,9 @@ class Restored:
             self.end()
 
     def _start(self, ports: Sequence[int]) -> None:
-        given = zip(("--port", "--extra-port"), ports, strict=False)
-        network = [f"{option}={port}" for option, port in given]
-        words = [
+        port_options = zip(("--port", "--extra-port"), ports, strict=False)
+        network = [f"{option}={port}" for option, port in port_options]
+        argv = [
             "mariadbd",
             "--no-defaults",
             f"--user={ACCOUNT}",
@@ -112,18 +99,18 @@ class Restored:
             f"--tmpdir={self.folder}",
         ]
         with self._log.open("wb") as log:
-            self._process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        end = time.monotonic() + START_SECONDS
-        question = [*client(str(self.socket)), "--execute=SELECT 1"]
-        while subprocess.run(question, capture_output=True, check=False).returncode:
-            if self._process.poll() is not None or time.monotonic() > end:
-                said = self._log.read_text(encoding="utf-8", errors="replace")
+            self._process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        deadline = time.monotonic() + START_SECONDS
+        ping = [*client(str(self.socket)), "--execute=SELECT 1"]
+        while subprocess.run(ping, capture_output=True, check=False).returncode:
+            if self._process.poll() is not None or time.monotonic() > deadline:
+                log_text = self._log.read_text(encoding="utf-8", errors="replace")
                 self.end()
-                raise AgentError(f"the restored database does not start: {_complaint(said)}")
+                raise AgentError(f"the restored database failed to start: {_complaint(log_text)}")
             time.sleep(0.2)
 
     def end(self) -> None:
-        """Stop the server; harmless when it does not run."""
+        """Stop the server if it is running."""
         process, self._process = self._process, None
         if process is None:
             return
@@ -135,53 +122,49 @@ class Restored:
             process.wait()
 
     def replay(self, logs: Sequence[Path], position: str, until: float) -> None:
-        """Repeat what binary logs have after a position.
+        """Replay one node's binary logs, in order.
 
         Args:
-            logs: of one node, in their order.
-            position: a GTID.
-            until: epoch seconds; infinite for everything.
-
-        Raises:
-            AgentError: they are damaged, or begin later.
+            position: The GTID to start after.
+            until: Epoch seconds, or infinity for all changes.
         """
-        end = (
+        stop_option = (
             [f"--stop-datetime={time.strftime('%Y-%m-%d %H:%M:%S', time.gmtime(until))}"]
             if until < float("inf")
             else []
         )
         environment = {**os.environ, "TZ": "UTC"}
-        reader = ["mariadb-binlog", "--no-defaults", f"--start-position={position}", *end, *map(str, logs)]
+        reader = ["mariadb-binlog", "--no-defaults", f"--start-position={position}", *stop_option, *map(str, logs)]
         with (
-            subprocess.Popen(reader, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment) as read,
+            subprocess.Popen(reader, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment) as reading,
             subprocess.Popen(
-                [*client(str(self.socket)), "--binary-mode"], stdin=read.stdout, stderr=subprocess.PIPE
-            ) as written,
+                [*client(str(self.socket)), "--binary-mode"], stdin=reading.stdout, stderr=subprocess.PIPE
+            ) as writing,
         ):
-            assert read.stdout is not None
-            read.stdout.close()
-            refused = written.communicate()[1]
-            complaint = read.communicate()[1]
-        if written.returncode != 0:
-            raise AgentError(f"a change of the binary log is refused: {_complaint(refused.decode(errors='replace'))}")
-        if read.returncode != 0 and not _NOTHING_LOCAL.fullmatch(complaint.strip()):
-            raise AgentError(f"the binary log cannot be read: {_complaint(complaint.decode(errors='replace'))}")
+            assert reading.stdout is not None
+            reading.stdout.close()
+            replay_errors = writing.communicate()[1]
+            read_errors = reading.communicate()[1]
+        if writing.returncode != 0:
+            raise AgentError(f"cannot replay the binary log: {_complaint(replay_errors.decode(errors='replace'))}")
+        if reading.returncode != 0 and not _NOTHING_LOCAL.fullmatch(read_errors.strip()):
+            raise AgentError(f"cannot read the binary log: {_complaint(read_errors.decode(errors='replace'))}")
 
     def ask(self, statement: str) -> str:
-        """Rows of an answer, one a line, tabs between their values."""
+        """Run a statement and return its rows, one per line and tab-separated."""
         return run_command([*client(str(self.socket)), f"--execute={statement}"], 6 * 3600.0).stdout
 
     def rows(self) -> dict[str, int]:
-        """Rows of each table, by ``database.table``."""
+        """Return the row counts by ``database.table``."""
         return counted(line for statement in lines(self.ask(TABLES)) for line in lines(self.ask(statement)))
 
     def remove(self) -> None:
-        """Have nothing of it left."""
+        """Stop the server and delete its directory."""
         self.end()
         shutil.rmtree(self.folder, ignore_errors=True)
 
 
 def _complaint(text: str) -> str:
-    said = [line.strip() for line in text.splitlines() if line.strip()]
-    errors = [line for line in said if "ERROR" in line or "error" in line]
-    return (errors[:1] or said[-1:] or ["no word"])[0][:500]
+    output_lines = [line.strip() for line in text.splitlines() if line.strip()]
+    errors = [line for line in output_lines if "ERROR" in line or "error" in line]
+    return (errors[:1] or output_lines[-1:] or ["no output"])[0][:500]

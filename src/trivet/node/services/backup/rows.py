@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Counts the rows of every table at one moment of the database, beside whatever goes on."""
+"""Count the rows of every table in one consistent snapshot, without blocking writes."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ TABLES = (
     " FROM information_schema.TABLES WHERE "
     f"{WITH_ROWS} AND ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN ({', '.join(map(repr, SYSTEM))}) ORDER BY 1"
 )
-"""Gives a statement for each table whose rows can be seen as of one moment: InnoDB's alone can."""
+"""Generates a COUNT statement for each InnoDB table. Only InnoDB supports consistent snapshots."""
 POSITION = "SELECT @@global.gtid_binlog_pos"
 
 
 def client(socket: str) -> list[str]:
-    """A client of a server by its socket, as root, that says each answer at once."""
+    """Build the command for an unbuffered root client on a Unix socket."""
     return [
         "mariadb",
         "--defaults-file=/dev/null",
@@ -40,12 +40,12 @@ def client(socket: str) -> list[str]:
 
 
 def lines(answer: str) -> list[str]:
-    """Rows of an answer: a name may have more in it than Python takes for the end of a line."""
+    """Split client output into rows. Not ``splitlines()``: a name may contain other line separators."""
     return answer.removesuffix("\n").split("\n") if answer else []
 
 
 class Rows:
-    """A connection that sees the database as it was at one moment."""
+    """A connection that counts rows in a consistent snapshot."""
 
     def __init__(self, socket: str) -> None:
         self._process = subprocess.Popen(
@@ -63,14 +63,14 @@ class Rows:
         self._process.communicate()
 
     def freeze(self) -> str:
-        """See the database as it is now from here on; the GTID of its last change, empty while changes go on."""
-        # The server's own level has each statement see what is committed by then.
+        """Open the snapshot and return its GTID, or an empty string if a change was committed meanwhile."""
+        # At the server's configured isolation level, each statement would see the latest commits.
         self._ask("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")
         position, after = self._ask(f"{POSITION}; START TRANSACTION WITH CONSISTENT SNAPSHOT; {POSITION}")
         return position if position == after else ""
 
     def count(self) -> dict[str, int]:
-        """Rows of each table, by ``database.table``."""
+        """Return the row counts by ``database.table``."""
         statements = self._ask(TABLES)
         return counted(line for statement in statements for line in self._ask(statement))
 
@@ -91,9 +91,9 @@ class Rows:
 
     def _refused(self) -> Sequence[str]:
         _, errors = self._process.communicate()
-        raise AgentError(f"mariadb: {errors.strip() or 'the connection has ended'}")
+        raise AgentError(f"mariadb: {errors.strip() or 'the connection was closed'}")
 
 
 def counted(lines: Iterator[str]) -> dict[str, int]:
-    """Rows by table from lines of a name, a tab and a number."""
+    """Parse lines that contain a table name, a tab and a row count."""
     return {name: int(number) for name, _, number in (line.rpartition("\t") for line in lines)}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups: one is made when it is time, and the last that was proven is young enough.
+"""Health rules for backups: they must be created on schedule and verified regularly.
 
-Nothing here keeps a customer waiting or a change from being made: what is wrong is a note.
+Backup problems affect neither customers nor changes, so they are reported as notes.
 """
 
 from __future__ import annotations
@@ -15,14 +15,14 @@ from trivet.node.services.backup.facts import BackupFacts
 
 SERVICE = "backup"
 LATE_HOURS = 2.0
-"""Beyond its time a backup is late: one more node had the time to make it."""
+"""Grace period before a backup counts as late. It leaves time for another node to create it."""
 LOG_MINUTES = 15.0
 SILENT_SECONDS = 120.0
-"""A backup that has said nothing for so long was broken off: it does every few seconds."""
+"""A running backup writes a heartbeat every few seconds. After this long without one, it counts as interrupted."""
 
 
 class Trouble(NamedTuple):
-    """Something that is wrong with the backups: a word for it, what it is, and what to do."""
+    """A backup problem: its identifier, its description and the command to run next."""
 
     problem: str
     reason: str
@@ -30,42 +30,38 @@ class Trouble(NamedTuple):
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Tell what an operator should know; every node knows the same, so one is asked."""
-    known = [(facts.host.clock, facts.of(BackupFacts)) for _, facts in cluster.members()]
-    answers = [(clock, facts) for clock, facts in known if facts.error is None]
-    if known and not answers:
-        reason = f"no node knows of the backups: {known[0][1].error}"
+    """Report backup problems. All nodes read the same state, so the first response is used."""
+    all_facts = [(facts.host.clock, facts.of(BackupFacts)) for _, facts in cluster.members()]
+    responses = [(clock, facts) for clock, facts in all_facts if facts.error is None]
+    if all_facts and not responses:
+        reason = f"no node can read the backup state: {all_facts[0][1].error}"
         yield Finding(SERVICE, None, State.HEALTHY, reason, f"trivet converge {cluster.expectation.argument}")
-    for clock, facts in answers[:1]:
-        for trouble in (*under_way(facts, clock), *troubles(facts, clock)):
-            command = trouble.command.format(environment=cluster.expectation.argument)
-            yield Finding(SERVICE, None, State.HEALTHY, trouble.reason, command)
+    for clock, facts in responses[:1]:
+        for issue in (*under_way(facts, clock), *troubles(facts, clock)):
+            command = issue.command.format(environment=cluster.expectation.argument)
+            yield Finding(SERVICE, None, State.HEALTHY, issue.reason, command)
 
 
 def under_way(facts: BackupFacts, now: float) -> Iterator[Trouble]:
-    """The backup that is being made; it is no trouble, and told as one."""
+    """Yield the running backup, if any, in the same form as a problem."""
     if facts.running_at is not None and not _silent(facts, now):
         yield Trouble("running", _running(facts, now), "trivet backup stop {environment}")
 
 
 def _silent(facts: BackupFacts, now: float) -> bool:
-    """Whether the backup that a node was making has ended without a word."""
+    """Return whether the running backup's heartbeat has stopped."""
     return facts.running_at is not None and abs(now - facts.running_at) > SILENT_SECONDS
 
 
 def _running(facts: BackupFacts, now: float) -> str:
-    return f"{facts.running_on} began a backup {_ago(facts.running_since or now, now)}: {facts.running_step}"
+    return f"{facts.running_on} started a backup {_ago(facts.running_since or now, now)}: {facts.running_step}"
 
 
 def troubles(facts: BackupFacts, now: float) -> Iterator[Trouble]:
-    """What is wrong with the backups. Pure.
-
-    Args:
-        now: epoch seconds by the clock of the node.
-    """
+    """Yield the backup problems. ``now`` is the node's clock, in epoch seconds."""
     create, verify = "trivet backup create {environment}", "trivet backup verify {environment}"
     if _silent(facts, now):
-        reason = f"{_running(facts, now)}; then it was broken off. The next one is made when it is due"
+        reason = f"{_running(facts, now)}; it was interrupted, and the next backup will run on schedule"
         yield Trouble("broken off", reason, create)
     if facts.failed_at is not None:
         yield Trouble("failed", f"the last backup failed {_ago(facts.failed_at, now)}: {facts.failure}", create)
@@ -74,25 +70,25 @@ def troubles(facts: BackupFacts, now: float) -> Iterator[Trouble]:
             yield Trouble("none", "there is no backup yet", create)
         return
     if (now - facts.last_began) / 3600 > facts.hours + LATE_HOURS:
-        yield Trouble("late", f"the last backup was made {_ago(facts.last_began, now)}", create)
+        yield Trouble("late", f"the last backup was created {_ago(facts.last_began, now)}", create)
     if facts.unread:
-        reason = f"the last backup lacks {facts.unread} files that cannot be read: {'; '.join(facts.lacks)}"
+        reason = f"the last backup is missing {facts.unread} unreadable files: {'; '.join(facts.lacks)}"
         yield Trouble("incomplete", reason, create)
     if facts.unreplicated:
-        reason = f"the last backup may lack rows of tables that are not InnoDB: {', '.join(facts.unreplicated)}"
+        reason = f"the last backup may be missing rows of non-InnoDB tables: {', '.join(facts.unreplicated)}"
         yield Trouble("unreplicated", reason, "convert them to InnoDB (docs/how-to/backups.md), then " + create)
     if facts.unproven:
         reason = f"backup {facts.unproven} cannot be restored: {'; '.join(facts.problems[:3])}"
         yield Trouble("damaged", reason, "trivet backup list {environment}")
     if facts.proven_began is None or (now - facts.proven_began) / 3600 > facts.proof_hours:
-        when = "no backup was ever restored to prove it"
+        message = "no backup has been verified yet"
         if facts.proven_began is not None:
-            when = f"the newest proven backup was made {_ago(facts.proven_began, now)}"
+            message = f"the newest verified backup was created {_ago(facts.proven_began, now)}"
         since = facts.proven_began or facts.first_began or now
-        old = (now - since) / 3600 > facts.proof_hours
-        yield Trouble("unproven" if old else "new", when, verify)
+        is_overdue = (now - since) / 3600 > facts.proof_hours
+        yield Trouble("unproven" if is_overdue else "new", message, verify)
     if facts.log_at is not None and (now - facts.log_at) / 60 > LOG_MINUTES:
-        reason = f"no binary log has reached the store since {_ago(facts.log_at, now)}"
+        reason = f"the last binary log was uploaded {_ago(facts.log_at, now)}"
         yield Trouble("log", reason, "trivet logs {environment}")
 
 

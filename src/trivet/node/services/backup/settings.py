@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where backups go, when, and for how long they are kept: ``backup.json`` of role ``backup``."""
+"""Backup settings, read from the ``backup.json`` file that the ``backup`` role writes."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ from trivet.node.specs.backup import SETTINGS_FILE
 
 @dataclass(frozen=True)
 class Settings:
-    """How an environment is backed up.
+    """An environment's backup settings.
 
     Attributes:
-        repository: of restic.
-        password: that opens it.
-        variables: of restic's environment, such as the keys of an S3 store.
-        options: of restic, by its ``--option``.
-        hours: between two backups.
-        database_mib: per second that are read of the database at most; 0 for no limit.
-        excluded: patterns of files that are not backed up, as restic has them.
-        append_only: the store takes nothing away: it is pruned by its owner.
-        point_in_time_days: how long any moment can be restored.
-        proof_hours: how old the newest proven backup may be.
+        repository: restic repository location.
+        password: restic repository password.
+        variables: Environment variables for restic, such as S3 credentials.
+        options: Values for restic's ``--option``.
+        hours: Interval between backups.
+        database_mib: Maximum database read rate in MiB/s; 0 for no limit.
+        excluded: restic exclude patterns.
+        append_only: The repository rejects deletions, so its owner must prune it.
+        point_in_time_days: Window for point-in-time restores.
+        proof_hours: Maximum age of the newest verified backup.
     """
 
     environment: str
@@ -44,11 +44,7 @@ class Settings:
 
     @classmethod
     def from_mapping(cls, data: Mapping[str, Any]) -> Settings:
-        """Read the content of ``backup.json``.
-
-        Raises:
-            ValueError: a value is missing or does not fit.
-        """
+        """Parse the contents of ``backup.json``. Raises ``ValueError`` if a value is missing or invalid."""
         try:
             return cls(
                 environment=str(data["environment"]),
@@ -63,19 +59,19 @@ class Settings:
                 point_in_time_days=float(data["point_in_time_days"]),
                 proof_hours=float(data["proof_hours"]),
             )
-        except (KeyError, TypeError, ValueError, AttributeError) as problem:
-            raise ValueError(f"{SETTINGS_FILE.default} does not fit: {problem!r}") from problem
+        except (KeyError, TypeError, ValueError, AttributeError) as error:
+            raise ValueError(f"{SETTINGS_FILE.default} is invalid: {error!r}") from error
 
 
 def load(path: Path = SETTINGS_FILE.default) -> Settings:
-    """Read the node's settings.
+    """Read the node's backup settings.
 
     Raises:
-        AgentError: the environment is not backed up.
-        ValueError: the file does not fit.
+        AgentError: Backups are not enabled.
+        ValueError: The file is invalid.
     """
     try:
         text = path.read_text(encoding="utf-8")
-    except FileNotFoundError as problem:
-        raise AgentError("this environment is not backed up: set backup_enabled and converge") from problem
+    except FileNotFoundError as error:
+        raise AgentError("backups are not enabled: set backup_enabled and run trivet converge") from error
     return Settings.from_mapping(json.loads(text))

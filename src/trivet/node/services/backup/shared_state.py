@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What all nodes know of the backups: small files on the shared volume, and two locks.
+"""Backup state shared between nodes: small JSON files and two locks on the shared volume.
 
-The store has the truth. These say in a moment what to ask it takes seconds.
+The repository is authoritative. These files exist because querying it takes seconds.
 """
 
 from __future__ import annotations
@@ -22,24 +22,23 @@ from trivet.node.services.application.releases import Store as Releases
 from trivet.node.specs.backup import FOLDER
 
 LAST, FAILED, PROVEN, UNPROVEN, SHIPPED = "last", "failed", "proven", "unproven", "shipped"
-"""The last backup, why one failed since, the newest one that is proven, the last one that is known to be damaged, and
-the last binary log in the store."""
+"""State files for the last backup, a failure since then, the newest verified backup, the last failed verification,
+and the last binary log upload."""
 GAP = "gap"
-"""The backup that the binary logs of some node do not go on from."""
+"""State file for a backup from which some node's binary logs do not continue."""
 RUNNING = "running"
-"""The backup that is being made. One that says nothing any more was broken off."""
+"""State file for the running backup. A stale heartbeat means that it was interrupted."""
 TOLD_SECONDS = 15.0
-"""How often it says that it goes on."""
 PAUSE_SECONDS = 600.0
-"""After one that failed the next is tried."""
+"""Delay before a failed backup is retried."""
 NEVER = {"id": "", "began": 0.0, "ended": 0.0, "node": ""}
-"""The last backup of data that have come from elsewhere: the next one is due."""
+"""Placeholder for the last backup after the data was replaced. It makes a backup due immediately."""
 BACKUP, LOG = "backup", "log"
-"""What one node does at a time."""
+"""Lock names."""
 
 
 class Notes:
-    """The files. Raises ``AgentError`` where the volume is not mounted."""
+    """The backup state files. Methods raise ``AgentError`` if the shared volume is not mounted."""
 
     def __init__(self, config: NodeConfig) -> None:
         self._releases = Releases(config)
@@ -48,74 +47,70 @@ class Notes:
     @property
     def _folder(self) -> Path:
         self._releases.ready()
-        folder = self._releases.directory / FOLDER
-        folder.mkdir(mode=0o700, exist_ok=True)
-        return folder
+        directory = self._releases.directory / FOLDER
+        directory.mkdir(mode=0o700, exist_ok=True)
+        return directory
 
     def read(self, name: str) -> dict[str, Any] | None:
-        """A note; None when there is none."""
+        """Return the contents of a state file, or None if it is missing or invalid."""
         with contextlib.suppress(FileNotFoundError, ValueError):
-            found: dict[str, Any] = json.loads((self._folder / f"{name}.json").read_text(encoding="utf-8"))
-            return found
+            content: dict[str, Any] = json.loads((self._folder / f"{name}.json").read_text(encoding="utf-8"))
+            return content
         return None
 
     def write(self, name: str, content: dict[str, Any]) -> None:
-        """Have a note, in the place of the one before."""
         replace_file(self._folder / f"{name}.json", json.dumps(content), PRIVATE)
 
     def remove(self, name: str) -> None:
-        """Have none of that name."""
         (self._folder / f"{name}.json").unlink(missing_ok=True)
 
     def failed(self, reason: str, pause: float = PAUSE_SECONDS) -> None:
-        """Note that the last backup was not made, and have the next one tried after a pause in seconds."""
+        """Record a failed backup, and delay the next attempt by ``pause`` seconds."""
         now = time.time()
         self.write(FAILED, {"at": now, "node": self._name, "reason": reason, "again": now + pause})
 
     def gap(self) -> bool:
-        """Whether the binary logs of some node do not go on from the last backup."""
-        noted = self.read(GAP)
-        return noted is not None and noted.get("backup") == (self.read(LAST) or {}).get("id")
+        """Return whether some node's binary logs do not continue from the last backup."""
+        record = self.read(GAP)
+        return record is not None and record.get("backup") == (self.read(LAST) or {}).get("id")
 
     def waits(self) -> bool:
-        """Whether the pause after a backup that failed goes on. One that lies ahead is over: the clock was set back."""
+        """Return whether the retry delay is still running. A failure time in the future (a clock change) is ignored."""
         failed = self.read(FAILED) or {}
         return bool(failed.get("at", 0) <= time.time() < failed.get("again", 0))
 
     @contextlib.contextmanager
     def running(self, owner: str, tell: Callable[[str], None]) -> Iterator[Callable[[str], None]]:
-        """Have all nodes know how far a backup of this one is, until its end.
+        """Publish this node's backup progress and a heartbeat for the duration of the context.
 
-        Args:
-            owner: who has it made.
-            tell: takes a line of progress, as what is returned does.
+        Yields a progress callback that records each line and passes it on to ``report``.
         """
-        note = {"node": self._name, "owner": owner, "began": time.time(), "step": "begins"}
-        over = threading.Event()
+        record = {"node": self._name, "owner": owner, "began": time.time(), "step": "starting"}
+        finished = threading.Event()
 
-        def keep() -> None:
-            while not over.wait(TOLD_SECONDS):
+        def send_heartbeats() -> None:
+            while not finished.wait(TOLD_SECONDS):
                 with contextlib.suppress(AgentError, OSError):
-                    self.write(RUNNING, {**note, "at": time.time()})
+                    self.write(RUNNING, {**record, "at": time.time()})
 
-        def told(text: str) -> None:
-            note["step"] = text
+        def report_step(text: str) -> None:
+            record["step"] = text
             tell(text)
 
-        self.write(RUNNING, {**note, "at": time.time()})
-        keeper = threading.Thread(target=keep, daemon=True)
-        keeper.start()
+        self.write(RUNNING, {**record, "at": time.time()})
+        heartbeat = threading.Thread(target=send_heartbeats, daemon=True)
+        heartbeat.start()
         try:
-            yield told
+            yield report_step
         finally:
-            over.set()
-            keeper.join()
+            finished.set()
+            heartbeat.join()
             with contextlib.suppress(AgentError, OSError):
                 self.remove(RUNNING)
 
     @contextlib.contextmanager
     def alone(self, what: str) -> Iterator[bool]:
-        """Whether no other node does this now, nor begins to until the end. A node that dies loses the lock."""
+        """Try to take a cluster-wide lock, and yield whether that succeeded. A node that dies loses the lock."""
         with (self._folder / f"{what}.lock").open("a") as stream:
             try:
                 fcntl.flock(stream, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -126,7 +121,7 @@ class Notes:
             yield True
 
     def doing(self, what: str) -> str:
-        """The node that does it now, or did it last; empty when none ever did."""
+        """Return the node that holds or last held a lock; empty if none has."""
         with contextlib.suppress(OSError):
             return (self._folder / f"{what}.node").read_text(encoding="utf-8")
         return ""

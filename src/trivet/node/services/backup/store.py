@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The store of backups: a repository of restic, which encrypts and deduplicates what it takes.
+"""The backup repository. restic encrypts and deduplicates its contents.
 
-What belongs together is told by tags: ``backup=ID`` and ``part=…``.
+The tags ``backup=ID`` and ``part=…`` group the snapshots that form one backup.
 """
 
 from __future__ import annotations
@@ -26,34 +26,29 @@ from trivet.node.specs.backup import DIRECTORY
 
 CACHE = DIRECTORY.default / "cache"
 CHECK_SECONDS = 60.0
-"""A store that is away refuses at once, or says nothing."""
+"""An unreachable repository either fails at once or never responds."""
 ASK_SECONDS = 300.0
 SAVE_SECONDS = 600.0
 PRUNE_SECONDS = 6 * 3600.0
 PATIENCE_SECONDS = 600.0
-"""How long others may have the store for themselves, as they do to remove what nobody needs."""
+"""Maximum wait for another process's exclusive lock, such as that of a prune."""
 FORGET_SECONDS = 30.0
-"""How long a query waits for the lock. Every backup ends with a short `forget`, which needs the store alone."""
+"""Maximum lock wait for queries. Every backup ends with a short `forget`, which takes an exclusive lock."""
 PAUSE_SECONDS = 5.0
 PRUNING = DIRECTORY.default / "pruning"
-"""Is there while this node has the store for itself, and stays when it dies meanwhile."""
+"""Marker file that exists while this node prunes. It remains if the process is killed."""
 INCOMPLETE = 3
-"""restic has taken everything but some files."""
+"""restic's exit code when it created a snapshot but could not read some files."""
 LOCKED = ("already locked", "unable to create lock")
 READING = ("cat", "dump", "list", "ls", "restore", "snapshots")
-"""Commands that can do without a lock, which a full store cannot take."""
+"""Commands that can run without a lock, which a full repository cannot create."""
 GENTLE = {"GOMAXPROCS": "1", "GOGC": "20"}
-"""One core at most, and less memory for more of it: customers are on the same machine."""
+"""Limit restic to one core and trade CPU time for memory, because the machine also serves customers."""
 
 
 @dataclass(frozen=True)
 class Snapshot:
-    """Something that the store has.
-
-    Attributes:
-        time: when it was taken, epoch seconds.
-        tags: by their names.
-    """
+    """A restic snapshot. ``time`` is in epoch seconds."""
 
     id: str
     time: float
@@ -62,12 +57,12 @@ class Snapshot:
 
 @dataclass(frozen=True)
 class Saved:
-    """What was taken into the store.
+    """The result of a ``restic backup``.
 
     Attributes:
-        bytes: that were read.
-        added: bytes that the store did not have yet.
-        unread: files that it lacks, since they could not be read.
+        bytes: Bytes read.
+        added: Bytes that were new to the repository.
+        unread: Files that were skipped because they could not be read.
     """
 
     snapshot: str
@@ -78,11 +73,7 @@ class Saved:
 
 
 class Refusal(AgentError):
-    """restic did not take something.
-
-    Attributes:
-        errors: what it said.
-    """
+    """``restic backup`` failed. ``errors`` is its standard error."""
 
     def __init__(self, errors: str) -> None:
         super().__init__(explained(errors))
@@ -90,63 +81,55 @@ class Refusal(AgentError):
 
 
 class Store:
-    """The repository of an environment. Every call raises ``AgentError`` with restic's own words when it fails."""
+    """An environment's restic repository. Methods raise ``AgentError`` with restic's message on failure."""
 
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
         self._locks = True
 
     def ensure(self) -> bool:
-        """Have the repository; whether it was made now."""
-        done = self._attempt(["cat", "config"], ASK_SECONDS)
-        if done.returncode == 0:
+        """Initialize the repository if it does not exist. Return whether it was created."""
+        result = self._attempt(["cat", "config"], ASK_SECONDS)
+        if result.returncode == 0:
             return False
-        if "unable to open config file" not in done.stderr and "does not exist" not in done.stderr:
-            raise AgentError(explained(done.stderr))
+        if "unable to open config file" not in result.stderr and "does not exist" not in result.stderr:
+            raise AgentError(explained(result.stderr))
         self.run(["init"])
         return True
 
     def check(self) -> None:
-        """Raise at once when the store cannot be opened."""
+        """Raise ``AgentError`` if the repository cannot be opened, without waiting for locks."""
         self.run(["cat", "config"], CHECK_SECONDS)
 
     def free(self) -> None:
-        """Wait until nobody has the store for themselves; what a dead process holds is taken from it.
-
-        Raises:
-            AgentError: somebody has it still, or it cannot be opened.
-        """
+        """Wait until the repository has no exclusive lock. Stale locks are removed."""
         self.run(["cat", "config"], CHECK_SECONDS, PATIENCE_SECONDS)
 
     def snapshots(self, **tags: str) -> list[Snapshot]:
-        """What the store has of this environment, the oldest first.
-
-        Args:
-            tags: that it must have.
-        """
-        wanted = ["--tag", ",".join(f"{name}={value}" for name, value in tags.items())] if tags else []
-        return self._listed(["--host", self._settings.environment, *wanted])
+        """Return this environment's snapshots that have the given tags, oldest first."""
+        filters = ["--tag", ",".join(f"{name}={value}" for name, value in tags.items())] if tags else []
+        return self._listed(["--host", self._settings.environment, *filters])
 
     def everything(self) -> tuple[list[Snapshot], tuple[str, ...]]:
-        """What the store has of this environment, the oldest first, and ids of snapshots that it cannot tell of.
+        """Return this environment's snapshots, oldest first, and the IDs of unreadable snapshots.
 
-        restic leaves out a snapshot that it cannot read, and ends as if nothing were wrong.
+        restic omits an unreadable snapshot from its list and still exits with 0.
         """
-        # The names first: a snapshot that is made meanwhile must not look like one that cannot be read.
+        # List the IDs first, so that a snapshot created in between is not mistaken for an unreadable one.
         names = set(self.run(["list", "snapshots"]).split())
-        found = self._listed(["--host", self._settings.environment])
-        unknown = names - {item.id for item in found}
+        snapshots = self._listed(["--host", self._settings.environment])
+        unknown = names - {item.id for item in snapshots}
         if unknown:
-            # A store may have other environments too.
+            # The repository may contain other environments.
             unknown -= {item.id for item in self._listed([])}
-        return found, tuple(sorted(unknown))
+        return snapshots, tuple(sorted(unknown))
 
     def _listed(self, wanted: Sequence[str]) -> list[Snapshot]:
-        said = json.loads(self.run(["snapshots", "--json", *wanted]) or "[]")
-        return sorted((_snapshot(item) for item in said or ()), key=lambda item: item.time)
+        entries = json.loads(self.run(["snapshots", "--json", *wanted]) or "[]")
+        return sorted((_snapshot(item) for item in entries or ()), key=lambda item: item.time)
 
     def save(self, name: str, content: str, tags: Mapping[str, str]) -> Saved:
-        """Take a text as a file."""
+        """Save text as a one-file snapshot."""
         with tempfile.TemporaryFile() as stream:
             stream.write(content.encode())
             stream.seek(0)
@@ -161,46 +144,43 @@ class Store:
         partly: bool = False,
         stdin: IO[bytes] | None = None,
     ) -> Saved:
-        """Take files, a second time when only the store itself was in the way.
+        """Create a snapshot, retrying once if a lock or a damaged parent snapshot caused a failure.
 
         Args:
-            what: options and paths.
-            seconds: that it may take.
-            partly: also without files that cannot be read.
-            stdin: a file to read from its begin.
-
-        Raises:
-            AgentError: they were not taken.
+            arguments: Options and paths for ``restic backup``.
+            seconds: Timeout.
+            allow_unreadable: Succeed even if some files cannot be read.
+            stdin: A seekable file, which is read from the start.
         """
 
-        def taken(words: Sequence[str]) -> Saved:
+        def upload(words: Sequence[str]) -> Saved:
             if stdin is not None:
                 stdin.seek(0)
-            with self.taking(words, tags, stdin or subprocess.DEVNULL) as taking:
-                return taking.result(seconds, partly=partly)
+            with self.taking(words, tags, stdin or subprocess.DEVNULL) as running:
+                return running.result(seconds, partly=partly)
 
         try:
-            return taken(what)
-        except Refusal as refusal:
-            if lock_of(refusal.errors):
+            return upload(what)
+        except Refusal as failure:
+            if lock_of(failure.errors):
                 self.free()
-                return taken(what)
-            if "loading snapshot" not in refusal.errors:
+                return upload(what)
+            if "loading snapshot" not in failure.errors:
                 raise
-        # restic 0.14 looks through all snapshots for one to compare with, and ends at one that is damaged.
-        before = self.snapshots(part=tags["part"])[-1:]
-        return taken([*(["--parent", before[0].id] if before else ["--force"]), *what])
+        # restic 0.14 scans all snapshots for a parent, and fails on a damaged one.
+        parents = self.snapshots(part=tags["part"])[-1:]
+        return upload([*(["--parent", parents[0].id] if parents else ["--force"]), *what])
 
     @contextlib.contextmanager
     def taking(
         self, what: Sequence[str], tags: Mapping[str, str], stdin: IO[bytes] | int = subprocess.DEVNULL
     ) -> Iterator[Taking]:
-        """Take something into the store; it is ended when the context is left before its end."""
+        """Start ``restic backup``. It is terminated if the context exits before it finishes."""
         tagged = [word for name, value in tags.items() for word in ("--tag", f"{name}={value}")]
-        words = ["backup", "--json", "--host", self._settings.environment, *tagged, *what]
+        argv = ["backup", "--json", "--host", self._settings.environment, *tagged, *what]
         with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
             process = subprocess.Popen(
-                self._words(words), stdin=stdin, stdout=output, stderr=errors, env=self._environment()
+                self._words(argv), stdin=stdin, stdout=output, stderr=errors, env=self._environment()
             )
             try:
                 yield Taking(process, output, errors)
@@ -210,31 +190,31 @@ class Store:
                     process.wait()
 
     def read(self, snapshot: str, path: str) -> str:
-        """The text of a file."""
+        """Return the text of a file in a snapshot."""
         try:
             return self.run(["dump", snapshot, path])
         except AgentError:
-            # What restic has of a store that was damaged for a time stays in its cache.
+            # restic's cache can retain bad data from a temporarily damaged repository.
             return self.run(["--no-cache", "dump", snapshot, path])
 
     def dump(self, snapshot: str, path: str, target: IO[bytes] | int) -> None:
-        """Write a file, or a folder as a tar archive, to a stream; from the store itself, not from the cache."""
-        done = self._streamed(["dump", snapshot, path], target)
-        if done.returncode != 0:
-            raise AgentError(f"{path} of {snapshot}: {explained(done.stderr)}")
+        """Write a file, or a directory as a tar archive, to a stream, bypassing restic's cache."""
+        result = self._streamed(["dump", snapshot, path], target)
+        if result.returncode != 0:
+            raise AgentError(f"{path} of {snapshot}: {explained(result.stderr)}")
 
     def become(self, words: Sequence[str]) -> NoReturn:
-        """End this process with the output and the exit code of restic, which uses no cache."""
-        done = self._streamed(words, None)
-        sys.stderr.write(done.stderr)
-        sys.exit(done.returncode)
+        """Run restic without its cache, pass its output through, and exit with its exit code."""
+        result = self._streamed(words, None)
+        sys.stderr.write(result.stderr)
+        sys.exit(result.returncode)
 
     def _streamed(self, words: Sequence[str], target: IO[bytes] | int | None) -> subprocess.CompletedProcess[str]:
-        """Another node may take the lock just after :meth:`free`. restic then fails before it writes anything."""
-        until = time.monotonic() + PATIENCE_SECONDS
+        """Run restic with streamed output, retrying if another node takes the lock first. Nothing is written then."""
+        deadline = time.monotonic() + PATIENCE_SECONDS
         while True:
             self.free()
-            done = subprocess.run(
+            result = subprocess.run(
                 self._words(["--no-cache", *words]),
                 stdout=target,
                 stderr=subprocess.PIPE,
@@ -243,12 +223,12 @@ class Store:
                 env=self._environment(),
                 check=False,
             )
-            if done.returncode == 0 or not lock_of(done.stderr) or time.monotonic() >= until:
-                return done
+            if result.returncode == 0 or not lock_of(result.stderr) or time.monotonic() >= deadline:
+                return result
             time.sleep(PAUSE_SECONDS)
 
     def forget(self, snapshots: Sequence[str], *, prune: bool = False) -> None:
-        """Have the store keep these no more; with ``prune`` what only they had is removed."""
+        """Delete snapshots. With ``prune``, also remove the data that only they reference."""
         if not snapshots or self._settings.append_only:
             return
         if not prune:
@@ -262,7 +242,7 @@ class Store:
                 raise
 
     def tidy(self) -> None:
-        """Take back the lock of a process of this node that was killed: other nodes may not before it is old."""
+        """Remove the lock left by a killed prune on this node. Other nodes could only remove it once it is old."""
         if not PRUNING.exists():
             return
         with PRUNING.open("a") as stream, contextlib.suppress(BlockingIOError):
@@ -271,31 +251,31 @@ class Store:
             PRUNING.unlink(missing_ok=True)
 
     def run(self, words: Sequence[str], seconds: float = ASK_SECONDS, patience: float = 0.0) -> str:
-        """What restic says to a command.
+        """Run a restic command and return its standard output.
 
         Args:
-            seconds: that it may take.
-            patience: seconds to wait for those who have the store for themselves.
+            seconds: Timeout.
+            lock_wait: Seconds to wait for another process's exclusive lock.
         """
         if "restore" in words[:2]:
             patience = PATIENCE_SECONDS
         elif {"dump", "list", "ls", "snapshots"}.intersection(words[:2]):
             patience = min(PATIENCE_SECONDS, FORGET_SECONDS)
-        until = time.monotonic() + patience
-        done = self._attempt(words, seconds)
-        if done.returncode != 0 and any(said in done.stderr for said in LOCKED):
-            # Of a machine that lost its power while it had the lock: restic tells it by its age and its process.
+        deadline = time.monotonic() + patience
+        result = self._attempt(words, seconds)
+        if result.returncode != 0 and any(phrase in result.stderr for phrase in LOCKED):
+            # The lock may be left from a power failure. restic detects stale locks by their age and PID.
             self._attempt(["unlock"], ASK_SECONDS)
-            done = self._attempt(words, seconds)
-        while done.returncode != 0 and lock_of(done.stderr) and time.monotonic() < until:
+            result = self._attempt(words, seconds)
+        while result.returncode != 0 and lock_of(result.stderr) and time.monotonic() < deadline:
             time.sleep(PAUSE_SECONDS)
-            done = self._attempt(words, seconds)
-        if done.returncode != 0 and self._locks and words[0] in READING and lock_refused(done.stderr):
+            result = self._attempt(words, seconds)
+        if result.returncode != 0 and self._locks and words[0] in READING and lock_refused(result.stderr):
             self._locks = False
-            done = self._attempt(words, seconds)
-        if done.returncode != 0:
-            raise AgentError(explained(done.stderr))
-        return done.stdout
+            result = self._attempt(words, seconds)
+        if result.returncode != 0:
+            raise AgentError(explained(result.stderr))
+        return result.stdout
 
     def _attempt(self, words: Sequence[str], seconds: float) -> subprocess.CompletedProcess[str]:
         try:
@@ -309,12 +289,12 @@ class Store:
                 timeout=seconds,
                 check=False,
             )
-        except subprocess.TimeoutExpired as problem:
-            said = problem.stderr.decode(errors="replace") if isinstance(problem.stderr, bytes) else ""
-            why = f": {explained(said)}" if said.strip() else ""
-            raise AgentError(f"the store does not answer within {seconds:.0f} s{why}") from problem
-        except OSError as problem:
-            raise AgentError(f"restic: {problem}") from problem
+        except subprocess.TimeoutExpired as error:
+            stderr = error.stderr.decode(errors="replace") if isinstance(error.stderr, bytes) else ""
+            detail = f": {explained(stderr)}" if stderr.strip() else ""
+            raise AgentError(f"the backup repository did not respond within {seconds:.0f} s{detail}") from error
+        except OSError as error:
+            raise AgentError(f"restic: {error}") from error
 
     def _words(self, words: Sequence[str]) -> list[str]:
         options = [word for option in self._settings.options for word in ("--option", option)]
@@ -335,7 +315,7 @@ class Store:
 
 
 class Taking:
-    """Something that the store is taking."""
+    """A running ``restic backup``."""
 
     def __init__(self, process: subprocess.Popen[bytes], output: IO[str], errors: IO[str]) -> None:
         self.process = process
@@ -343,33 +323,30 @@ class Taking:
         self._errors = errors
 
     def result(self, seconds: float = SAVE_SECONDS, *, partly: bool = False) -> Saved:
-        """Wait for its end. A file that was removed meanwhile is no part of it.
+        """Wait for restic to finish. Files removed during the backup are not an error.
 
         Args:
-            seconds: at most.
-            partly: also without files that cannot be read.
-
-        Raises:
-            AgentError: it was not taken whole.
+            seconds: Timeout.
+            allow_unreadable: Succeed even if some files cannot be read.
         """
         try:
             code = self.process.wait(seconds)
-        except subprocess.TimeoutExpired as problem:
-            raise AgentError(f"the store takes nothing within {seconds:.0f} s") from problem
+        except subprocess.TimeoutExpired as error:
+            raise AgentError(f"the upload to the backup repository timed out after {seconds:.0f} s") from error
         self._output.seek(0)
         self._errors.seek(0)
-        said = self._errors.read()
-        unread = unread_of(said) if code == INCOMPLETE else ()
+        stderr = self._errors.read()
+        unread = unread_of(stderr) if code == INCOMPLETE else ()
         if code not in (0, INCOMPLETE) or unread is None:
-            raise Refusal(said)
+            raise Refusal(stderr)
         if unread and not partly:
-            raise AgentError(f"{unread[0].path} cannot be read: {unread[0].reason}")
+            raise AgentError(f"cannot read {unread[0].path}: {unread[0].reason}")
         return replace(_saved(self._output), unread=unread)
 
 
 @contextlib.contextmanager
 def _noted() -> Iterator[None]:
-    """Have a note that only a process which was killed leaves behind."""
+    """Hold the prune marker file. Only a killed process leaves it behind."""
     PRUNING.parent.mkdir(parents=True, exist_ok=True, mode=0o711)
     with PRUNING.open("a") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)
@@ -381,16 +358,18 @@ def _noted() -> Iterator[None]:
 
 def _saved(lines: IO[str]) -> Saved:
     for line in lines:
-        said: dict[str, Any] = json.loads(line)
-        if said.get("message_type") == "summary":
-            files = int(said["files_new"]) + int(said["files_changed"]) + int(said["files_unmodified"])
-            return Saved(said["snapshot_id"], files, int(said["total_bytes_processed"]), int(said["data_added"]))
-    raise AgentError("restic does not say what it has taken")
+        message: dict[str, Any] = json.loads(line)
+        if message.get("message_type") == "summary":
+            files = int(message["files_new"]) + int(message["files_changed"]) + int(message["files_unmodified"])
+            return Saved(
+                message["snapshot_id"], files, int(message["total_bytes_processed"]), int(message["data_added"])
+            )
+    raise AgentError("restic did not print a backup summary")
 
 
 def _snapshot(said: Mapping[str, Any]) -> Snapshot:
     pairs = (tag.partition("=") for tag in said.get("tags") or ())
     # Nanoseconds, which datetime does not read.
-    moment, zone = said["time"][:19], said["time"][19:].lstrip(".0123456789")
-    time = datetime.datetime.fromisoformat(moment + zone.replace("Z", "+00:00")).timestamp()
+    local_time, zone = said["time"][:19], said["time"][19:].lstrip(".0123456789")
+    time = datetime.datetime.fromisoformat(local_time + zone.replace("Z", "+00:00")).timestamp()
     return Snapshot(said["id"], time, {name: value for name, _, value in pairs})

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the store has of the backups: whole ones, those that cannot be restored and why, and parts that belong to none.
+"""List the repository's complete backups, damaged backups and orphaned snapshots.
 
-A manifest names the parts of a backup, and each part has the tag ``backup=ID``. So what belongs together is known
-also while a manifest cannot be read.
+A manifest names a backup's snapshots, and each snapshot also has the tag ``backup=ID``. The grouping is therefore
+known even if a manifest is unreadable.
 """
 
 from __future__ import annotations
@@ -21,20 +21,20 @@ from trivet.node.specs.backup import DIRECTORY
 
 DATABASE, FILES, MANIFEST, PROOF = "database", "files", "manifest", "proof"
 KNOWN = DIRECTORY.default / "known"
-"""Manifests by their snapshots: what the store has under a name never changes."""
+"""Local cache of manifests and verification results, by snapshot ID. Snapshots are immutable."""
 BROKEN_OFF_SECONDS = 2 * 86400.0
 
 
 @dataclass(frozen=True)
 class Stored:
-    """What the store has of the backups.
+    """The backups in a repository.
 
     Attributes:
-        backups: all whole ones, the oldest first, each with its last proof.
-        damaged: why others cannot be restored, by their ids.
-        lost: ids of those among them whose data are not in the store any more.
-        parts: everything that has the tag of a backup.
-        unread: ids of snapshots of which the store does not tell what they are.
+        backups: The complete backups, oldest first, each with its latest verification.
+        damaged: Why each of the others cannot be restored, by ID.
+        lost: IDs of the damaged backups whose data is no longer in the repository.
+        parts: All snapshots that have a ``backup`` tag.
+        unread: IDs of unreadable snapshots.
     """
 
     backups: list[Backup]
@@ -45,26 +45,26 @@ class Stored:
 
     @property
     def any(self) -> bool:
-        """Whether there is a backup, be it one that cannot be restored."""
+        """Whether there is any backup, including a damaged one."""
         return bool(self.backups or self.damaged or self.unread)
 
     def of(self, names: Sequence[str]) -> list[str]:
-        """Ids of everything that belongs to some backups."""
+        """Return the IDs of all snapshots of the named backups."""
         return [item.id for item in self.parts if item.tags["backup"] in names]
 
     def broken_off(self, now: float) -> list[str]:
-        """Ids of what was left by backups that never came to their manifest. None while one may be unread."""
+        """Return the snapshot IDs left by interrupted backups; empty if an unreadable snapshot could be a manifest."""
         manifests = [item for item in self.parts if item.tags.get("part") == MANIFEST]
         if self.unread or not manifests:
             return []
-        whole = {item.tags["backup"] for item in manifests}
-        # What is newer than all of them may be of a backup that is being made, whatever the clock says.
-        until = min(now - BROKEN_OFF_SECONDS, max(item.time for item in manifests))
-        return [item.id for item in self.parts if item.tags["backup"] not in whole and item.time < until]
+        complete = {item.tags["backup"] for item in manifests}
+        # Whatever the clock says, a snapshot newer than every manifest may belong to a running backup.
+        cutoff = min(now - BROKEN_OFF_SECONDS, max(item.time for item in manifests))
+        return [item.id for item in self.parts if item.tags["backup"] not in complete and item.time < cutoff]
 
 
 def read_all(store: Store) -> Stored:
-    """Look through the store. What cannot be read hides nothing else."""
+    """List the repository's contents. An unreadable snapshot does not hide the others."""
     snapshots, unread = store.everything()
     parts = [item for item in snapshots if "backup" in item.tags]
     manifests = [item for item in parts if item.tags.get("part") == MANIFEST]
@@ -74,18 +74,18 @@ def read_all(store: Store) -> Stored:
     for item in manifests:
         name = item.tags["backup"]
         try:
-            found = backup_of(_known(store, item.id, MANIFEST), item.id)
-        except formats.LaterFormat as problem:
-            damaged[name] = str(problem)
-        except (AgentError, ValueError) as problem:
-            damaged[name] = f"its manifest cannot be read: {problem}"
+            backup = backup_of(_known(store, item.id, MANIFEST), item.id)
+        except formats.LaterFormat as error:
+            damaged[name] = str(error)
+        except (AgentError, ValueError) as error:
+            damaged[name] = f"its manifest is unreadable: {error}"
         else:
-            if not (gone := _gone(found, parts)):
-                backups.append(found)
+            if not (missing := _gone(backup, parts)):
+                backups.append(backup)
             elif unread:
-                damaged[name] = f"the store does not tell whether it has {gone}"
+                damaged[name] = f"{missing} is missing or unreadable"
             else:
-                damaged[name] = f"{gone} is not in the store any more"
+                damaged[name] = f"{missing} is no longer in the repository"
                 lost.append(name)
     if not unread:
         _forget({item.id for item in parts})
@@ -93,66 +93,62 @@ def read_all(store: Store) -> Stored:
 
 
 def _gone(backup: Backup, parts: Sequence[Snapshot]) -> str:
-    """What the store has no more of a backup, in words. restic 0.14 told the first letters of an id alone."""
+    """Describe a backup's missing parts. IDs are matched by prefix, because restic 0.14 reported short IDs."""
     needed = {"its database": backup.database.snapshot, "its copy of the shared files": backup.files.snapshot}
     return " and ".join(what for what, id in needed.items() if not any(item.id.startswith(id) for item in parts))
 
 
 def _proofs(store: Store, parts: Sequence[Snapshot]) -> dict[str, Verification | None]:
-    """The last proof of each backup; None where it cannot be read: the one before it may say what is not so."""
-    found: dict[str, Verification | None] = {}
+    """Return each backup's latest verification, or None if it is unreadable. An older result could be wrong."""
+    verifications: dict[str, Verification | None] = {}
     for item in parts:
         if item.tags.get("part") == PROOF:
-            found[item.tags["backup"]] = None
+            verifications[item.tags["backup"]] = None
             with contextlib.suppress(AgentError, ValueError):
-                found[item.tags["backup"]] = proof_of(_known(store, item.id, PROOF))
-    return found
+                verifications[item.tags["backup"]] = proof_of(_known(store, item.id, PROOF))
+    return verifications
 
 
 def _known(store: Store, snapshot: str, name: str) -> dict[str, object]:
     path = KNOWN / f"{snapshot}.json"
-    # A power loss may have left a part of it.
+    # A power failure may have left a partial file.
     with contextlib.suppress(OSError, ValueError):
         return _object(path.read_text(encoding="utf-8"))
     text = store.read(snapshot, f"/{name}.json")
-    found = _object(text)
+    content = _object(text)
     with contextlib.suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
         replace_file(path, text, sync=False)
-    return found
+    return content
 
 
 def _object(text: str) -> dict[str, object]:
-    found = json.loads(text)
-    if not isinstance(found, dict):
-        raise ValueError("it is no object of JSON")
-    return found
+    content = json.loads(text)
+    if not isinstance(content, dict):
+        raise ValueError("expected a JSON object")
+    return content
 
 
 def _forget(kept: set[str]) -> None:
-    """Remove what is known of manifests and proofs that are gone."""
+    """Remove the cached files of snapshots that no longer exist."""
     for path in KNOWN.glob("*.json"):
         if path.stem not in kept:
             path.unlink(missing_ok=True)
 
 
 def found(store: Store, name: str) -> Backup:
-    """One backup by its id or name; the newest without.
-
-    Raises:
-        AgentError: there is none, or it cannot be restored.
-    """
+    """Return a backup by ID or name, or the newest backup if ``name`` is empty."""
     return named(read_all(store), name)
 
 
 def named(there: Stored, name: str) -> Backup:
-    """The same of what was read of a store already."""
-    if why := there.damaged.get(name):
-        raise AgentError(f"backup {name} cannot be restored: {why}")
+    """Like :func:`find_backup`, for contents that have already been read."""
+    if reason := there.damaged.get(name):
+        raise AgentError(f"backup {name} cannot be restored: {reason}")
     if not there.backups:
-        raise AgentError("the store has no backup yet: `trivet backup create` makes one")
+        raise AgentError("the repository has no backup yet: run `trivet backup create`")
     backups = there.backups
-    chosen = next((item for item in backups if name in (item.id, item.keep)), None) if name else backups[-1]
-    if chosen is None:
-        raise AgentError(f"the store has no backup {name}; the newest is {backups[-1].id}")
-    return chosen
+    backup = next((item for item in backups if name in (item.id, item.keep)), None) if name else backups[-1]
+    if backup is None:
+        raise AgentError(f"the repository has no backup {name}; the newest is {backups[-1].id}")
+    return backup
