@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How fast a shop is, and why: what the nodes have recorded, as one answer, as pictures, and for other tools."""
+"""The controller side of metrics: merge what the nodes have recorded, draw it, and export it to other tools."""

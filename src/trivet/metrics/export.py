@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The charts as a dashboard of Grafana, and the alert rules as a rule file of Prometheus. Pure."""
+"""Export the charts as a Grafana dashboard, and the alert rules as a Prometheus rule file."""
 
 from __future__ import annotations
 
@@ -13,20 +13,20 @@ UNITS = {"per second": "ops", "seconds": "s", "ratio": "percentunit", "count": "
 SOURCE = {"type": "prometheus", "uid": "${source}"}
 ROUTES = Chart(
     "routes",
-    "Workers taken by the ten heaviest routes",
+    "Workers used by the ten busiest routes",
     "count",
     {"{route}": "topk(10, sum by (route) (rate(trivet_route_seconds_sum[$window])))"},
 )
 
 
 def of_environment(query: str, environment: str) -> str:
-    """A query that sees the series of one environment alone."""
-    only = f'{{environment="{environment}"'
-    return re.sub(r"\b(trivet_\w+)(\{)?", lambda found: f"{found[1]}{only}{',' if found[2] else '}'}", query)
+    """Restrict a query to one environment's series."""
+    selector = f'{{environment="{environment}"'
+    return re.sub(r"\b(trivet_\w+)(\{)?", lambda match: f"{match[1]}{selector}{',' if match[2] else '}'}", query)
 
 
 def grafana_dashboard(environment: str) -> dict[str, Any]:
-    """To be imported. It asks for its data source."""
+    """Build an importable dashboard. Its data source is a dashboard variable."""
     changes = {
         "name": "Changes",
         "datasource": SOURCE,
@@ -66,7 +66,7 @@ def _panel(number: int, chart: Chart, environment: str) -> dict[str, Any]:
 
 
 def prometheus_rules(environment: str) -> dict[str, Any]:
-    """For who has an Alertmanager."""
+    """Build a Prometheus rule file, for use with Alertmanager."""
     rules = [
         {
             "alert": f"Trivet{rule.name.capitalize()}",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A profile as a flame graph and as a short list. Pure. Stacks are functions with semicolons, the outermost first."""
+"""Render a profile as a flame graph or a list of hot spots. Stacks are semicolon-separated, outermost frame first."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ LIBRARY = re.compile(
     r"(\{closure:)?(Magento\\Framework\\|Zend|Laminas\\|Composer\\|Symfony\\|Guzzle|Monolog\\|Credis_|Cm[_\\]|PDO"
     r"|Redis::|/app/vendor/magento/framework/|[a-z_0-9]+$)"
 )
-"""What does the work for somebody else."""
+"""Matches framework and library functions, whose time is attributed to their caller."""
 _PASSING = re.compile(r"\\Interceptor::|/Interception/Interceptor\.php")
-"""Magento's plugin machinery: half the depth of a stack, and hardly any time."""
+"""Matches Magento's plugin interceptors, which make up half of a stack's depth but take almost no time."""
 
 Stacks = Mapping[str, int]
 
@@ -34,7 +34,7 @@ def _frames(stack: str) -> list[str]:
 
 
 def hot_spots(stacks: Stacks) -> list[dict[str, Any]]:
-    """Where the most time was spent: the ``function``, the shop's own that it worked ``for``, and its share."""
+    """Return the functions with the most self time, each with the application code that it ran ``for``."""
     spent: Counter[tuple[str, str]] = Counter()
     for stack, milliseconds in stacks.items():
         *outer, last = _frames(stack)
@@ -55,7 +55,7 @@ class _Call:
 
 
 def flame_graph(stacks: Stacks, width: int = 1100) -> str:
-    """An SVG without script or style sheet. Each function stands below its caller, as wide as its share of the time."""
+    """Render an SVG without scripts or style sheets. Each function is drawn below its caller, sized by its time."""
     root = _Call(sum(stacks.values()))
     for stack, milliseconds in stacks.items():
         call = root
@@ -84,9 +84,13 @@ def _placed(call: _Call, x: float, depth: int, scale: float) -> Iterator[tuple[s
 def _box(name: str, width: float, share: float, x: float, depth: int) -> str:
     shade = zlib.crc32(name.encode(errors="replace")) % 14
     colour = f"hsl({205 + shade},45%,80%)" if LIBRARY.match(name) else f"hsl({24 + shade},90%,72%)"
-    name, room = visible(name), int((width - 6) / LETTER)
-    short = name if len(name) <= room else f"…{name[1 - room :]}"
-    label = f'<text x="{x + 3:.1f}" y="{depth * ROW + 12}" fill="#18212f">{escape(short)}</text>' if room > 4 else ""
+    name, max_characters = visible(name), int((width - 6) / LETTER)
+    short = name if len(name) <= max_characters else f"…{name[1 - max_characters :]}"
+    label = (
+        f'<text x="{x + 3:.1f}" y="{depth * ROW + 12}" fill="#18212f">{escape(short)}</text>'
+        if max_characters > 4
+        else ""
+    )
     return (
         f"<g><title>{escape(name)}: {share:.1%}</title>"
         f'<rect x="{x:.1f}" y="{depth * ROW}" width="{width - 0.5:.1f}" height="{ROW - 1}" rx="2" fill="{colour}"/>'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Figures for a reader, the same in the terminal and in the console. Pure."""
+"""Format metrics for the terminal and the console."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 
 
 def amount(value: float, unit: str) -> str:
-    """A value in the unit of a chart, or in ``bytes``."""
+    """Format a value in a chart's unit or in ``bytes``."""
     if unit == "ratio":
         return f"{value * 100:.0f} %"
     if unit == "bytes":
@@ -20,7 +20,7 @@ def amount(value: float, unit: str) -> str:
 
 
 def route_cells(route: Mapping[str, Any]) -> tuple[str, ...]:
-    """The figures of a route, in the order of :data:`ROUTE_COLUMNS`."""
+    """Format a route's metrics, in the order of :data:`ROUTE_COLUMNS`."""
     times = (amount(route[key], "seconds") for key in ("median_seconds", "p95_seconds", "seconds"))
     waiting = max(0.0, 1 - route["cpu_seconds"] / route["seconds"]) if route["seconds"] else 0.0
     return (
@@ -33,18 +33,18 @@ def route_cells(route: Mapping[str, Any]) -> tuple[str, ...]:
     )
 
 
-ROUTE_COLUMNS = ("requests", "failed", "median", "p95", "all time", "processor", "waiting", "memory")
+ROUTE_COLUMNS = ("requests", "failed", "median", "p95", "total time", "CPU", "waiting", "memory")
 
 
 def statement_told(statement: Mapping[str, Any]) -> str:
-    """What is known of a slow statement beside its text."""
+    """Summarize a slow statement's count, duration and examined rows."""
     scan = ", without an index" if statement["full_scan"] else ""
     longest = amount(statement["longest_seconds"], "seconds")
     return f"{statement['count']:,} times, up to {longest} and {statement['rows_examined']:,} rows{scan}"
 
 
 def period(seconds: int) -> str:
-    """The last so many seconds."""
+    """Describe a period that ends now, such as "the last 2 hours"."""
     for size, word in ((86400, "day"), (3600, "hour"), (60, "minute")):
         if seconds % size == 0:
             return f"the last {word}" if seconds == size else f"the last {seconds // size} {word}s"

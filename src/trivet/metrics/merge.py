@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The details of all machines as one answer. Pure."""
+"""Merge the metric details of several machines."""
 
 from __future__ import annotations
 
@@ -9,29 +9,29 @@ from typing import Any
 
 Data = dict[str, Any]
 Answers = Mapping[str, Data]
-"""By machine."""
+"""Responses by machine name."""
 SHOWN = 20
 CLOCK_SECONDS = 1.0
-"""The slow log has whole seconds."""
+"""Timing tolerance, because the slow log has whole seconds."""
 
 
 def requests(answers: Answers) -> list[Data]:
-    """The newest first, each with its machine."""
-    found = [{**item, "node": node} for node, said in answers.items() for item in said["requests"]]
-    return sorted(found, key=lambda item: -item["at"])
+    """Return all requests, newest first, each with its machine."""
+    merged = [{**item, "node": node} for node, response in answers.items() for item in response["requests"]]
+    return sorted(merged, key=lambda item: -item["at"])
 
 
 def statements(answers: Answers, during: Sequence[Data] | None = None) -> list[Data]:
-    """The one that took the most time first.
+    """Return the statements with the highest total time.
 
     Args:
-        during: requests. Only statements that ran within one count then; the slow log has no id of a request.
+        during: Include only statements that ran during one of these requests. The slow log has no request IDs.
     """
     groups: dict[str, list[Data]] = {}
-    for item in (item for said in answers.values() for item in said["statements"]):
+    for item in (item for response in answers.values() for item in response["statements"]):
         if during is None or any(_within(run, request) for run in item["runs"] for request in during):
             groups.setdefault(item["text"], []).append(item)
-    found = [
+    merged = [
         {
             "text": text,
             "count": sum(item["count"] for item in items),
@@ -42,7 +42,7 @@ def statements(answers: Answers, during: Sequence[Data] | None = None) -> list[D
         }
         for text, items in groups.items()
     ]
-    return sorted(found, key=lambda item: -item["seconds"])[:SHOWN]
+    return sorted(merged, key=lambda item: -item["seconds"])[:SHOWN]
 
 
 def _within(moment: float, request: Data) -> bool:
@@ -50,17 +50,17 @@ def _within(moment: float, request: Data) -> bool:
 
 
 def errors(answers: Answers) -> list[Data]:
-    """Those that are new since the last deploy first, then the latest."""
-    deployed = min((said["deployed"] for said in answers.values() if said["deployed"]), default=None)
+    """Return the error groups: those new since the last deploy first, then the most recent."""
+    deployed = min((response["deployed"] for response in answers.values() if response["deployed"]), default=None)
     groups: dict[tuple[str, str], list[Data]] = {}
-    for item in (item for said in answers.values() for item in said["errors"]):
+    for item in (item for response in answers.values() for item in response["errors"]):
         groups.setdefault((item["kind"], item["place"]), []).append(item)
-    found = []
+    merged = []
     for items in groups.values():
         last, first = max(items, key=lambda item: item["at"]), min(item["first"] for item in items)
-        # Every service node counts what stands in a log on the shared volume.
+        # Every service node counts the same entries in a log on the shared volume.
         shared = max((item["count"] for item in items if item["shared"]), default=0)
-        found.append(
+        merged.append(
             {
                 **{key: last[key] for key in ("kind", "place", "message", "request")},
                 "stack": last["stack"].splitlines(),
@@ -70,11 +70,11 @@ def errors(answers: Answers) -> list[Data]:
                 "new": deployed is not None and first >= deployed,
             }
         )
-    return sorted(found, key=lambda item: (not item["new"], -item["last"]))
+    return sorted(merged, key=lambda item: (not item["new"], -item["last"]))
 
 
 def profile(profiles: Iterable[Data]) -> Data:
-    """How many requests, and their milliseconds by stack."""
+    """Sum profiles into a request count and milliseconds by stack."""
     stacks: Counter[str] = Counter()
     count = 0
     for item in profiles:

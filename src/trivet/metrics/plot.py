@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where the lines, labels and marks of a chart lie. Pure. The console draws them."""
+"""Compute the layout of a chart's lines, labels and marks for the console to draw."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ LEFT, RIGHT, TOP, BOTTOM = 50, 336, 8, 112
 
 @dataclass(frozen=True, slots=True)
 class Plot:
-    """A chart in the units of an SVG.
+    """A chart in SVG coordinates.
 
     Attributes:
-        lines: name, path, and the last value in words.
-        levels: height and label of each line of the grid.
-        times: the labels of its beginning and its end.
-        marks: left edge, width and words of each change.
+        lines: The name, SVG path and formatted last value of each line.
+        levels: The height and label of each grid line.
+        times: The labels for the start and the end.
+        marks: The left edge, width and description of each change.
     """
 
     title: str
@@ -34,13 +34,13 @@ class Plot:
 
 
 def plot(chart: Mapping[str, Any], figures: Mapping[str, Any]) -> Plot:
-    """One of the ``charts`` of some figures."""
+    """Lay out one of a summary's ``charts``."""
     start, unit = figures["start"], chart["unit"]
     span = figures["step"] * max((len(line) - 1 for line in chart["lines"].values()), default=0) or figures["seconds"]
-    known = {name: [value for value in line if value is not None] for name, line in chart["lines"].items()}
-    top = _rounded_up(max((max(line) for line in known.values() if line), default=0.0))
+    present = {name: [value for value in line if value is not None] for name, line in chart["lines"].items()}
+    top = _rounded_up(max((max(line) for line in present.values() if line), default=0.0))
     lines = tuple(
-        (name, _path(chart["lines"][name], top), amount(line[-1], unit)) for name, line in known.items() if line
+        (name, _path(chart["lines"][name], top), amount(line[-1], unit)) for name, line in present.items() if line
     )
     scale = (RIGHT - LEFT) / span
     marks = tuple(
@@ -49,8 +49,8 @@ def plot(chart: Mapping[str, Any], figures: Mapping[str, Any]) -> Plot:
         if LEFT <= (x := round(LEFT + (mark["began"] - start) * scale, 1)) <= RIGHT
     )
     levels = tuple((BOTTOM - (BOTTOM - TOP) * part, amount(top * part, unit)) for part in (0, 0.5, 1))
-    form = "%H:%M" if span < 86000 else "%Y-%m-%d %H:%M"
-    first, last = (time.strftime(form, time.gmtime(moment)) for moment in (start, start + span))
+    time_format = "%H:%M" if span < 86000 else "%Y-%m-%d %H:%M"
+    first, last = (time.strftime(time_format, time.gmtime(timestamp)) for timestamp in (start, start + span))
     return Plot(chart["title"], lines, levels, (first, f"{last} UTC"), marks)
 
 
@@ -62,7 +62,7 @@ def _rounded_up(value: float) -> float:
 
 
 def _path(line: Sequence[float | None], top: float) -> str:
-    """A gap stays a gap; a point between two gaps is a dot."""
+    """Build a line's SVG path. Missing values leave gaps, and an isolated value is drawn as a dot."""
     parts = []
     for index, value in enumerate(line):
         if value is not None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks the machines of an environment. One that does not answer is named in ``problems``, and the rest goes on."""
+"""Query an environment's machines for metrics. Unreachable machines are listed in ``problems`` and skipped."""
 
 from __future__ import annotations
 
@@ -27,20 +27,18 @@ LONGEST_QUERY = 8000
 
 
 def need_metrics(environment: Environment) -> None:
-    """Raise :class:`InputError` for an environment that records none."""
+    """Raise :class:`InputError` if metrics are disabled in the environment."""
     if not environment.terms[ENABLED]:
         raise InputError(
-            f"{environment.label} records no metrics",
+            f"metrics are not enabled in {environment.label}",
             f"set {ENABLED.name}: true, and run trivet converge {environment.label} (docs/how-to/metrics.md)",
         )
 
 
 class Reader:
-    """The metrics of one environment, as plain data.
+    """Reads one environment's metrics as JSON-serializable data.
 
-    Raises (every method):
-        InputError: it records none, or an argument does not fit.
-        RemoteError: no machine answers.
+    Methods raise ``InputError`` for an invalid argument, and ``RemoteError`` if no machine responds.
     """
 
     def __init__(self, nodes: Nodes) -> None:
@@ -50,24 +48,24 @@ class Reader:
         self._problems: dict[str, None] = {}
 
     def overview(self, seconds: int) -> Data:
-        """Charts with the marks of changes, routes, slow statements and errors of the last seconds."""
-        figures = self._figures(seconds)
+        """Return the charts, change marks, routes, slow statements and errors of the last ``seconds``."""
+        summary = self._figures(seconds)
         details = self._asked(self._environment.proxies, "details", f"--seconds={seconds}")
-        return self._told(**figures, statements=merge.statements(details), errors=merge.errors(details))
+        return self._told(**summary, statements=merge.statements(details), errors=merge.errors(details))
 
     def errors(self, seconds: int) -> Data:
-        """The errors alone."""
+        """Return the errors of the last ``seconds``."""
         return self._told(errors=merge.errors(self._asked(self._environment.proxies, "details", _period(seconds))))
 
     def route(self, route: str, seconds: int) -> Data:
-        """One route: its figures, its profile, its slow requests, and the slow statements during those."""
+        """Return a route's metrics, profile and slow requests, and the slow statements during those requests."""
         if not ROUTE.fullmatch(route):
-            raise InputError(f"{route[:100]!r} is no route", f"trivet metrics {self._environment.label} lists them")
-        figures = self._figures(seconds, f"--route={route}")
+            raise InputError(f"{route[:100]!r} is not a valid route", f"trivet metrics {self._environment.label}")
+        summary = self._figures(seconds, f"--route={route}")
         details = self._asked(self._environment.proxies, "details", f"--seconds={seconds}", f"--route={route}")
         requests = merge.requests(details)
         return self._told(
-            **figures,
+            **summary,
             route=route,
             requests=requests[: merge.SHOWN],
             statements=merge.statements(details, requests),
@@ -75,71 +73,73 @@ class Reader:
         )
 
     def request(self, request: str, *, logs: bool = True) -> Data:
-        """One request: its lines in the logs, PHP's record and profile, and the slow statements of its time."""
+        """Return a request's log lines, PHP record and profile, and the slow statements that ran during it."""
         if not REQUEST_ID.fullmatch(request):
-            raise InputError(f"{request[:80]!r} is no id of a request", "take it from the header X-Request-Id")
-        said = self._asked(self._environment.proxies, "request", request, f"--logs={LOGS_SECONDS if logs else 0}")
-        self._problems |= {f"{node}: {text}": None for node, answer in said.items() for text in answer["problems"]}
-        records, ran = merge.requests(said), {}
+            raise InputError(f"{request[:80]!r} is not a valid request ID", "copy it from the X-Request-Id header")
+        responses = self._asked(self._environment.proxies, "request", request, f"--logs={LOGS_SECONDS if logs else 0}")
+        self._problems |= {
+            f"{node}: {text}": None for node, response in responses.items() for text in response["problems"]
+        }
+        records, statement_responses = merge.requests(responses), {}
         if records:
             span = records[-1]["at"] - merge.CLOCK_SECONDS, max(item["at"] + item["seconds"] for item in records)
-            ran = self._asked(self._environment.nodes, "statements", *map(str, span))
-        lines = [{**line, "node": node} for node, answer in said.items() for line in answer["lines"]]
+            statement_responses = self._asked(self._environment.nodes, "statements", *map(str, span))
+        lines = [{**line, "node": node} for node, response in responses.items() for line in response["lines"]]
         return self._told(
             id=request,
             lines=sorted(lines, key=lambda line: line["log"]),
             requests=records,
-            statements=merge.statements(ran, records),
-            profile=_profile(said),
+            statements=merge.statements(statement_responses, records),
+            profile=_profile(responses),
         )
 
     def profiled(self, url: str) -> Data:
-        """Have a guest's page made with a profile; that request, with its ``status`` and ``location``."""
-        # One node alone is asked: a page that hangs must not be requested again on the next.
-        answering = self._asked(self._environment.nodes, "statements", "0", "0")
-        node = next(node for node in self._environment.nodes if node.name in answering)
-        made = self._asked([node], "profile", url, timeout=PAGE_SECONDS)[node.name]
-        return {**self.request(made["id"], logs=False), **made, "url": url}
+        """Profile a page as a guest. Return the request, with its ``status`` and ``location``."""
+        # Pick one responsive node first: a page that hangs must not be retried on the next node.
+        responsive = self._asked(self._environment.nodes, "statements", "0", "0")
+        node = next(node for node in self._environment.nodes if node.name in responsive)
+        result = self._asked([node], "profile", url, timeout=PAGE_SECONDS)[node.name]
+        return {**self.request(result["id"], logs=False), **result, "url": url}
 
     def values(self, queries: Mapping[str, str]) -> dict[str, list[Data]]:
-        """The series of each query in PromQL now: ``labels`` and ``value``."""
+        """Evaluate PromQL queries. Each series has ``labels`` and a ``value``."""
         if any(len(query) > LONGEST_QUERY for query in queries.values()):
-            raise InputError(f"a query takes {LONGEST_QUERY} characters")
+            raise InputError(f"a query must be at most {LONGEST_QUERY} characters")
         return dict(self._first("query", json.dumps(queries))["series"])
 
     def highest(self, queries: Mapping[str, str]) -> dict[str, float]:
-        """The highest value of each query that has one, among all stores: one may have begun anew, or be full."""
-        found: dict[str, float] = {}
-        for answer in self._asked(self._environment.nodes, "query", json.dumps(queries)).values():
-            for name, series in answer["series"].items():
-                for one in series:
-                    found[name] = max(one["value"], found.get(name, one["value"]))
-        return found
+        """Return each query's highest value across all stores, because one store may be new or full."""
+        highest: dict[str, float] = {}
+        for response in self._asked(self._environment.nodes, "query", json.dumps(queries)).values():
+            for name, series in response["series"].items():
+                for item in series:
+                    highest[name] = max(item["value"], highest.get(name, item["value"]))
+        return highest
 
     def _figures(self, seconds: int, *words: str) -> Data:
-        """Of the store that has the most: that of a node that was replaced has begun anew."""
-        answers = self._asked(self._environment.nodes, "figures", _period(seconds), *words)
-        fullest = max(answers.values(), key=_points)
+        """Return the summary from the store with the most data. A replaced node's store starts empty."""
+        responses = self._asked(self._environment.nodes, "figures", _period(seconds), *words)
+        fullest = max(responses.values(), key=_points)
         runs = [run for run in list_runs(self._nodes, MARKS) if run.began and run.began >= fullest["start"]]
         marks = [{key: getattr(run, key) for key in ("id", "kind", "what", "began", "seconds")} for run in runs]
         return {**fullest, "seconds": seconds, "marks": marks}
 
     def _asked(self, asked: Iterable[Node], *words: str, timeout: float = ANSWER_SECONDS) -> dict[str, Data]:
-        def ask(node: Node) -> tuple[str, Data | str]:
+        def query(node: Node) -> tuple[str, Data | str]:
             try:
                 return node.name, self._nodes.agent(node, "metrics", *words, timeout=timeout)
             except RemoteError as error:
                 return node.name, error.message
 
-        said = dict(self._nodes.at_once(ask, asked))
-        problems = [answer for answer in said.values() if isinstance(answer, str)]
+        responses = dict(self._nodes.at_once(query, asked))
+        problems = [response for response in responses.values() if isinstance(response, str)]
         self._problems |= dict.fromkeys(problems)
-        if len(problems) == len(said):
+        if len(problems) == len(responses):
             raise RemoteError(problems[0], f"trivet status {self._environment.label}")
-        return {name: answer for name, answer in said.items() if not isinstance(answer, str)}
+        return {name: response for name, response in responses.items() if not isinstance(response, str)}
 
     def _first(self, *words: str) -> Data:
-        """The answer of the first service node that has one."""
+        """Return the response of the first service node that responds."""
         for node in self._environment.nodes[:-1]:
             try:
                 return self._asked([node], *words)[node.name]
@@ -153,7 +153,7 @@ class Reader:
 
 def _period(seconds: int) -> str:
     if not SHORTEST_SECONDS <= seconds <= LONGEST_SECONDS:
-        raise InputError(f"a period takes one minute to {LONGEST_SECONDS // 86400} days")
+        raise InputError(f"the period must be between one minute and {LONGEST_SECONDS // 86400} days")
     return f"--seconds={seconds}"
 
 
@@ -162,5 +162,5 @@ def _points(figures: Data) -> int:
 
 
 def _profile(answers: merge.Answers) -> Data:
-    merged = merge.profile(said["profile"] for said in answers.values())
+    merged = merge.profile(response["profile"] for response in answers.values())
     return {**merged, "hot_spots": hot_spots(merged["stacks"])}

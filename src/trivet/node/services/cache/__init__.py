@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page cache: Varnish, and the relay of its purges. ``docs/internals/cache.md`` has the reasons."""
+"""The page cache: Varnish and its purge relay. See ``docs/internals/cache.md`` for the design."""

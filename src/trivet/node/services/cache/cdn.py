@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Passes purges on to the API of Fastly or Cloudflare."""
+"""Forward purges to the Fastly or Cloudflare API."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from trivet.node.services.cache.settings import Settings
 FASTLY = "fastly"
 KEYS_A_CALL = {FASTLY: 256, "cloudflare": 100}
 MOST_CALLS = 10
-"""Where more are owed, all pages are purged by one. Cloudflare's free plan takes five a minute."""
+"""If more calls would be needed, one call purges all pages. Cloudflare's free plan allows five per minute."""
 LONGEST_KEY = 1024
-"""Both refuse a longer one. Varnish offers them no page that has one."""
+"""Both APIs reject longer keys. Varnish does not let the CDN cache a page that has one."""
 PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 0.25, 30.0
 ANSWER_SECONDS = 10.0
 
@@ -25,10 +25,10 @@ logger = logging.getLogger(__name__)
 
 
 class Cdn:
-    """Owes keys until the API has taken them.
+    """A queue of keys to purge, retried until the API accepts them.
 
     Attributes:
-        failure: why it did not take the last ones.
+        failure: Why the last call failed; empty if it succeeded.
     """
 
     def __init__(self, settings: Settings) -> None:
@@ -38,14 +38,14 @@ class Cdn:
         self._waiting = asyncio.Event()
 
     def owe(self, keys: Iterable[str]) -> None:
-        """Note keys for the next call."""
+        """Queue keys for the next call."""
         self._owed.update(key for key in keys if len(key) <= LONGEST_KEY)
         if ALL in self._owed or len(self._owed) > MOST_CALLS * KEYS_A_CALL[self._settings.cdn]:
             self._owed = {ALL}
         self._waiting.set()
 
     async def serve(self) -> None:
-        """One call after the other, for ever."""
+        """Send the queued keys forever, one call at a time."""
         pause = PAUSE_SECONDS
         while True:
             while not self._owed:
@@ -61,8 +61,8 @@ class Cdn:
             await asyncio.sleep(pause)
 
     def _call(self, keys: Sequence[str]) -> str:
-        """Why it failed; empty when it did not."""
-        # Not at the head: they are a third of the memory of a relay without a CDN.
+        """Purge keys. Return an error message, or an empty string on success."""
+        # Imported here: these modules would be a third of the memory of a relay without a CDN.
         import http.client
         from urllib.parse import urlsplit
 
@@ -78,12 +78,14 @@ class Cdn:
         try:
             headers |= {"Content-Type": "application/json", "Accept": "application/json"}
             connection.request("POST", api.path.rstrip("/") + path, json.dumps(body), headers)
-            answer = connection.getresponse()
-            text = answer.read(4096).decode(errors="replace")
-        except (OSError, http.client.HTTPException) as problem:
-            return f"{api.netloc} takes no purge: {problem or type(problem).__name__}"
+            response = connection.getresponse()
+            text = response.read(4096).decode(errors="replace")
+        except (OSError, http.client.HTTPException) as error:
+            return f"purge request to {api.netloc} failed: {error or type(error).__name__}"
         finally:
             connection.close()
-        if answer.status == http.client.OK and '"success":false' not in "".join(text.split()):
+        if response.status == http.client.OK and '"success":false' not in "".join(text.split()):
             return ""
-        return f"{api.netloc} takes no purge: status {answer.status}, {text.replace(settings.cdn_token, '…')[:200]!r}"
+        return (
+            f"{api.netloc} rejected a purge: status {response.status}, {text.replace(settings.cdn_token, '…')[:200]!r}"
+        )

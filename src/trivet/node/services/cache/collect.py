@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether Varnish answers, and what its relay knows."""
+"""Check that Varnish responds, and collect its relay's state."""
 
 from __future__ import annotations
 
@@ -16,17 +16,16 @@ from trivet.node.specs.cache import CHECK_PAGE, PORT, RELAY_PORT
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> CacheFacts:
-    """Gather the facts of the page cache on this node."""
     facts: CacheFacts
     try:
         facts = decode(CacheFacts, json.loads(http_get(config.address, RELAY_PORT.default, "/", deadline).body))
         facts = replace(facts, edges_away=tuple(name for name in config.edges if name not in facts.edges))
-    except NoAnswer as problem:
-        facts = CacheFacts(relay=ServiceFacts(error=str(problem), down=isinstance(problem, NotRunning)))
+    except NoAnswer as error:
+        facts = CacheFacts(relay=ServiceFacts(error=str(error), down=isinstance(error, NotRunning)))
     try:
         http_get(config.address, PORT.default, f"/{CHECK_PAGE.default}", deadline)
-    except NoAnswer as problem:
-        return replace(facts, error=str(problem), down=isinstance(problem, NotRunning))
+    except NoAnswer as error:
+        return replace(facts, error=str(error), down=isinstance(error, NotRunning))
     return facts
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node's relay knows of the edges, and gives to them alone."""
+"""The node side of the edge protocol: track the edges, and give the TLS certificate only to them."""
 
 from __future__ import annotations
 
@@ -11,41 +11,41 @@ from trivet.node.specs.edge import LINK_FILE
 from trivet.node.specs.gateway import CERTIFICATE_FILE
 
 PERMIT_SECONDS = 10.0
-"""Of an edge. Its HAProxy must find the nodes gone sooner: from then on it shows what it has."""
+"""Lifetime of an edge's permit. Its HAProxy must detect a node outage sooner; it then serves the cached pages."""
 WAIT_SECONDS = 1.0
-"""How long an edge's question waits for a purge."""
+"""Long-poll timeout of an edge's request for purges."""
 MOST_EDGES = 100
 
 
 class Edges:
-    """When each has last asked for purges."""
+    """The time at which each edge last polled for purges."""
 
     def __init__(self) -> None:
         self._heard: dict[str, float] = {}
 
     def hear(self, name: str) -> None:
-        """One asks."""
+        """Record a poll from an edge."""
         self._heard = {other: self._heard[other] for other in self.following[-MOST_EDGES:]}
         self._heard[name[:253]] = time.monotonic()
 
     @property
     def following(self) -> list[str]:
-        """Those that have a permit as far as this node is concerned."""
-        return [name for name, moment in self._heard.items() if time.monotonic() < moment + PERMIT_SECONDS]
+        """The edges that have polled this node within the lifetime of a permit."""
+        return [name for name, polled_at in self._heard.items() if time.monotonic() < polled_at + PERMIT_SECONDS]
 
 
 def proof() -> str:
-    """That a machine has the key of the link. The application reaches the relay too, and cannot read that file."""
+    """Return a token derived from the edge link's key. The application can reach the relay but cannot read the key."""
     return hashlib.sha256(LINK_FILE.default.read_bytes()).hexdigest()
 
 
 def certificate(given: str) -> str:
-    """The shop's, with its key.
+    """Return the shop's certificate and private key.
 
     Raises:
-        ValueError: the proof is wrong.
-        OSError: the environment has no edges.
+        ValueError: The token is wrong.
+        OSError: The environment has no edges.
     """
     if not hmac.compare_digest(given.encode(), proof().encode()):
-        raise ValueError("the certificate is for edges alone")
+        raise ValueError("only edges may request the certificate")
     return CERTIFICATE_FILE.default.read_text(encoding="utf-8")

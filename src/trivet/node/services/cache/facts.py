@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of its page cache."""
+"""Facts that a node reports about its page cache."""
 
 from __future__ import annotations
 
@@ -11,31 +11,35 @@ from trivet.node.health.facts import ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class CacheFacts(ServiceFacts):
-    """Varnish and its relay. ``error`` is Varnish's."""
+    """The state of Varnish and its relay. ``error`` refers to Varnish."""
 
     NAME = "cache"
 
     relay: ServiceFacts = ServiceFacts()  # noqa: RUF009
     current: bool = True
-    """Whether it hears the purges of a majority."""
+    """Whether the relay receives purges from a majority of the nodes."""
     unheard: tuple[str, ...] = ()
-    """Nodes whose relay does not answer."""
+    """Nodes whose relay is not responding."""
     purges: int = 0
-    """Since the relay began."""
+    """Number of purges since the relay started."""
     release_purges: bool = True
-    """False for a release that was deployed without the cache: none of its pages is kept."""
+    """False if the release was deployed without the cache. Its pages are then not cached."""
     edges: tuple[str, ...] = ()
-    """Those that follow its purges."""
+    """Edges that follow this node's purges."""
     edges_away: tuple[str, ...] = ()
-    """Those of the inventory that do not."""
+    """Edges in the inventory that do not."""
     cdn_failure: str = ""
-    """Why the CDN has not taken its last purge."""
+    """Why the last CDN purge failed."""
 
 
 def edges_away(said: Sequence[CacheFacts]) -> str:
-    """In words, the edges that follow no node; empty without any."""
-    away = {name for one in said for name in one.edges_away} - {name for one in said for name in one.edges}
-    return f"no node hears from the edge {', '.join(sorted(away))}: it is off, or shows old pages" if away else ""
+    """Return a message about the edges that follow no node, or an empty string."""
+    missing = {name for facts in said for name in facts.edges_away} - {name for facts in said for name in facts.edges}
+    return (
+        f"edge {', '.join(sorted(missing))} is not polling any node: it is down or serving stale pages"
+        if missing
+        else ""
+    )
 
 
 FACTS = CacheFacts

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The last purges that a relay knows of, for the relays that have missed them. Pure."""
+"""A relay's log of recent purges, from which other relays catch up."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from typing import NamedTuple
 
 LARGEST_BYTES = 2 * 1024 * 1024
 ENTRY_BYTES = 64
-"""What an entry counts for beside its keys."""
+"""Size counted for each entry in addition to its keys."""
 
 
 class Purge(NamedTuple):
     """One purge.
 
     Attributes:
-        keys: divided by blanks.
-        hops: how many relays have passed it on.
+        keys: Space-separated cache keys.
+        hops: Number of relays that have forwarded it.
     """
 
     name: str
@@ -26,7 +26,7 @@ class Purge(NamedTuple):
 
 
 class Log:
-    """Purges in the order in which they came here, numbered from 1. The oldest are forgotten."""
+    """Purges in order of arrival, numbered from 1. The oldest are evicted."""
 
     def __init__(self, largest_bytes: int = LARGEST_BYTES) -> None:
         self.last = 0
@@ -35,9 +35,9 @@ class Log:
         self._names: set[str] = set()
 
     def take(self, purge: Purge, now: float) -> bool:
-        """Note a purge; whether it is news.
+        """Record a purge and return whether it is new.
 
-        What came by way of a third node is not passed on: two logs that have forgotten it would swap it for ever.
+        A purge received through a third node is not logged: two logs that had evicted it would exchange it forever.
         """
         if purge.name in self._names:
             return False
@@ -53,11 +53,11 @@ class Log:
         return True
 
     def after(self, number: int) -> list[Purge] | None:
-        """Those that follow a number, the newest first; None when some of them are forgotten."""
+        """Return the purges after ``number``, newest first, or None if some have been evicted."""
         if not 0 <= self.last - number <= len(self._entries):
             return None
         return [purge for _, purge in islice(reversed(self._entries), self.last - number)]
 
     def since(self, moment: float) -> list[Purge]:
-        """Those that came after a moment."""
-        return [purge for came, purge in self._entries if came > moment]
+        """Return the purges received after the given time."""
+        return [purge for received_at, purge in self._entries if received_at > moment]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the logs of the nodes' relays, and knows how long a Varnish may believe that it has missed no purge."""
+"""Follow the purge logs of the nodes' relays, and compute how long Varnish can assume that it has missed no purge."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ logger = logging.getLogger(__name__)
 
 @dataclass
 class Peer:
-    """How far a relay's log was read.
+    """The read position in another relay's log.
 
     Attributes:
-        run: names that relay's process; empty before the first answer.
-        heard: when the last question that it answered was put, by the monotonic clock.
-        cut_off: this machine was without a majority since then.
+        run: ID of that relay's process; empty before the first response.
+        heard: When the last successful request was sent, by the monotonic clock.
+        cut_off: Whether this machine has lost the majority since then.
     """
 
     member: Member
@@ -35,16 +35,16 @@ class Peer:
 
     @property
     def question(self) -> dict[str, str]:
-        """The headers that ask for what follows."""
+        """The request headers that select the purges after this position."""
         return {"Run": self.run, "Number": str(self.number)}
 
 
 class Following:
-    """What one machine has read.
+    """One machine's position in every peer's purge log.
 
     Args:
-        seconds: how long an answer counts.
-        is_node: its own log is one of the majority.
+        seconds: How long a response stays valid.
+        is_node: This machine's own log counts towards the majority. False on an edge.
     """
 
     def __init__(self, members: Sequence[Member], seconds: float, *, is_node: bool) -> None:
@@ -53,36 +53,36 @@ class Following:
         self._had_majority = False
 
     def is_there(self, peer: Peer) -> bool:
-        """Whether it is worth waiting for."""
+        """Return whether a peer has responded recently."""
         return time.monotonic() < peer.heard + self._seconds
 
     def permit_seconds(self) -> float:
-        """How long this machine may still believe that it knows of every purge."""
+        """Return how much longer this machine can assume that it knows every purge."""
         now = time.monotonic()
-        heard = sorted([*[now] * self._is_node, *(peer.heard for peer in self.peers)], reverse=True)
-        return max(0.0, heard[len(heard) // 2] + self._seconds - now)
+        contact_times = sorted([*[now] * self._is_node, *(peer.heard for peer in self.peers)], reverse=True)
+        return max(0.0, contact_times[len(contact_times) // 2] + self._seconds - now)
 
     def read(self, peer: Peer, said: Mapping[str, Any], asked: float) -> tuple[list[Purge], bool]:
-        """Take an answer: its purges, and whether some are lost, so that all pages must go.
+        """Process a peer's response. Return its purges, and whether some were missed, which requires a full purge.
 
         Raises:
-            ValueError, KeyError, TypeError: it makes no sense; nothing of it counts then.
+            ValueError, KeyError, TypeError: The response is malformed. No state is changed.
         """
         purges = [Purge(name, keys.checked(text), hops + 1) for name, text, hops in said["purges"] or ()]
         run, number = said["run"], said["number"]
         if self._had_majority and not self.permit_seconds():
             for other in self.peers:
                 other.cut_off = True
-        # Nobody pushes to an edge: what a relay knew last may have ended with it.
+        # Purges are not pushed to edges, so a relay's last purges may have been lost when it restarted.
         may_have_missed = peer.cut_off or (not self._is_node and bool(peer.run))
         if lost := said["purges"] is None or (may_have_missed and run != peer.run):
-            logger.warning("%s no longer knows all that was missed here: all pages are purged", peer.member.name)
+            logger.warning("missed purges that %s no longer has: purging all pages", peer.member.name)
         peer.run, peer.number, peer.heard, peer.cut_off = run, number, asked, False
         self._had_majority |= self.permit_seconds() > 0
         return purges, lost
 
     def state(self) -> dict[str, Any]:
-        """Its part of the facts."""
+        """Return this follower's part of the cache facts."""
         return {
             "current": self.permit_seconds() > 0,
             "unheard": [peer.member.name for peer in self.peers if not self.is_there(peer)],

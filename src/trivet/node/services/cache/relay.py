@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relay: takes the application's purges, and has every node's Varnish carry them out.
+"""The purge relay: receives the application's purges and applies them to every node's Varnish.
 
-A purge is pushed to the other relays at once. Each also pulls the others' logs every second, so a lost push costs a
-second. A relay that has not read the logs of a majority for :data:`PERMIT_SECONDS` lets its Varnish's permit end.
+A purge is pushed to the other relays immediately. Each relay also pulls the others' logs every second, so a lost push
+costs one second. If it cannot read a majority of the logs for :data:`PERMIT_SECONDS`, its Varnish's permit expires.
 """
 
 from __future__ import annotations
@@ -29,27 +29,27 @@ from trivet.node.services.cache.warm import warm
 from trivet.node.specs.cache import INSTANCE_HEADER, RELAY_PORT
 
 REPEAT_SECONDS = (3.0, 30.0)
-"""Magento purges before it commits, and a page that is in the making is stored after the purge. A purge of all pages
-has only the first: Varnish keeps nothing that was begun before one."""
+"""Delays after which a purge is repeated. Magento purges before it commits, and a page being rendered is stored after
+the purge. A full purge is repeated only once, because Varnish does not store pages requested before it."""
 BEHIND_SECONDS = 1.0
-"""Edges, a CDN and the warming come so long after the nodes: else they would take the old page again."""
+"""Extra delay for edges, the CDN and cache warming, so that they do not fetch the stale page from a node again."""
 PERMIT_SECONDS = 3.0
 PULL_SECONDS = 1.0
 RENEW_SECONDS = 0.5
 PATIENCE_SECONDS = 1.0
-"""How long a save waits for the nodes at most."""
+"""Maximum time that a purge request, such as a save in Magento, waits for the nodes."""
 
 logger = logging.getLogger(__name__)
 
 
 def repeat(purged: str, again: Callable[[list[str]], object], behind: float = 0.0) -> None:
-    """Have keys purged again when that is due."""
+    """Schedule the repeats of a purge."""
     for seconds in REPEAT_SECONDS[: 1 if purged == keys.ALL else None]:
         asyncio.get_running_loop().call_later(seconds + behind, again, purged.split())
 
 
 class Relay:
-    """One node's."""
+    """One node's purge relay."""
 
     def __init__(self, config: NodeConfig, settings: Settings) -> None:
         self._config, self._settings = config, settings
@@ -65,27 +65,29 @@ class Relay:
         self._tasks = asyncio.TaskGroup()
 
     async def serve(self) -> None:
-        """Run until a part fails; systemd starts the relay again."""
+        """Run until a task fails. systemd then restarts the relay."""
         async with self._tasks, await wire.listen(self._config.address, RELAY_PORT.default, self._reply):
             for peer in self._following.peers:
                 self._tasks.create_task(self._follow(peer))
             if self._cdn:
                 self._tasks.create_task(self._cdn.serve())
-            served = None
+            previous = None
             while True:
-                await self._varnish.permit(time.time() + self._following.permit_seconds(), serving := _serving())
-                if serving != served:
-                    served = serving
+                await self._varnish.permit(time.time() + self._following.permit_seconds(), active := _serving())
+                if active != previous:
+                    previous = active
                     self._tell_cdn(keys.ALL)
                     self._warm_soon()
                 await asyncio.sleep(RENEW_SECONDS)
 
     async def _reply(self, method: str, headers: Mapping[str, str]) -> Mapping[str, Any]:
         if method == "PURGE":
-            given = headers.get("keys") or " ".join(keys.of_pattern(headers["x-magento-tags-pattern"]))
-            if given == keys.ALL:
-                logger.info("all pages are purged, by %.200r", headers.get("x-magento-tags-pattern", "a command"))
-            return await self._spread(Purge(os.urandom(8).hex(), keys.checked(given)))
+            requested = headers.get("keys") or " ".join(keys.of_pattern(headers["x-magento-tags-pattern"]))
+            if requested == keys.ALL:
+                logger.info(
+                    "purging all pages, requested by %.200r", headers.get("x-magento-tags-pattern", "a command")
+                )
+            return await self._spread(Purge(os.urandom(8).hex(), keys.checked(requested)))
         if method == "PUSH":
             self._take(Purge(headers["name"][:16], keys.checked(headers["keys"]), 1))
             return {"done": await self._purge_here()}
@@ -97,7 +99,7 @@ class Relay:
             return {"pem": edges.certificate(headers["proof"])}
         if method == "GET":
             return self._state()
-        raise ValueError(f"the relay knows no method {method[:20]}")
+        raise ValueError(f"unsupported relay method {method[:20]}")
 
     async def _spread(self, purge: Purge) -> dict[str, Any]:
         self._take(purge)
@@ -105,13 +107,13 @@ class Relay:
         work |= {
             peer.member.name: _push(peer, purge) for peer in self._following.peers if self._following.is_there(peer)
         }
-        tasks = {name: self._tasks.create_task(one) for name, one in work.items()}
+        tasks = {name: self._tasks.create_task(coroutine) for name, coroutine in work.items()}
         await asyncio.wait(tasks.values(), timeout=PATIENCE_SECONDS)
         self._tell_cdn(purge.keys)
         return {"purged": sorted(name for name, task in tasks.items() if task.done() and task.result())}
 
     async def _purge_here(self) -> bool:
-        """Nobody waits for a Varnish that hangs: it gets what it is owed before its next permit."""
+        """Purge the local Varnish unless it is unresponsive. It gets the pending purges before its next permit."""
         return self._varnish.answers and await self._varnish.purge()
 
     def _take(self, purge: Purge) -> None:
@@ -133,7 +135,7 @@ class Relay:
             repeat(purged, self._cdn.owe, BEHIND_SECONDS)
 
     def _warm_soon(self) -> None:
-        """Begin anew once all pages are purged for the last time."""
+        """Restart cache warming after the last repeat of a full purge."""
 
         async def later() -> None:
             await asyncio.sleep(REPEAT_SECONDS[0] + BEHIND_SECONDS)
@@ -145,7 +147,7 @@ class Relay:
             self._warming = self._tasks.create_task(later())
 
     def _news(self, run: str, number: int) -> dict[str, Any]:
-        """A relay that has just begun has purged all its pages. It needs only what is still to be repeated."""
+        """Return the purges that a peer needs. A new peer has purged everything and needs only those due a repeat."""
         if run:
             purges = self._log.after(number if run == self._run else 0)
         else:
@@ -153,21 +155,21 @@ class Relay:
         return {"run": self._run, "number": self._log.last, "purges": purges}
 
     async def _news_for_edge(self, name: str, run: str, number: int) -> dict[str, Any]:
-        """Wait for a purge, and tell of it when this node has done it."""
+        """Wait for a purge, and return it only after this node has applied it."""
         self._edges.hear(name)
         if (run, number) == (self._run, self._log.last):
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._logged.wait(), edges.WAIT_SECONDS)
-        news = self._news(run, number)
+        response = self._news(run, number)
         await self._purge_here()
-        return {**news, "instances": _serving()}
+        return {**response, "instances": _serving()}
 
     async def _follow(self, peer: Peer) -> None:
         while True:
             with contextlib.suppress(*wire.FAILURES):
-                asked = time.monotonic()
-                said = await wire.ask(peer.member.address, RELAY_PORT.default, "PULL", peer.question)
-                purges, lost = self._following.read(peer, json.loads(said), asked)
+                requested_at = time.monotonic()
+                body = await wire.ask(peer.member.address, RELAY_PORT.default, "PULL", peer.question)
+                purges, lost = self._following.read(peer, json.loads(body), requested_at)
                 if lost:
                     self._varnish.owe([keys.ALL])
                 for purge in purges:
@@ -178,25 +180,25 @@ class Relay:
         return {
             **self._following.state(),
             "purges": self._log.last,
-            "release_purges": all(INSTANCE_HEADER.default in one.nginx for one in _together(instance.current())),
+            "release_purges": all(INSTANCE_HEADER.default in app.nginx for app in _together(instance.current())),
             "edges": self._edges.following,
             "cdn_failure": self._cdn.failure if self._cdn else "",
         }
 
 
 def _serving() -> list[str]:
-    return [one.name for one in _together(instance.current())]
+    return [app.name for app in _together(instance.current())]
 
 
 @functools.lru_cache(maxsize=1)
 def _together(name: str | None) -> tuple[instance.Instance, ...]:
-    """An instance and those beside it; none before the first deploy."""
+    """Return an instance and its companions; empty before the first deploy."""
     return instance.load(name).together if name else ()
 
 
 async def _push(peer: Peer, purge: Purge) -> bool:
     try:
-        said = await wire.ask(peer.member.address, RELAY_PORT.default, "PUSH", {"Name": purge.name, "Keys": purge.keys})
-        return bool(json.loads(said)["done"])
+        body = await wire.ask(peer.member.address, RELAY_PORT.default, "PUSH", {"Name": purge.name, "Keys": purge.keys})
+        return bool(json.loads(body)["done"])
     except wire.FAILURES:
         return False

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Varnish or a relay that does not run, or does not answer. An edge and a CDN need a human."""
+"""Symptoms of a stopped or hung Varnish or relay. Edge and CDN problems only raise an alert."""
 
 from __future__ import annotations
 
@@ -13,13 +13,12 @@ from trivet.node.specs.cache import BACKEND, ENABLED, RELAY_UNIT, VARNISH_UNIT
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with this node's page cache."""
     if not view.config.terms[ENABLED]:
         return
     cache = view.own.of(CacheFacts)
     yield from stopped(view, "cache", (VARNISH_UNIT, RELAY_UNIT))
     for unit, error in ((VARNISH_UNIT, cache.error), (RELAY_UNIT, cache.relay.error)):
-        # Nothing is lost with either: the web servers stand in.
+        # Restarting either is always safe: the web servers handle requests meanwhile.
         yield from hung(view, "cache", (unit,), error, lambda _facts: True)
     for subject, reason, cluster_wide in (("cdn", cache.cdn_failure, False), ("edges", edges_away([cache]), True)):
         if reason:

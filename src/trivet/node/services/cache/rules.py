@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page cache: every Varnish is used, and hears of every purge."""
+"""Health rules for the page cache: every Varnish must be in service and receive every purge."""
 
 from __future__ import annotations
 
@@ -16,24 +16,23 @@ SERVICE = "cache"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the caches of all nodes."""
-    own = [item for node, facts in cluster.members() for item in _of_node(cluster, node, facts)]
-    yield from own
-    yield from server_findings(cluster, SERVICE, (BACKEND.name,), own)
+    node_findings = [item for node, facts in cluster.members() for item in _of_node(cluster, node, facts)]
+    yield from node_findings
+    yield from server_findings(cluster, SERVICE, (BACKEND.name,), node_findings)
     if not all(facts.of(CacheFacts).release_purges for _, facts in cluster.members()):
-        reason = "no page is kept: the release that serves was deployed without the cache"
+        reason = "pages are not cached: the active release was deployed without the cache"
         yield Finding(SERVICE, None, State.HEALTHY, reason, f"trivet redeploy {cluster.expectation.argument}")
 
 
 def _of_node(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]:
     cache = facts.of(CacheFacts)
-    for unit, said in ((VARNISH_UNIT, cache), (RELAY_UNIT, cache.relay)):
-        if silent := cluster.silent(SERVICE, node, said, unit, facts.host.units.get(unit, "unknown")):
-            yield silent
+    for unit, unit_facts in ((VARNISH_UNIT, cache), (RELAY_UNIT, cache.relay)):
+        if finding := cluster.silent(SERVICE, node, unit_facts, unit, facts.host.units.get(unit, "unknown")):
+            yield finding
     if cache.cdn_failure:
         yield Finding(SERVICE, node, State.HEALTHY, cache.cdn_failure, cluster.logs(node, RELAY_UNIT))
     if not cache.current:
-        reason = f"keeps no page, since it hears no purges from {listed(cache.unheard)}"
+        reason = f"not caching pages: cannot receive purges from {listed(cache.unheard)}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.logs(node, RELAY_UNIT))
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What role ``cache`` tells the relay."""
+"""Relay settings, written by the ``cache`` role."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from trivet.node.specs.cache import SETTINGS_FILE
 
 @dataclass(frozen=True, kw_only=True)
 class Settings:
-    """The same on all nodes.
+    """The relay's settings, identical on all nodes.
 
     Attributes:
-        cdn: whose API takes the purges; empty for none.
+        cdn: The CDN provider that receives purges; empty for none.
     """
 
     warm_pages: int = 0
@@ -26,7 +26,7 @@ class Settings:
 
     @classmethod
     def load(cls) -> Settings:
-        """The defaults where the role has not run since the agent came."""
+        """Read the settings. Returns the defaults if the role has not run since the agent was installed."""
         try:
             data = formats.NODE_SETTINGS.checked(json.loads(SETTINGS_FILE.default.read_text(encoding="utf-8")))
         except FileNotFoundError:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A relay's orders to the Varnish of its node: purges, and the permit without which it keeps and shows nothing."""
+"""Send purges and permits to the local Varnish. Without a valid permit, it neither stores nor serves cached pages."""
 
 from __future__ import annotations
 
@@ -11,31 +11,31 @@ from trivet.node.services.cache.keys import ALL
 from trivet.node.specs.cache import PORT
 
 MOST_OWED = 50_000
-"""Keys that wait for a Varnish that does not answer. Beyond them all its pages are purged."""
+"""Maximum keys queued for an unresponsive Varnish. Beyond this, all pages are purged."""
 BATCH_BYTES = 16_000
 
 
 class Varnish:
-    """It gets no permit while it has missed a purge.
+    """A client of the local Varnish. No permit is sent while a purge is pending.
 
     Attributes:
-        answers: whether it took the last order.
+        answers: Whether the last request succeeded.
     """
 
     def __init__(self) -> None:
         self.answers = False
-        # Nobody knows what was purged before this process began.
+        # Purges from before this process started are unknown.
         self._owed = {ALL}
         self._one_order = asyncio.Lock()
 
     def owe(self, keys: Iterable[str]) -> None:
-        """Note keys for the next :meth:`purge`."""
+        """Queue keys for the next :meth:`purge`."""
         self._owed.update(keys)
         if ALL in self._owed or len(self._owed) > MOST_OWED:
             self._owed = {ALL}
 
     async def purge(self) -> bool:
-        """Purge what is owed; whether all of it is done."""
+        """Purge the queued keys and return whether all succeeded."""
         async with self._one_order:
             while self._owed:
                 batch, size = [], 0
@@ -48,11 +48,7 @@ class Varnish:
         return True
 
     async def permit(self, until: float, instances: Iterable[str]) -> None:
-        """Let it keep and show the pages of some instances.
-
-        Args:
-            until: epoch seconds.
-        """
+        """Allow Varnish to cache and serve the pages of the given instances until ``until`` (epoch seconds)."""
         if await self.purge():
             await self._order("PERMIT", {"Until": f"{until:.3f}", "Instances": " ".join(instances) or "none"})
 

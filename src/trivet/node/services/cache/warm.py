@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has the pages made again that guests have asked this node's Varnish for most often.
+"""Warm the cache with the pages that guests have requested most often from this node's Varnish.
 
-Varnish's log in memory is the list: it has the last few thousand requests, and costs nothing until it is read.
+The list comes from Varnish's in-memory log, which has the last few thousand requests and costs nothing until read.
 """
 
 from __future__ import annotations
@@ -23,15 +23,15 @@ AGENT = "trivet-agent"
 PAGE_SECONDS = 60.0
 MOST_FAILURES = 5
 WANTED = 'VCL_Log ~ "^page:"'
-"""The rules log such a line for each kept page that a guest gets."""
+"""The VCL logs such a line for each cached page served to a guest."""
 _LINE = re.compile(r"https? [!-~]+ /[!-~]{0,1700}")
-"""A longer one may have been cut off."""
+"""A longer line may have been truncated."""
 
 logger = logging.getLogger(__name__)
 
 
 class Page(NamedTuple):
-    """As Varnish knows it."""
+    """A page as Varnish identifies it."""
 
     scheme: str
     host: str
@@ -39,7 +39,7 @@ class Page(NamedTuple):
 
     @property
     def headers(self) -> dict[str, str]:
-        """Those that HAProxy would send for a guest."""
+        """The headers that HAProxy would send for a guest."""
         return {
             "Host": self.host,
             "User-Agent": AGENT,
@@ -51,30 +51,30 @@ class Page(NamedTuple):
 
 
 def most_wanted(log: str, count: int) -> list[Page]:
-    """The first pages of lines ``SCHEME HOST TARGET``. One that was asked for once is a crawler's. Pure."""
+    """Return the most frequent pages in ``SCHEME HOST TARGET`` lines. Single requests are ignored as crawlers."""
     pages = Counter(line for line in log.split("\n") if _LINE.fullmatch(line))
-    # varnishncsa escapes as C does.
-    wanted = (line.encode().decode("unicode_escape") for line, times in pages.most_common(count) if times > 1)
-    return [Page(*line.split(" ", 2)) for line in wanted]
+    # varnishncsa uses C escapes.
+    popular = (line.encode().decode("unicode_escape") for line, times in pages.most_common(count) if times > 1)
+    return [Page(*line.split(" ", 2)) for line in popular]
 
 
 async def warm(address: str, count: int) -> None:
-    """One page after the other, and half of the time none: customers come first, also when the shop is slow."""
-    words = ["varnishncsa", "-d", "-q", WANTED, "-F", "%{VCL_Log:page}x"]
+    """Request the pages one at a time, idling half of the time so that customers come first even on a slow shop."""
+    argv = ["varnishncsa", "-d", "-q", WANTED, "-F", "%{VCL_Log:page}x"]
     try:
-        pages = most_wanted((await asyncio.to_thread(run_command, words, 30.0)).stdout, count)
-    except (AgentError, ValueError) as problem:
-        logger.warning("no page is warmed: %s", problem)
+        pages = most_wanted((await asyncio.to_thread(run_command, argv, 30.0)).stdout, count)
+    except (AgentError, ValueError) as error:
+        logger.warning("cannot warm the cache: %s", error)
         return
     failures = 0
     for page in pages:
-        began = time.monotonic()
+        started = time.monotonic()
         try:
             await wire.ask(address, PORT.default, "GET", page.headers, target=page.target, seconds=PAGE_SECONDS)
-        except wire.FAILURES as problem:
+        except wire.FAILURES as error:
             if (failures := failures + 1) == MOST_FAILURES:
-                logger.warning("warming ends after %d failures, the last one %r", failures, problem)
+                logger.warning("stopped warming after %d failures; last error: %r", failures, error)
                 return
-        await asyncio.sleep(time.monotonic() - began)
+        await asyncio.sleep(time.monotonic() - started)
     if pages:
-        logger.info("%d pages are warmed", len(pages) - failures)
+        logger.info("warmed %d pages", len(pages) - failures)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""As much HTTP as a relay needs in its event loop: one request for each connection."""
+"""A minimal asyncio HTTP client and server for the relays, with one request per connection."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from trivet.node.health.http import LARGEST_ANSWER, OK, fields_of, message, pars
 LARGEST_REQUEST = 64 * 1024
 SECONDS = 2.0
 FAILURES = (OSError, EOFError, ValueError, KeyError, TypeError)
-"""Of a question: no answer in time, or one that makes no sense."""
+"""The errors that a request raises after a timeout or a malformed response."""
 
 Replies = Callable[[str, Mapping[str, str]], Awaitable[Mapping[str, Any]]]
-"""Takes a method and headers by their names in lower case."""
+"""A request handler. It receives the method and the headers, with lower-case names."""
 
 
 async def ask(
     address: str, port: int, method: str, headers: Mapping[str, str], *, target: str = "/", seconds: float = SECONDS
 ) -> bytes:
-    """The body of an answer with status 200. Raises one of :data:`FAILURES`."""
+    """Send a request and return the body of a 200 response. Raises one of :data:`FAILURES` otherwise."""
     async with asyncio.timeout(seconds):
         reader, writer = await asyncio.open_connection(address, port)
         with contextlib.closing(writer):
@@ -31,25 +31,25 @@ async def ask(
             received = bytearray()
             while len(received) <= 2 * LARGEST_ANSWER and (chunk := await reader.read(LARGEST_ANSWER)):
                 received += chunk
-    answer = parse(bytes(received))
-    if answer.status != OK:
-        raise ValueError(f"{address}:{port} answers {answer.status}")
-    return answer.body
+    response = parse(bytes(received))
+    if response.status != OK:
+        raise ValueError(f"{address}:{port} returned {response.status}")
+    return response.body
 
 
 async def listen(address: str, port: int, replies: Replies) -> asyncio.Server:
-    """Answer requests by JSON; those that make no sense by status 400."""
+    """Start a server that responds with JSON, and with status 400 to malformed requests."""
 
-    async def answer(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def handle_connection(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.closing(writer), contextlib.suppress(OSError, EOFError):
             try:
                 head = await asyncio.wait_for(reader.readuntil(b"\r\n\r\n"), 5 * SECONDS)
-                status, said = "200 OK", await replies(head.partition(b" ")[0].decode(), fields_of(head))
-            except (asyncio.LimitOverrunError, ValueError, KeyError) as problem:
-                status, said = "400 Bad Request", {"error": repr(problem)}
-            body = json.dumps(said)
+                status, payload = "200 OK", await replies(head.partition(b" ")[0].decode(), fields_of(head))
+            except (asyncio.LimitOverrunError, ValueError, KeyError) as error:
+                status, payload = "400 Bad Request", {"error": repr(error)}
+            body = json.dumps(payload)
             writer.write(
                 f"HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
             )
 
-    return await asyncio.start_server(answer, address, port, limit=LARGEST_REQUEST)
+    return await asyncio.start_server(handle_connection, address, port, limit=LARGEST_REQUEST)

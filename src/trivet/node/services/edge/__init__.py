@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The edges: what runs on one beside HAProxy and Varnish, and what the nodes say of them."""
+"""Edges: the relay that runs next to an edge's HAProxy and Varnish, and the nodes' health rule for them."""

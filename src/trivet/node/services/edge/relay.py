@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The relay of an edge: follows the purges of the nodes, by way of its own HAProxy.
+"""An edge's relay: follows the nodes' purges through the edge's own HAProxy.
 
-Each node tells of a purge when it has done it, and the edge purges each time. So its last purge comes after theirs.
+Each node reports a purge after applying it, and the edge purges on every report, so its last purge follows theirs.
 """
 
 from __future__ import annotations
@@ -22,17 +22,17 @@ from trivet.node.services.cache.varnish import Varnish
 from trivet.node.specs.cache import ORIGIN_PORT, RELAY_PORT
 
 ANSWER_SECONDS = edges.WAIT_SECONDS + 3.0
-"""A new connection around the world takes a second."""
+"""A new intercontinental connection takes about a second."""
 
 
 async def ask_node(name: str, method: str, headers: Mapping[str, str]) -> Any:
-    """What a node's relay says. Raises one of ``wire.FAILURES``."""
-    sent = {**headers, "X-Trivet-Relay": name}
-    return json.loads(await wire.ask("127.0.0.1", ORIGIN_PORT.default, method, sent, seconds=ANSWER_SECONDS))
+    """Send a request to a node's relay and return its JSON response. Raises one of ``wire.FAILURES``."""
+    request_headers = {**headers, "X-Trivet-Relay": name}
+    return json.loads(await wire.ask("127.0.0.1", ORIGIN_PORT.default, method, request_headers, seconds=ANSWER_SECONDS))
 
 
 class EdgeRelay:
-    """One edge's."""
+    """One edge's purge relay."""
 
     def __init__(self, config: NodeConfig) -> None:
         self._config = config
@@ -43,16 +43,16 @@ class EdgeRelay:
         self._tasks = asyncio.TaskGroup()
 
     async def serve(self) -> None:
-        """Run until a part fails; systemd starts the relay again."""
+        """Run until a task fails. systemd then restarts the relay."""
         async with self._tasks, await wire.listen(self._config.address, RELAY_PORT.default, self._reply):
             for peer in self._following.peers:
                 self._tasks.create_task(self._follow(peer))
-            serving: tuple[str, ...] = ()
+            active: tuple[str, ...] = ()
             while True:
-                # What most nodes serve. While none is heard, the pages that it has stay in use.
-                heard = [peer.member.name for peer in self._following.peers if self._following.is_there(peer)]
-                serving = statistics.mode([self._instances[name] for name in heard] or [serving])
-                await self._varnish.permit(time.time() + self._following.permit_seconds(), serving)
+                # Use the instances active on most nodes. If no node is reachable, keep the previous ones.
+                reachable = [peer.member.name for peer in self._following.peers if self._following.is_there(peer)]
+                active = statistics.mode([self._instances[name] for name in reachable] or [active])
+                await self._varnish.permit(time.time() + self._following.permit_seconds(), active)
                 await asyncio.sleep(RENEW_SECONDS)
 
     async def _reply(self, _method: str, _headers: Mapping[str, str]) -> Mapping[str, Any]:
@@ -66,10 +66,10 @@ class EdgeRelay:
             await asyncio.sleep(PULL_SECONDS)
 
     async def _pull(self, peer: Peer) -> None:
-        asked = time.monotonic()
-        said = await ask_node(peer.member.name, "FOLLOW", {**peer.question, "Edge": self._config.name})
-        self._instances[peer.member.name] = tuple(said["instances"])
-        purges, lost = self._following.read(peer, said, asked)
+        requested_at = time.monotonic()
+        response = await ask_node(peer.member.name, "FOLLOW", {**peer.question, "Edge": self._config.name})
+        self._instances[peer.member.name] = tuple(response["instances"])
+        purges, lost = self._following.read(peer, response, requested_at)
         self._purges += sum(purge.hops == 1 for purge in purges)
         if purged := keys.ALL if lost else " ".join(purge.keys for purge in purges):
             self._purge(purged.split())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An edge that is away is a note. It must not halt a change of the nodes."""
+"""Health rule for edges. A missing edge is only a note, because it must not block a change to the nodes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.node.services.cache.facts import CacheFacts, edges_away
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """One for all of them."""
+    """Report all missing edges in one finding."""
     if reason := edges_away([facts.of(CacheFacts) for _, facts in cluster.members()]):
         yield Finding("edge", None, State.HEALTHY, reason, f"trivet cache status {cluster.expectation.argument}")
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When figures are worth an alert. Pure. The healer tells of what fires; backups and certificates have their own."""
+"""Alert rules on metrics. The agent sends the alerts; backups and certificates have their own rules."""
 
 from __future__ import annotations
 
@@ -10,20 +10,20 @@ from dataclasses import dataclass, replace
 from trivet.node.services.metrics.charts import WORKERS_USED, quantile
 
 CALM_SECONDS = 120
-"""A rule goes on firing for so long after its last match, so that a figure at its limit is one incident."""
+"""A rule keeps firing for this long after its last match, so that a value near its threshold is one incident."""
 CHANGING = "max(max_over_time(trivet_change[2m])) > 0"
-"""While a change holds the lease and just after it, no rule begins or ends."""
+"""No alert starts or resolves while a change holds the lease, or just afterwards."""
 
 
 @dataclass(frozen=True)
 class AlertRule:
-    """One rule.
+    """An alert rule.
 
     Attributes:
-        query: has a series while something is wrong.
-        seconds: for which it has to.
-        reason: with ``{value}`` and the labels of that series.
-        command: what to run, with ``{environment}``.
+        query: PromQL that returns a series while the condition holds.
+        seconds: How long the condition must hold.
+        reason: Message template, with ``{value}`` and the labels of the series.
+        command: Template of the command to run next, with ``{environment}``.
     """
 
     name: str
@@ -41,34 +41,34 @@ ALERT_RULES = (
         "errors",
         f"{_FAILED} / sum(increase(trivet_requests_total[2m])) > 0.01 and {_FAILED} >= 3",
         300,
-        "{value:.1%} of the requests fail",
+        "{value:.1%} of requests are failing",
         "trivet debug errors {environment}",
     ),
     AlertRule(
         "slow",
         f"{_P95} > 1 and {_P95} > 2 * {_USUAL} and sum(increase(trivet_php_seconds_count[5m])) >= 40",
         300,
-        "one request in twenty takes {value:.1f} s or more, over twice as long as usual at this hour",
+        "the p95 response time is {value:.1f} s, more than twice the usual value at this hour",
     ),
     AlertRule(
         "workers",
         WORKERS_USED.replace("$window", "30s") + " >= 1",
         60,
-        "all PHP workers are busy: there are {value:.1f} requests for each",
+        "all PHP workers are busy: {value:.1f} requests per worker",
     ),
     AlertRule(
         "disk",
         "trivet_disk_free_ratio < 0.4 and predict_linear(trivet_disk_free_bytes[24h], 3 * 86400) < 0"
         " and count_over_time(trivet_disk_free_bytes[24h]) > 6 * 240",
         300,
-        "{path} of {instance} has {value:.0%} free, and is full within three days at this rate",
+        "{path} on {instance} has {value:.0%} free and will be full within three days at this rate",
     ),
 )
 
 
 @dataclass(frozen=True, kw_only=True)
 class Match:
-    """A rule that has matched; moments are epoch seconds."""
+    """A matching alert rule. Times are epoch seconds."""
 
     rule: str
     reason: str
@@ -78,26 +78,26 @@ class Match:
 
 
 def reason_of(rule: AlertRule, labels: Mapping[str, str], value: float) -> str:
-    """What a series of its query means."""
+    """Format a rule's message for one series."""
     return rule.reason.format_map(defaultdict(str, {**labels, "value": value}))
 
 
 def advanced(before: tuple[Match, ...], reasons: Mapping[str, str] | None, now: float) -> tuple[Match, ...]:
-    """The matches after a look.
+    """Return the matches after one evaluation of the rules.
 
     Args:
-        reasons: of the rules that match now, by name; None during a change, and when the store does not say.
+        reasons: Messages of the rules that match now, by name. None during a change or if the query failed.
     """
     if reasons is None:
         return tuple(replace(item, last=now) for item in before if item.fires)
     known = {item.rule: item for item in before}
-    found = []
+    matches = []
     for rule in ALERT_RULES:
         old = known.get(rule.name)
         if rule.name in reasons:
             since = old.since if old else now
             fires = bool(old and old.fires) or now - since >= rule.seconds
-            found.append(Match(rule=rule.name, reason=reasons[rule.name], since=since, last=now, fires=fires))
+            matches.append(Match(rule=rule.name, reason=reasons[rule.name], since=since, last=now, fires=fires))
         elif old and old.fires and now - old.last < CALM_SECONDS:
-            found.append(old)
-    return tuple(found)
+            matches.append(old)
+    return tuple(matches)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The charts, by PromQL that Prometheus takes too. ``$window`` stands for the time between two points."""
+"""Chart definitions in Prometheus-compatible PromQL. ``$window`` is replaced with the interval between points."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True)
 class Chart:
-    """One chart.
+    """A chart definition.
 
     Attributes:
         unit: ``per second``, ``seconds``, ``ratio`` or ``count``.
-        lines: queries by their names. A name with a ``{label}`` gives a line for each value of that label.
+        lines: Queries by line name. A name containing ``{label}`` gives one line per value of that label.
     """
 
     name: str
@@ -23,12 +23,12 @@ class Chart:
 
 
 def quantile(share: float, window: str = "$window", offset: str = "", series: str = "trivet_php_seconds_bucket") -> str:
-    """The seconds within which PHP has answered a share of the requests."""
+    """Build the query for a quantile of PHP response times."""
     return f"histogram_quantile({share}, sum by (le) (rate({series}[{window}]{offset})))"
 
 
 def times(series: str = "trivet_php_seconds_bucket") -> Chart:
-    """The percentiles of a histogram."""
+    """Build the percentile chart of a histogram."""
     shares = {"median": 0.5, "p95": 0.95, "p99": 0.99}
     return Chart("time", "Time in PHP", "seconds", {name: quantile(q, series=series) for name, q in shares.items()})
 
@@ -49,7 +49,7 @@ CHARTS = (
     Chart("workers", "PHP workers in use", "ratio", {"above 100 % requests wait": WORKERS_USED}),
     Chart(
         "cpu",
-        "Processor",
+        "CPU",
         "ratio",
         {
             "{instance}": 'rate(trivet_cpu_seconds_total{mode="busy"}[$window])'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the recorder has written down of its last round."""
+"""Collect the state that the recorder wrote after its last round."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ SILENT_SECONDS = 120
 
 
 def last_round() -> MetricsFacts:
-    """As it is written; with an error where nothing is."""
+    """Read the recorder's state file. If it is missing or invalid, the facts contain an error."""
     try:
         facts: MetricsFacts = decode(MetricsFacts, json.loads(STATE_FILE.default.read_text(encoding="utf-8")))
     except (OSError, ValueError, TypeError):
-        return MetricsFacts(error="the recorder has made no round yet")
+        return MetricsFacts(error="the recorder has not completed a round yet")
     return facts
 
 
 def collect(_config: NodeConfig, _deadline: Deadline) -> MetricsFacts:
-    """Gather the facts."""
     facts = last_round()
     if facts.error is None and time.time() - facts.at > SILENT_SECONDS:
+        # The repair loop recognizes a hang by the words "no answer in".
         return replace(facts, error=f"the recorder gave no answer in {SILENT_SECONDS} s")
     return facts
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is too rich for a label: single requests with their profiles, slow statements and errors. Each has a limit."""
+"""A size-limited SQLite file for data too detailed for labels: requests, profiles, slow statements and errors."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from trivet.node.services.metrics.transactions import Transaction
 KEPT_SECONDS = 30 * 86400
 MOST = {"requests": 4000, "statements": 20000, "errors": 500}
 OF_A_ROUTE = 40
-"""Slow or failed requests, and as many of the others."""
+"""Limit per route, applied separately to slow or failed requests and to the others."""
 SHOWN = 30
 LARGEST_PROFILE = 16 * 1024 * 1024
 LARGEST_MERGED = 4 * 1024 * 1024
@@ -38,15 +38,15 @@ Row = dict[str, Any]
 
 
 class Details:
-    """An open file of them. Moments are epoch seconds; that of a request or a statement is its beginning."""
+    """An open details file. Times are epoch seconds; requests and statements use their start time."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
 
     def add_request(self, item: Transaction, ended: float, *, notable: bool) -> None:
-        """Keep a request; ``notable`` ones are slow or failed."""
-        figures = (item.status, item.seconds, item.cpu_seconds, item.memory_bytes, notable, item.period_seconds)
-        row = (item.id, ended - item.seconds, item.route, item.path, *figures, item.stacks)
+        """Store a request. ``notable`` means slow or failed."""
+        measurements = (item.status, item.seconds, item.cpu_seconds, item.memory_bytes, notable, item.period_seconds)
+        row = (item.id, ended - item.seconds, item.route, item.path, *measurements, item.stacks)
         self._connection.execute(
             "INSERT INTO requests (id, at, route, path, status, seconds, cpu_seconds, memory_bytes, notable,"
             " period_seconds, stacks) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
@@ -59,14 +59,13 @@ class Details:
         )
 
     def add_statements(self, items: Iterable[Statement]) -> None:
-        """Keep runs of statements."""
         rows = ((item.text, item.began, item.seconds, item.rows_examined, item.full_scan) for item in items)
         self._connection.executemany(
             "INSERT INTO statements (text, at, seconds, rows_examined, full_scan) VALUES (?, ?, ?, ?, ?)", rows
         )
 
     def add_error(self, item: Error, at: float, *, request: str = "", shared: bool = False) -> None:
-        """Count an error in its group; a ``shared`` one is from a log that other nodes read too."""
+        """Count an error in its group. ``shared`` means that other nodes read the same log."""
         self._connection.execute(
             "INSERT INTO errors (kind, place, shared, first, at, count, message, stack, request)"
             " VALUES (?, ?, ?, ?, ?, 1, ?, ?, ?) ON CONFLICT DO UPDATE SET at = excluded.at,"
@@ -75,21 +74,21 @@ class Details:
         )
 
     def prune(self, now: float) -> None:
-        """Remove what is old, and the oldest beyond each limit."""
-        for table, most in MOST.items():
-            beyond = f"SELECT rowid FROM {table} ORDER BY at DESC LIMIT -1 OFFSET {most}"
-            self._connection.execute(f"DELETE FROM {table} WHERE at < ? OR rowid IN ({beyond})", (now - KEPT_SECONDS,))
+        """Delete expired rows, and the oldest rows beyond each table's limit."""
+        for table, limit in MOST.items():
+            excess = f"SELECT rowid FROM {table} ORDER BY at DESC LIMIT -1 OFFSET {limit}"
+            self._connection.execute(f"DELETE FROM {table} WHERE at < ? OR rowid IN ({excess})", (now - KEPT_SECONDS,))
 
     def requests(self, route: str, since: float) -> list[Row]:
-        """The slow and the failed ones of a route."""
+        """Return a route's slow and failed requests."""
         return self._rows(f"SELECT {_REQUEST} FROM requests WHERE route = ? AND notable AND at >= ?", route, since)
 
     def request(self, request: str) -> list[Row]:
-        """Those of one id: a page, and its ESI parts."""
+        """Return the records with a request ID: a page and its ESI fragments."""
         return self._rows(f"SELECT {_REQUEST} FROM requests WHERE id = ?", request)
 
     def statements(self, since: float, until: float) -> list[Row]:
-        """The groups that took the most time, each with the beginnings of its last runs."""
+        """Return the statements with the highest total time, each with the start times of its latest runs."""
         during = "FROM statements WHERE at + seconds >= ? AND at <= ?"
         groups = self._rows(
             "SELECT text, count(*) AS count, sum(seconds) AS seconds, max(seconds) AS longest_seconds,"
@@ -101,13 +100,13 @@ class Details:
         return [{**item, "runs": sorted(map(float, item["runs"].split(",")))[-OF_A_ROUTE:]} for item in groups]
 
     def errors(self, since: float) -> list[Row]:
-        """The groups that were seen since then."""
+        """Return the error groups seen since the given time."""
         return self._rows(
             "SELECT kind, place, shared, first, at, count, message, stack, request FROM errors WHERE at >= ?", since
         )
 
     def profile(self, column: str, value: str, since: float) -> Row:
-        """The profiles of a ``route`` or an ``id`` as one: how many, and milliseconds by stack, the heaviest first."""
+        """Merge the profiles of a ``route`` or an ``id``. Return their count, and milliseconds by stack, descending."""
         where = f"WHERE {column} = ? AND at >= ? AND length(stacks) > 0"
         merged: Counter[str] = Counter()
         count = 0
@@ -124,7 +123,7 @@ class Details:
 
 
 def stacks_in(deflated: bytes) -> Iterator[tuple[str, int]]:
-    """Collapsed stacks with their numbers of samples. Those of Excimer 1.0 begin with a semicolon."""
+    """Yield collapsed stacks with their sample counts. Excimer 1.0 prefixes each stack with a semicolon."""
     try:
         text = zlib.decompressobj(-zlib.MAX_WBITS).decompress(deflated, LARGEST_PROFILE).decode(errors="replace")
     except zlib.error:
@@ -136,31 +135,27 @@ def stacks_in(deflated: bytes) -> Iterator[tuple[str, int]]:
 
 
 def _within_limit(merged: Counter[str]) -> dict[str, int]:
-    """The lightest stacks beyond the limit keep their time, under one name."""
-    kept: Counter[str] = Counter()
+    """Limit a profile's size by summing the smallest stacks under one name."""
+    limited: Counter[str] = Counter()
     size = 0
     for stack, milliseconds in merged.most_common():
         size += len(stack)
-        kept[stack if size <= LARGEST_MERGED else "(many small stacks)"] += milliseconds
-    return dict(kept)
+        limited[stack if size <= LARGEST_MERGED else "(many small stacks)"] += milliseconds
+    return dict(limited)
 
 
 @contextmanager
 def opened(path: Path) -> Iterator[Details]:
-    """The file, for one transaction. One that is damaged is removed: nothing in it is needed.
-
-    Raises:
-        AgentError: it cannot be read or written.
-    """
+    """Open the file for one transaction. A corrupt file is deleted, because its contents are expendable."""
     try:
         with closing(sqlite3.connect(path, timeout=10)) as connection, connection:
             connection.row_factory = sqlite3.Row
             METRICS_DETAILS.checked({"format": connection.execute("PRAGMA user_version").fetchone()[0] or FIRST})
             connection.executescript(f"PRAGMA synchronous = OFF; PRAGMA cache_size = -512; {TABLES}")
             yield Details(connection)
-    except LaterFormat as problem:
-        raise AgentError(f"{path}: {problem}") from problem
-    except sqlite3.Error as problem:
-        if getattr(problem, "sqlite_errorcode", 0) in (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB):
+    except LaterFormat as error:
+        raise AgentError(f"{path}: {error}") from error
+    except sqlite3.Error as error:
+        if getattr(error, "sqlite_errorcode", 0) in (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB):
             path.unlink(missing_ok=True)
-        raise AgentError(f"{path}: {problem}") from problem
+        raise AgentError(f"{path}: {error}") from error

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Errors of the application with their stacks: PHP's fatal ones, and those in Magento's ``exception.log``. Pure."""
+"""Parse application errors and their stack traces from PHP fatal errors and Magento's ``exception.log``."""
 
 from __future__ import annotations
 
@@ -25,40 +25,40 @@ _FRAME = re.compile(
     r"^#\d+ (?P<place>[^\s(]{1,300}\(\d+\)|\[internal function\]): (?P<call>[^(\n]{1,300})", re.MULTILINE
 )
 _CLOSURE = re.compile(r"\{closure:.*")
-"""PHP 8.4 names it by its place, with brackets."""
+"""PHP 8.4 names a closure after its location, which includes parentheses."""
 
 
 @dataclass(frozen=True, slots=True)
 class Error:
-    """One occurrence. Those of one kind and place are a group."""
+    """One occurrence of an error. Errors are grouped by kind and place."""
 
     kind: str
     place: str
-    """File and line; without one, the beginning of the message without its numbers."""
+    """File and line; if unknown, the start of the message with its numbers masked."""
     message: str
     stack: str
-    """A frame a line, without arguments."""
+    """One frame per line, without arguments."""
 
 
 def fatal_error(message: str, place: str) -> Error:
-    """Of what ``error_get_last`` gives."""
+    """Parse the result of PHP's ``error_get_last``."""
     thrown = _THROWN.match(message)
     return _error(thrown, message) if thrown else Error("Fatal error", place, message[:LONGEST_MESSAGE], "")
 
 
 def errors_in(log: str) -> Iterator[Error]:
-    """Those in a piece of a log that Monolog writes."""
-    heads = list(_ENTRY.finditer(log))
-    for head, end in zip(heads, [*(item.start() for item in heads[1:]), len(log)], strict=False):
-        entry = log[head.end() : end]
-        if head["level"] not in _LEVELS:
+    """Yield the errors in a chunk of a Monolog log."""
+    headers = list(_ENTRY.finditer(log))
+    for header, end in zip(headers, [*(item.start() for item in headers[1:]), len(log)], strict=False):
+        entry = log[header.end() : end]
+        if header["level"] not in _LEVELS:
             continue
         context = entry.find('"exception":"[object]')
         if thrown := _THROWN.match(entry) or (_IN_CONTEXT.match(entry, context) if context >= 0 else None):
             yield _error(thrown, entry)
         else:
             message = entry.partition("\n")[0].removesuffix(" [] []")[:LONGEST_MESSAGE]
-            yield Error(head["level"].capitalize(), re.sub(r"\d+", "?", message)[:60], message, _stack(entry))
+            yield Error(header["level"].capitalize(), re.sub(r"\d+", "?", message)[:60], message, _stack(entry))
 
 
 def _error(thrown: re.Match[str], whole: str) -> Error:

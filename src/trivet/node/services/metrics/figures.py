@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a store knows of a period: charts, and the table of routes."""
+"""Query a metrics store for the charts and the route table of a period."""
 
 from __future__ import annotations
 
@@ -14,29 +14,29 @@ from trivet.node.specs.metrics import INTERVAL_SECONDS
 
 POINTS = 120
 LONGEST_FOR_ROUTES = 7 * 86400
-"""Routes have most of the series: a longer time would take a store seconds of a core."""
+"""Routes account for most series, so a longer period would cost the store seconds of CPU time."""
 
 
 def figures(store: Store, now: float, seconds: int, route: str = "") -> dict[str, Any]:
-    """Of the last seconds; of all requests, or of one route's."""
-    of_routes = min(seconds, LONGEST_FOR_ROUTES)
-    only = f"{{route={quoted(route)}}}" if route else ""
-    step = INTERVAL_SECONDS * -(-(of_routes if route else seconds) // (POINTS * INTERVAL_SECONDS))
-    # The last round that every machine has sent.
+    """Return the charts and routes of the last ``seconds``, for all requests or for one route."""
+    route_seconds = min(seconds, LONGEST_FOR_ROUTES)
+    selector = f"{{route={quoted(route)}}}" if route else ""
+    step = INTERVAL_SECONDS * -(-(route_seconds if route else seconds) // (POINTS * INTERVAL_SECONDS))
+    # End at the last round that every machine has sent.
     end = int(now - 3) // INTERVAL_SECONDS * INTERVAL_SECONDS
-    start = end - (of_routes if route else seconds) // step * step
+    start = end - (route_seconds if route else seconds) // step * step
     return {
         "start": start,
         "step": step,
-        "charts": [_drawn(store, chart, start, end, step) for chart in (_of_route(only) if route else CHARTS)],
-        "routes": _routes(store, only, of_routes, end),
-        "routes_seconds": of_routes,
+        "charts": [_drawn(store, chart, start, end, step) for chart in (_of_route(selector) if route else CHARTS)],
+        "routes": _routes(store, selector, route_seconds, end),
+        "routes_seconds": route_seconds,
     }
 
 
 def _of_route(only: str) -> Iterable[Chart]:
-    counted = {"all": "seconds_count", "failed": "failures_total"}
-    lines = {name: f"sum(rate(trivet_route_{series}{only}[$window]))" for name, series in counted.items()}
+    counters = {"all": "seconds_count", "failed": "failures_total"}
+    lines = {name: f"sum(rate(trivet_route_{series}{only}[$window]))" for name, series in counters.items()}
     return Chart("requests", "Requests", "per second", lines), times(f"trivet_route_seconds_bucket{only}")
 
 
@@ -51,20 +51,20 @@ def _drawn(store: Store, chart: Chart, start: int, end: int, step: int) -> dict[
 
 
 def _routes(store: Store, only: str, seconds: int, end: int) -> list[dict[str, Any]]:
-    """Each with a request, the one that took the most time first."""
+    """Return the routes that had requests, by total time, descending."""
 
-    def grown(series: str, by: str = "route") -> str:
+    def increase(series: str, by: str = "route") -> str:
         return f"sum by ({by}) (increase(trivet_route_{series}{only}[{seconds}s]))"
 
-    count = grown("seconds_count")
+    count = increase("seconds_count")
     queries = {
         "requests": f"{count} > 0",
-        "failures": grown("failures_total"),
-        "seconds": grown("seconds_sum"),
-        "median_seconds": f"histogram_quantile(0.5, {grown('seconds_bucket', 'route, le')})",
-        "p95_seconds": f"histogram_quantile(0.95, {grown('seconds_bucket', 'route, le')})",
-        "cpu_seconds": grown("cpu_seconds_total"),
-        "mean_memory_bytes": f"{grown('memory_bytes_total')} / {count}",
+        "failures": increase("failures_total"),
+        "seconds": increase("seconds_sum"),
+        "median_seconds": f"histogram_quantile(0.5, {increase('seconds_bucket', 'route, le')})",
+        "p95_seconds": f"histogram_quantile(0.95, {increase('seconds_bucket', 'route, le')})",
+        "cpu_seconds": increase("cpu_seconds_total"),
+        "mean_memory_bytes": f"{increase('memory_bytes_total')} / {count}",
     }
     columns = {
         name: {labels["route"]: value for labels, value in store.values(query, end)} for name, query in queries.items()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads MariaDB's slow log and the application's ``exception.log``."""
+"""Read MariaDB's slow log and the application's ``exception.log``."""
 
 from __future__ import annotations
 
@@ -28,45 +28,45 @@ log = logging.getLogger(__name__)
 
 
 def follow(read: Callable[[], None]) -> NoReturn:
-    """Read a log for ever. It needs a thread of its own: the shared volume may hang."""
-    told = ""
+    """Read a log forever. Run this in its own thread, because the shared volume may hang."""
+    last_error = ""
     while True:
         try:
             read()
-        except (AgentError, OSError, ValueError) as problem:
-            if told != str(problem):
-                log.warning("a log was not read: %s", told := str(problem))
+        except (AgentError, OSError, ValueError) as error:
+            if last_error != str(error):
+                log.warning("cannot read a log: %s", last_error := str(error))
         time.sleep(INTERVAL_SECONDS)
 
 
 class SlowLog:
-    """That of this node's MariaDB."""
+    """This node's MariaDB slow log."""
 
     def __init__(self) -> None:
         self._tail = Tail(SLOW_LOG_BYTES)
 
     def read(self) -> None:
-        """Keep its new statements."""
-        if found := list(islice(statements_in(self._tail.read(SLOW_LOG.default)), MOST_A_ROUND)):
+        """Store the new statements."""
+        if entries := list(islice(statements_in(self._tail.read(SLOW_LOG.default)), MOST_A_ROUND)):
             with opened(DETAILS_FILE.default) as details:
-                details.add_statements(found)
+                details.add_statements(entries)
 
 
 class ExceptionLog:
-    """That of the instance that serves. Web nodes leave a shared one to the service nodes."""
+    """The active instance's exception log. Web nodes leave a shared log to the service nodes."""
 
     def __init__(self, config: NodeConfig) -> None:
         self._config = config
         self._tail = Tail()
 
     def read(self) -> None:
-        """Count its new errors."""
+        """Count the new errors."""
         name = instance.current()
-        for folder in own_folders(instance.load(name))[:1] if name else ():
-            shared = folder.is_relative_to(self._config.terms[MOUNT])
+        for directory in own_folders(instance.load(name))[:1] if name else ():
+            shared = directory.is_relative_to(self._config.terms[MOUNT])
             if shared and self._config.web_only:
                 return
-            if found := list(islice(errors_in(self._tail.read(folder / EXCEPTIONS)), MOST_A_ROUND)):
+            if entries := list(islice(errors_in(self._tail.read(directory / EXCEPTIONS)), MOST_A_ROUND)):
                 with opened(DETAILS_FILE.default) as details:
-                    for item in found:
+                    for item in entries:
                         details.add_error(item, time.time(), shared=shared)

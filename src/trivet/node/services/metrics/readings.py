@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Samples of the machine and of its services. One that does not answer has none."""
+"""Sample the machine and its services. A service that does not respond yields no samples."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ DATABASE = {
     "wsrep_flow_control_sent": "database_flow_control_sent_total",
 }
 CUSTOMERS = {("public", "FRONTEND"): 1, ("edge_relay", "BACKEND"): -1}
-"""Their requests are all that come in, less what edges ask for themselves."""
+"""Signs for counting customer requests: all incoming requests minus the edges' own."""
 REDIS = {
     "used_memory": "redis_memory_bytes",
     "maxmemory": "redis_memory_limit_bytes",
@@ -45,16 +45,16 @@ REDIS = {
 
 
 def readings(config: NodeConfig) -> list[Sample]:
-    """All that can be read now."""
-    found: list[Sample] = []
+    """Return all currently available samples."""
+    samples: list[Sample] = []
     for read in (_machine, _proxy, *(() if config.web_only else (_change, _database, _redis))):
         with contextlib.suppress(*FAILURES):
-            found += read(config)
-    return found
+            samples += read(config)
+    return samples
 
 
 def in_flight() -> int | None:
-    """Requests that this node's HAProxy has given to web servers or keeps waiting; None when it does not say."""
+    """Return the number of active and queued web requests in this node's HAProxy, or None if unavailable."""
     with contextlib.suppress(*FAILURES):
         for row in _stat("web 2 -1"):
             return int(row["scur"])
@@ -62,8 +62,8 @@ def in_flight() -> int | None:
 
 
 def _stat(which: str) -> list[dict[str, str]]:
-    answer = unix_dialogue(HAPROXY_SOCKET, f"show stat {which}\n", Deadline(SECONDS))
-    return list(csv.DictReader(io.StringIO(answer.removeprefix("# ").strip())))
+    output = unix_dialogue(HAPROXY_SOCKET, f"show stat {which}\n", Deadline(SECONDS))
+    return list(csv.DictReader(io.StringIO(output.removeprefix("# ").strip())))
 
 
 def _machine(config: NodeConfig) -> Iterator[Sample]:
@@ -96,10 +96,10 @@ def _proxy(_config: NodeConfig) -> Iterator[Sample]:
 
 
 def _change(_config: NodeConfig) -> Iterator[Sample]:
-    """Whether somebody holds the lease for a change. Customers do not notice a backup."""
+    """Sample whether a change holds the lease. Backups do not count, because they do not affect customers."""
     content = LEASE_FILE.read_text(encoding="utf-8") if LEASE_FILE.exists() else ""
-    given = vote(json.loads(content), time.time()) if content.strip() else None
-    yield Sample("change", int(given is not None and given.mode == LeaseMode.HANDS_OFF))
+    current_vote = vote(json.loads(content), time.time()) if content.strip() else None
+    yield Sample("change", int(current_vote is not None and current_vote.mode == LeaseMode.HANDS_OFF))
 
 
 def _database(_config: NodeConfig) -> Iterator[Sample]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takes PHP's datagrams: counts each request, keeps the telling ones, and has slow paths profiled."""
+"""Receive PHP's datagrams: count every request, store the notable ones, and request profiles of slow paths."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ from trivet.node.specs.metrics import DETAILS_FILE, SOCKET, WANTED_DIRECTORY
 LARGEST_DATAGRAM = 256 * 1024
 KEPT_A_ROUND = 60
 OF_A_ROUTE_A_ROUND = 6
-"""In an overload every request is slow."""
+"""Limits what is stored during an overload, when every request is slow."""
 MOST_WANTED = 100
 WANTED_SECONDS = 3600
 AGAIN_SECONDS = 60
-"""Between two profiles of one slow path."""
+"""Minimum interval between profiles of one slow path."""
 PAUSE_SECONDS = 0.05
-"""Datagrams wait so long, and are read together: waking up costs more than counting. Their queue has 512 places."""
+"""Datagrams are read in batches, because waking up costs more than counting. The socket queues 512 of them."""
 
 log = logging.getLogger(__name__)
 
 
 class Receiver:
-    """Listens from now on. :meth:`serve` has a thread of its own."""
+    """Binds its socket on creation. :meth:`serve` runs in its own thread."""
 
     def __init__(self, slow_seconds: float) -> None:
         self._slow_seconds = slow_seconds
@@ -48,11 +48,11 @@ class Receiver:
         SOCKET.default.unlink(missing_ok=True)
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self._socket.bind(str(SOCKET.default))
-        # Its folder lets the application's group alone in.
+        # The directory restricts access to the application's group.
         SOCKET.default.chmod(0o666)
 
     def serve(self) -> NoReturn:
-        """Receive for ever."""
+        """Receive datagrams forever."""
         buffer = bytearray(LARGEST_DATAGRAM)
         while True:
             flags = 0
@@ -99,30 +99,30 @@ class Receiver:
         return item.seconds >= self._slow_seconds or item.status >= FAILED or bool(item.fatal)
 
     def write(self) -> list[tuple[Transaction, float]]:
-        """Write the requests that were kept; each of them with the moment of its end."""
+        """Store the pending requests and return them, each with its end time."""
         with self._lock:
-            kept, self._kept = self._kept, []
-        if not kept:
-            return kept
+            pending, self._kept = self._kept, []
+        if not pending:
+            return pending
         try:
             with opened(DETAILS_FILE.default) as details:
-                for item, ended in kept:
+                for item, ended in pending:
                     details.add_request(item, ended, notable=self._is_notable(item))
                     if item.fatal:
                         details.add_error(fatal_error(item.fatal, item.fatal_place), ended, request=item.id)
-        except AgentError as problem:
-            log.warning("requests were not kept: %s", problem)
-        return kept
+        except AgentError as error:
+            log.warning("cannot store requests: %s", error)
+        return pending
 
     def round(self, *, review: bool) -> tuple[list[Sample], list[Sample]]:
-        """The counters as :meth:`Routes.samples` gives them. The limits of a round begin anew."""
+        """Return the counters (see :meth:`Routes.samples`) and reset the per-round limits."""
         now = time.time()
         with self._lock:
             self._taken = []
             self._profiled = {mark: at for mark, at in self._profiled.items() if now - at < AGAIN_SECONDS}
             for mark in [mark for mark, at in self._wanted.items() if now - at > WANTED_SECONDS]:
                 self._unwant(mark)
-            found = self._routes.samples()
+            samples = self._routes.samples()
             if review:
                 self._routes.review()
-            return found
+            return samples

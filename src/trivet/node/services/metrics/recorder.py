@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The recorder of a machine: a round of samples for every store, and the alert rules. Unit ``trivet-metrics``.
+"""The ``trivet-metrics`` unit: send a round of samples to every metrics store and evaluate the alert rules.
 
-It sends, and no store comes to fetch. So a web node needs no entry anywhere, all stores have the same samples, and one
-that was away gets what it has missed.
+Samples are pushed, not scraped. Web nodes therefore need no registration, all stores have the same samples, and a
+store that was down receives what it missed.
 """
 
 from __future__ import annotations
@@ -34,28 +34,26 @@ from trivet.node.services.metrics.store import Store
 from trivet.node.specs.metrics import DETAILS_FILE, INTERVAL_SECONDS, STATE_FILE
 
 LOOK_SECONDS = 1.5
-"""Between two looks at the requests in flight; a part of a round."""
+"""Interval between polls of the requests in flight, several times per round."""
 RULES_SECONDS = 30
 REVIEW_SECONDS = 1800
 VISIBLE_SECONDS = 5
-"""A store takes so long to show what it was sent."""
+"""Delay before a store returns newly sent samples."""
 GZIP = 31
 
 
 def matching(store: Store, muted: Collection[str], moment: float) -> dict[str, str] | None:
-    """The reasons of the alert rules that match, by name; None during a change.
-
-    Raises:
-        AgentError: the store does not say.
-    """
+    """Return the messages of the matching alert rules by name, or None during a change."""
     if store.values(CHANGING, moment):
         return None
-    found = {rule: store.values(rule.query, moment) for rule in ALERT_RULES if rule.name not in muted}
-    return {rule.name: "; ".join(reason_of(rule, *one) for one in series) for rule, series in found.items() if series}
+    results = {rule: store.values(rule.query, moment) for rule in ALERT_RULES if rule.name not in muted}
+    return {
+        rule.name: "; ".join(reason_of(rule, *item) for item in series) for rule, series in results.items() if series
+    }
 
 
 class Recorder:
-    """Records until systemd says stop."""
+    """One machine's metrics recorder."""
 
     def __init__(self, config: NodeConfig, settings: Settings) -> None:
         self._config = config
@@ -63,39 +61,35 @@ class Recorder:
         self._stores = {member.name: Store(member.address, settings.password, 5.0) for member in config.members}
         self._receiver = Receiver(settings.slow_seconds)
         self._exporter = Exporter(settings.otlp_url, settings.otlp_headers, config.label, config.name)
-        # A restart must not end an incident.
+        # Restore the matches, so that a restart does not resolve an alert.
         self._matches = last_round().matches
         self._rules_error: str | None = None
 
     def run(self) -> NoReturn:
-        """Make a round whenever the clock shows a multiple of the interval.
-
-        Raises:
-            AgentError: a thread has ended.
-        """
+        """Run a round at every multiple of the interval. Raises ``AgentError`` if a background thread exits."""
         threads = [threading.Thread(target=work, daemon=True) for work in self._beside()]
         for thread in threads:
             thread.start()
         self._write(None)
         while all(thread.is_alive() for thread in threads):
-            moment = (int(time.time()) // INTERVAL_SECONDS + 1) * INTERVAL_SECONDS
-            self._round(moment, self._looks(moment))
-        raise AgentError("a thread of the recorder has ended")
+            timestamp = (int(time.time()) // INTERVAL_SECONDS + 1) * INTERVAL_SECONDS
+            self._round(timestamp, self._looks(timestamp))
+        raise AgentError("a recorder thread exited unexpectedly")
 
     def _beside(self) -> list[Callable[[], NoReturn]]:
         readers = [logs.ExceptionLog(self._config).read, *(() if self._config.web_only else (logs.SlowLog().read,))]
         return [self._receiver.serve, self._exporter.serve, *(partial(logs.follow, read) for read in readers)]
 
     def _looks(self, moment: int) -> list[int]:
-        """The requests in flight until a moment. A clock that is set back ends the wait."""
-        seen = []
-        while 0 < (left := moment - time.time()) <= INTERVAL_SECONDS:
-            time.sleep(min(left, LOOK_SECONDS))
-            if (kept := self._receiver.write()) and self._settings.otlp_url:
-                self._exporter.offer(kept)
+        """Poll the requests in flight until ``timestamp``. Stops early if the clock is set back."""
+        counts = []
+        while 0 < (remaining := moment - time.time()) <= INTERVAL_SECONDS:
+            time.sleep(min(remaining, LOOK_SECONDS))
+            if (stored := self._receiver.write()) and self._settings.otlp_url:
+                self._exporter.offer(stored)
             if not self._config.web_only and (count := in_flight()) is not None:
-                seen.append(count)
-        return seen
+                counts.append(count)
+        return counts
 
     def _round(self, moment: int, flying: list[int]) -> None:
         review = moment % REVIEW_SECONDS == 0
@@ -106,11 +100,11 @@ class Recorder:
         common = {"job": "trivet", "environment": self._config.label, "instance": self._config.name}
         text = text_of(zeros, common, moment - INTERVAL_SECONDS + 1) + text_of(samples, common, moment)
         errors = self._send(zlib.compress(text.encode(), 1, GZIP))
-        own = self._stores.get(self._config.name)
-        if own and moment % RULES_SECONDS == 0:
-            self._apply_rules(own, moment)
-        lost = len(errors) == len(self._stores)
-        self._write(errors.get(self._config.name) or ("; ".join(errors.values()) if lost else self._rules_error))
+        local_store = self._stores.get(self._config.name)
+        if local_store and moment % RULES_SECONDS == 0:
+            self._apply_rules(local_store, moment)
+        all_failed = len(errors) == len(self._stores)
+        self._write(errors.get(self._config.name) or ("; ".join(errors.values()) if all_failed else self._rules_error))
         if review:
             with contextlib.suppress(AgentError), opened(DETAILS_FILE.default) as details:
                 details.prune(moment)
@@ -118,8 +112,8 @@ class Recorder:
     def _apply_rules(self, store: Store, moment: int) -> None:
         try:
             reasons, self._rules_error = matching(store, self._settings.muted, moment - VISIBLE_SECONDS), None
-        except AgentError as problem:
-            reasons, self._rules_error = None, f"no alert rule is applied: {problem}"
+        except AgentError as error:
+            reasons, self._rules_error = None, f"cannot evaluate alert rules: {error}"
         self._matches = advanced(self._matches, reasons, moment)
 
     def _send(self, compressed: bytes) -> dict[str, str]:
@@ -127,8 +121,8 @@ class Recorder:
         for name, store in self._stores.items():
             try:
                 store.send(compressed)
-            except AgentError as problem:
-                errors[name] = str(problem)
+            except AgentError as error:
+                errors[name] = str(error)
         return errors
 
     def _write(self, store_error: str | None) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A recorder or a store that does not work, and figures that need a human."""
+"""Symptoms of a failed recorder or metrics store, and of firing alert rules."""
 
 from __future__ import annotations
 
@@ -14,26 +14,29 @@ SERVICE = "metrics"
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with this node's metrics, and by them."""
     if not view.config.terms[ENABLED]:
         return
-    own = view.own.of(MetricsFacts)
+    metrics = view.own.of(MetricsFacts)
     yield from stopped(view, SERVICE, (RECORDER_UNIT, STORE_UNIT))
-    yield from hung(view, SERVICE, (RECORDER_UNIT,), own.error, lambda _facts: True)
-    silent = list(hung(view, SERVICE, (STORE_UNIT,), own.store_error, lambda _facts: True, 2 * DISTURBED_LOOKS))
-    yield from silent
-    if own.store_error and not silent and view.state(STORE_UNIT) == "active":
+    yield from hung(view, SERVICE, (RECORDER_UNIT,), metrics.error, lambda _facts: True)
+    hung_store = list(hung(view, SERVICE, (STORE_UNIT,), metrics.store_error, lambda _facts: True, 2 * DISTURBED_LOOKS))
+    yield from hung_store
+    if metrics.store_error and not hung_store and view.state(STORE_UNIT) == "active":
         yield Symptom(
             service=SERVICE,
             subject=STORE_UNIT,
             problem="fails",
-            reason=own.store_error,
+            reason=metrics.store_error,
             looks=2 * DISTURBED_LOOKS,
             next_command=f"ssh {view.config.address} journalctl -u {STORE_UNIT} -n 50 --no-pager",
         )
-    # Of every node that is heard: the store of the one that tells may be new, or down.
-    working = (said for facts in view.heard.values() if not (said := facts.of(MetricsFacts)).error)
-    firing = {match.rule: (match, command) for said in working for match, command in said.firing(view.config.label)}
+    # Use every reachable node's matches, because the reporting node's store may be new or down.
+    working = (node_metrics for facts in view.heard.values() if not (node_metrics := facts.of(MetricsFacts)).error)
+    firing = {
+        match.rule: (match, command)
+        for node_metrics in working
+        for match, command in node_metrics.firing(view.config.label)
+    }
     for match, command in firing.values():
         yield Symptom(
             service=SERVICE,

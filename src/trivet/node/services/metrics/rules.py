@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Metrics keep no customer waiting, and must not keep a change from being made: what is wrong is a note."""
+"""Health rules for metrics. Problems are notes, because they affect no customer and must not block a change."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ SERVICE = "metrics"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Machines that record nothing, and each rule that fires, once."""
+    """Report machines that are not recording, and each firing alert rule once."""
     firing = {}
     for node, facts in cluster.machines():
-        own, state = facts.of(MetricsFacts), facts.host.units.get(RECORDER_UNIT)
-        if own.error or state in NOT_RUNNING:
-            reason = f"records nothing: {own.error or f'{RECORDER_UNIT} is {state}'}"
+        metrics, state = facts.of(MetricsFacts), facts.host.units.get(RECORDER_UNIT)
+        if metrics.error or state in NOT_RUNNING:
+            reason = f"not recording metrics: {metrics.error or f'{RECORDER_UNIT} is {state}'}"
             yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.logs(node, RECORDER_UNIT))
             continue
-        if own.store_error:
-            yield Finding(SERVICE, node, State.HEALTHY, own.store_error, cluster.logs(node, STORE_UNIT))
-        if own.export_error:
-            yield Finding(SERVICE, node, State.HEALTHY, own.export_error)
-        for match, command in own.firing(cluster.expectation.argument):
+        if metrics.store_error:
+            yield Finding(SERVICE, node, State.HEALTHY, metrics.store_error, cluster.logs(node, STORE_UNIT))
+        if metrics.export_error:
+            yield Finding(SERVICE, node, State.HEALTHY, metrics.export_error)
+        for match, command in metrics.firing(cluster.expectation.argument):
             firing[match.rule] = Finding(SERVICE, None, State.HEALTHY, match.reason, command)
     yield from firing.values()
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Samples, and Prometheus's text for them. Pure."""
+"""Samples and the Prometheus text format."""
 
 from __future__ import annotations
 
@@ -16,20 +16,23 @@ class Sample(NamedTuple):
     """Without :data:`PREFIX`."""
     value: float
     labels: str = ""
-    """As :func:`labelled` writes them."""
+    """In the format of :func:`format_labels`."""
 
 
 def quoted(value: str) -> str:
-    """The value of a label, in a sample and in a query alike."""
+    """Quote a label value for a sample or a query."""
     return '"' + value.replace("\\", "\\\\").replace('"', '\\"').replace("\n", "\\n") + '"'
 
 
 def labelled(**labels: str) -> str:
-    """Labels, each after a comma."""
+    """Format labels, each preceded by a comma."""
     return "".join(f",{name}={quoted(value)}" for name, value in labels.items())
 
 
 def text_of(samples: Iterable[Sample], common: Mapping[str, str], moment: float) -> str:
-    """The lines of samples that were taken at a moment (epoch seconds), each with the common labels."""
-    first, stamp = labelled(**common)[1:], round(moment * 1000)
-    return "".join(f"{PREFIX}{name}{{{first}{labels}}} {round(value, 4)} {stamp}\n" for name, value, labels in samples)
+    """Format samples taken at ``timestamp`` (epoch seconds), adding the common labels to each."""
+    common_labels, milliseconds = labelled(**common)[1:], round(moment * 1000)
+    return "".join(
+        f"{PREFIX}{name}{{{common_labels}{labels}}} {round(value, 4)} {milliseconds}\n"
+        for name, value, labels in samples
+    )

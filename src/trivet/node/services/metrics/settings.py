@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``metrics.json`` of the role ``metrics``."""
+"""Recorder settings, read from the ``metrics.json`` file that the ``metrics`` role writes."""
 
 from __future__ import annotations
 
@@ -13,27 +13,22 @@ from trivet.node.specs.metrics import SETTINGS_FILE
 
 @dataclass(frozen=True, kw_only=True)
 class Settings:
-    """What the recorder needs beside ``node.json``."""
+    """The recorder's settings, in addition to ``node.json``."""
 
     password: str
     workers: int
-    """Of PHP-FPM on this machine."""
+    """Number of PHP-FPM workers on this machine."""
     slow_seconds: float
-    """A request that takes so long is kept, and its path is profiled."""
+    """A request that takes this long is stored, and its path is profiled."""
     muted: tuple[str, ...] = ()
-    """Names of alert rules."""
+    """Names of muted alert rules."""
     otlp_url: str = ""
     otlp_headers: dict[str, str] = field(default_factory=dict)
 
     @classmethod
     def load(cls) -> Settings:
-        """Read the file.
-
-        Raises:
-            AgentError: this machine has none.
-        """
         try:
             data = formats.NODE_SETTINGS.checked(json.loads(SETTINGS_FILE.default.read_text(encoding="utf-8")))
-        except FileNotFoundError as problem:
-            raise AgentError("this machine records no metrics yet: converge it") from problem
+        except FileNotFoundError as error:
+            raise AgentError("metrics are not configured on this machine yet: run trivet converge") from error
         return cls(**{**formats.known_keys(cls, data), "muted": tuple(data.get("muted", ()))})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The requests that a machine keeps, as spans for a collector of OpenTelemetry: OTLP over HTTP, in JSON."""
+"""Export stored requests as spans to an OpenTelemetry collector, using OTLP over HTTP with JSON."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from trivet.node.services.metrics.transactions import FAILED, Transaction
 
 WAITING_BATCHES = 20
 SERVER, ERROR = 2, 2
-"""A kind of span and a code of status."""
+"""OTLP's values for the server span kind and the error status code."""
 
 Ended = Sequence[tuple[Transaction, float]]
-"""Each with the moment of its end, in epoch seconds."""
+"""Requests with their end times in epoch seconds."""
 
 
 def spans_of(ended: Ended, environment: str, node: str) -> dict[str, Any]:
-    """An ``ExportTraceServiceRequest``. The id of a request is that of its trace."""
+    """Build an ``ExportTraceServiceRequest``. The request ID becomes the trace ID."""
     resource = {"service.name": environment, "deployment.environment.name": environment, "host.name": node}
-    spans = [_span(item, moment) for item, moment in ended]
+    spans = [_span(item, end_time) for item, end_time in ended]
     scope = {"scope": {"name": "trivet"}, "spans": spans}
     return {"resourceSpans": [{"resource": {"attributes": _attributes(resource)}, "scopeSpans": [scope]}]}
 
@@ -56,7 +56,7 @@ def _attributes(values: Mapping[str, object]) -> list[dict[str, Any]]:
 
 
 class Exporter:
-    """Sends in a thread of its own. Spans that the collector does not take, or not in time, are dropped."""
+    """Sends spans from its own thread. Spans are dropped if the collector rejects them or falls behind."""
 
     def __init__(self, url: str, headers: Mapping[str, str], environment: str, node: str) -> None:
         self._url, self._headers, self._origin = url, headers, (environment, node)
@@ -64,15 +64,15 @@ class Exporter:
         self.error: str | None = None
 
     def offer(self, ended: Ended) -> None:
-        """Have some sent. It never waits."""
+        """Queue requests for export without blocking."""
         with suppress(queue.Full):
             self._waiting.put_nowait(ended)
 
     def serve(self) -> NoReturn:
-        """Send for ever."""
+        """Send queued spans forever."""
         while True:
             try:
                 post_json(self._url, spans_of(self._waiting.get(), *self._origin), self._headers)
                 self.error = None
-            except (OSError, ValueError) as problem:
-                self.error = f"spans are dropped, since metrics_otlp_url does not take them: {problem}"
+            except (OSError, ValueError) as error:
+                self.error = f"dropping spans: cannot send them to metrics_otlp_url: {error}"

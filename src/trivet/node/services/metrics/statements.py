@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""MariaDB's slow log as statements without their values. Pure."""
+"""Parse MariaDB's slow log into statements with their values masked."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from dataclasses import dataclass
 
 LONGEST_TEXT = 2000
 OWN_USERS = ("root", "mysql")
-"""Backups, restores and state transfers are slow by their nature."""
+"""Ignored users. Their backups, restores and state transfers are always slow."""
 _HEAD = re.compile(
     r"^# User@Host: (?P<user>[^\[\n]{0,128})\[.*\n(?P<notes>(?:#.*\n){1,400}?)(?:use .*;\n)?"
     r"SET (?:\w+=\d+,){0,2}timestamp=(?P<began>\d{1,12})(?:\.\d+)?;\n",
     re.MULTILINE,
 )
-# No group is possessive: the Python of Debian 12 matches those wrongly.
+# Avoid possessive quantifiers: Debian 12's Python matches them incorrectly.
 _TOKEN = re.compile(
     r"""(?P<end>;\n(?=\#[ ](?:Time|User@Host):[ ]|\S*(?:mariadbd|mysqld),[ ]Version:|\Z))
     |(?P<value>(?:[xXbBnN]|_[a-z0-9]{3,8})?'[^'\\]*(?:(?:\\.|'')[^'\\]*)*(?:'|\\?\Z)
@@ -42,18 +42,18 @@ class Statement:
 
 
 def statements_in(log: str) -> Iterator[Statement]:
-    """Those in a piece of the log. What looks like the head of an entry within a value is part of that value."""
+    """Yield the statements in a chunk of the log. Header-like text inside a value is treated as part of the value."""
     position = 0
-    while head := _HEAD.search(log, position):
-        text, position = _masked(log, head.end())
-        figures = re.search(r"Query_time: (\d{1,9}\.\d+) .*Rows_examined: (\d{1,18})", head["notes"])
-        if figures and text and head["user"] not in OWN_USERS:
-            scan = "Full_scan: Yes" in head["notes"] or "Full_join: Yes" in head["notes"]
-            yield Statement(text, float(head["began"]), float(figures[1]), int(figures[2]), scan)
+    while header := _HEAD.search(log, position):
+        text, position = _masked(log, header.end())
+        statistics = re.search(r"Query_time: (\d{1,9}\.\d+) .*Rows_examined: (\d{1,18})", header["notes"])
+        if statistics and text and header["user"] not in OWN_USERS:
+            scan = "Full_scan: Yes" in header["notes"] or "Full_join: Yes" in header["notes"]
+            yield Statement(text, float(header["began"]), float(statistics[1]), int(statistics[2]), scan)
 
 
 def _masked(log: str, position: int) -> tuple[str, int]:
-    """The statement that begins there, with ``?`` for each value and without comments; and where it ends."""
+    """Return the statement at ``position``, without comments and with ``?`` for each value, and its end position."""
     parts: list[str] = []
     for token in _TOKEN.finditer(log, position):
         position = token.end()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What was added to a log since the last look."""
+"""Read the text appended to a log since the last read."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ LARGEST_PIECE = 1024 * 1024
 
 
 class Tail:
-    """Begins at the end of the file as it is at the first look. Of a flood it reads the beginning, and skips the rest.
+    """Follows a file from its end at the first read. If too much was appended, only the first part is returned.
 
     Args:
-        emptied_at: bytes from which on the file is emptied after a look. Its writer has to append.
+        truncate_at: Truncate the file after a read once it has this many bytes. The writer must use append mode.
     """
 
     def __init__(self, emptied_at: int | None = None) -> None:
@@ -23,11 +23,7 @@ class Tail:
         self._offset = 0
 
     def read(self, path: Path) -> str:
-        """The new text; nothing of what is no regular file, since the application may have put it there.
-
-        Raises:
-            OSError: it cannot be read.
-        """
+        """Return the new text. Anything but a regular file is ignored, because the application controls the path."""
         access = os.O_RDONLY if self._emptied_at is None else os.O_RDWR
         try:
             handle = os.open(path, access | os.O_NOFOLLOW | os.O_NONBLOCK)
@@ -35,8 +31,8 @@ class Tail:
             self._file, self._offset = (path, 0), 0
             return ""
         try:
-            found = os.fstat(handle)
-            return self._piece(handle, path, found) if stat.S_ISREG(found.st_mode) else ""
+            status = os.fstat(handle)
+            return self._piece(handle, path, status) if stat.S_ISREG(status.st_mode) else ""
         finally:
             os.close(handle)
 

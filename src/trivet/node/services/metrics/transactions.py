@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What PHP says of each request, counted by route. Pure. ``roles/php_fpm/templates/measure.php.j2`` is the sender."""
+"""Parse PHP's per-request reports and count them by route. ``roles/php_fpm/templates/measure.php.j2`` sends them."""
 
 from __future__ import annotations
 
@@ -24,52 +24,57 @@ FAILED = 500
 
 @dataclass(frozen=True, slots=True)
 class Transaction:
-    """One request that PHP has answered."""
+    """One request that PHP has handled."""
 
     id: str
     route: str
     path: str
-    """Without the query."""
+    """Without the query string."""
     mark: str
-    """Name of the file by which the next request for this path is profiled."""
+    """Name of the marker file that requests a profile of this path's next request."""
     status: int
     seconds: float
     cpu_seconds: float
     memory_bytes: int
     fatal: str = ""
-    """The error that ended it."""
+    """The fatal error that ended the request, if any."""
     fatal_place: str = ""
     period_seconds: float = 0.0
-    """Between two stacks of its profile."""
+    """The profiler's sampling period."""
     stacks: bytes = b""
-    """Its profile: collapsed stacks, deflated."""
+    """The profile, as deflated collapsed stacks."""
 
 
 def transaction_of(datagram: bytes) -> Transaction | None:
-    """Read a line of JSON, and the profile after it; None for anything else. Any code of the shop can send one."""
-    head, _, stacks = datagram.partition(b"\n")
+    """Parse a JSON line followed by a profile; return None if invalid. Any application code can send a datagram."""
+    header, _, stacks = datagram.partition(b"\n")
     try:
-        said = json.loads(head)
-        seconds, cpu, memory, period = (float(said[key]) for key in ("seconds", "cpu", "memory", "period"))
-        status, route, request, mark = int(said["status"]), str(said["route"]), str(said["id"]), str(said["mark"])
-        path, fatal, place = (_text(said[key]) for key in ("path", "fatal", "place"))
+        report = json.loads(header)
+        seconds, cpu, memory, period = (float(report[key]) for key in ("seconds", "cpu", "memory", "period"))
+        status, route, request, mark = (
+            int(report["status"]),
+            str(report["route"]),
+            str(report["id"]),
+            str(report["mark"]),
+        )
+        path, fatal, place = (_text(report[key]) for key in ("path", "fatal", "place"))
     except (ValueError, KeyError, TypeError, OverflowError, RecursionError):
         return None
-    sane = all(0 <= number < 2**40 for number in (seconds, cpu, memory, period, status))
-    if not (sane and REQUEST_ID.fullmatch(request) and REQUEST_ID.fullmatch(mark)):
+    is_in_range = all(0 <= number < 2**40 for number in (seconds, cpu, memory, period, status))
+    if not (is_in_range and REQUEST_ID.fullmatch(request) and REQUEST_ID.fullmatch(mark)):
         return None
     route = route if ROUTE.fullmatch(route) else OTHER
     return Transaction(request, route, path, mark, status, seconds, cpu, int(memory), fatal, place, period, stacks)
 
 
 def _text(value: object) -> str:
-    """JSON can name half a character, which cannot be stored."""
+    """Truncate text and replace lone surrogates, which JSON allows but SQLite cannot store."""
     return str(value)[:8000].encode(errors="replace").decode()
 
 
 @dataclass(slots=True)
 class Totals:
-    """The counters of one route, or of all."""
+    """The counters of one route, or of all routes."""
 
     buckets: list[int] = field(default_factory=lambda: [0] * len(BUCKETS))
     seconds: float = 0.0
@@ -78,7 +83,6 @@ class Totals:
     failed: int = 0
 
     def add(self, item: Transaction) -> None:
-        """Count a request."""
         self.buckets[bisect_left(BUCKETS, item.seconds)] += 1
         self.seconds += item.seconds
         self.cpu_seconds += item.cpu_seconds
@@ -86,7 +90,7 @@ class Totals:
         self.failed += item.status >= FAILED
 
     def samples(self, name: str, labels: str = "") -> Iterator[Sample]:
-        """A histogram, and the sums beside it."""
+        """Yield a histogram and the related sums."""
         for bound, count in zip(BUCKETS, accumulate(self.buckets), strict=True):
             yield Sample(f"{name}_seconds_bucket", count, f'{labels},le="{"+Inf" if math.isinf(bound) else bound}"')
         yield Sample(f"{name}_seconds_count", sum(self.buckets), labels)
@@ -97,7 +101,7 @@ class Totals:
 
 
 class Routes:
-    """The counters of at most :data:`MOST_ROUTES` routes. Further ones count as :data:`OTHER` until there is room."""
+    """Counters for up to :data:`MAX_ROUTES` routes. Additional routes are counted as :data:`OTHER`."""
 
     def __init__(self) -> None:
         self._all = Totals()
@@ -106,7 +110,6 @@ class Routes:
         self._at_review: dict[str, float] = {}
 
     def add(self, item: Transaction) -> None:
-        """Count a request."""
         route = item.route if item.route in self._routes or len(self._routes) < MOST_ROUTES else OTHER
         if route not in self._routes:
             self._routes[route] = Totals()
@@ -114,7 +117,7 @@ class Routes:
         self._all.add(item)
 
     def review(self) -> None:
-        """Forget the routes without a request since the last review; of a full table, the quarter of the least time."""
+        """Drop the routes idle since the last review. If the table is full, also drop its least busy quarter."""
         spent = {route: totals.seconds - self._at_review.get(route, 0.0) for route, totals in self._routes.items()}
         ranked = sorted(spent, key=spent.__getitem__)
         least = ranked[: MOST_ROUTES // 4] if len(ranked) >= MOST_ROUTES else []
@@ -124,7 +127,7 @@ class Routes:
         self._at_review = {route: totals.seconds for route, totals in self._routes.items()}
 
     def samples(self) -> tuple[list[Sample], list[Sample]]:
-        """Zeros for the series that begin now, without which their first requests would count for nothing; and all."""
+        """Return zero samples for new series, and all current samples. Without the zeros, first requests are lost."""
         series = {"": ("php", "", self._all)}
         series |= {route: ("route", labelled(route=route), totals) for route, totals in self._routes.items()}
         new = [series[route] for route in series.keys() - self._told]
