@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Errors that an operator reads: what is wrong, where, and what to do next."""
+"""Errors shown to the operator: what failed, where, and what to do next."""
 
 from __future__ import annotations
 
 
 class TrivetError(Exception):
-    """A condition that stops a command, told in words for an operator.
+    """An error that stops a command and is shown to the operator.
 
     Args:
-        message: one sentence: what is wrong, naming the file and the key, or the node and the service.
-        next_command: the command that shows more or mends it, if there is one.
+        message: One sentence that names the file and key, or the node and service, at fault.
+        next_command: A command that shows details or fixes the problem, if there is one.
     """
 
     exit_code = 2
@@ -21,15 +21,15 @@ class TrivetError(Exception):
 
 
 class InputError(TrivetError):
-    """Bad input: found before anything was touched."""
+    """The input is invalid. Nothing was changed."""
 
 
 class GridError(TrivetError):
-    """The lab could not be made, reached or removed."""
+    """A lab or grid could not be created, reached or removed."""
 
 
 class BuildError(TrivetError):
-    """A release could not be built, or is not what was built; nothing else was changed."""
+    """A release could not be built, or differs from what was built. Nothing else was changed."""
 
     exit_code = 1
 
@@ -43,34 +43,34 @@ class PlaybookError(TrivetError):
 
 
 class ChangeHalted(TrivetError):
-    """A change stopped before its end; the journal says where, and how it goes on."""
+    """A change halted before it finished. The journal records where, and how to continue."""
 
 
 class ChangeStopped(TrivetError):
-    """A change stopped where it was safe, because it was asked to."""
+    """A change was stopped on request, at a safe point."""
 
     exit_code = 130
 
 
 class LeaseHeld(TrivetError):
-    """Somebody else holds the lease of the environment."""
+    """Another process holds the environment's lease."""
 
 
 class NotBroken(TrivetError):
-    """What a scenario was to break did not break, so that its row would show nothing."""
+    """A chaos scenario's fault had no effect, so its result would be meaningless."""
 
 
 class ChaosHalted(TrivetError):
-    """A lab is not healthy before or after a scenario, so that the next one would measure nothing."""
+    """A lab is unhealthy before or after a chaos scenario, so further results would be meaningless."""
 
 
 class ChaosStopped(TrivetError):
-    """The failure suite was stopped; what it had broken is undone."""
+    """The chaos tests were stopped, and their faults were reverted."""
 
     exit_code = 130
 
 
-# Former names, which programs may still catch.
+# Deprecated aliases, which existing programs may still catch.
 LabError = GridError
 RotationHalted = ScalingHalted = ChangeHalted
 RotationStopped = ScalingStopped = ChangeStopped

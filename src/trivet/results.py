@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The figures of one run as a file: what was measured, when, on which commit and machine.
+"""Save the measurements of a run as JSON, with the time, commit and machine.
 
-Every program that measures calls :func:`leave`; a file is written where ``$TRIVET_RESULTS`` names a folder, and nothing
-otherwise. ``bin/docs --take`` brings such files into ``docs/figures.json``.
+Every benchmark calls :func:`save_results`, which writes a file only if ``$TRIVET_RESULTS`` names a directory.
+``bin/docs --take`` imports such files into ``docs/figures.json``.
 
-Keys of a file: ``format`` 1; ``kind``, a value of :class:`ResultKind`; ``at``, UTC in ISO 8601; ``commit``, null
-outside a checkout, ``-dirty`` when files were changed; ``machine``, the controller's, which a lab's nodes share;
-``note``, what a reader must know of how it was run; ``figures``, whose keys are the kind's and end with their unit.
+Keys: ``format`` (1); ``kind`` (a :class:`ResultKind`); ``at`` (UTC, ISO 8601); ``commit`` (null outside a checkout,
+with ``-dirty`` if files were modified); ``machine`` (the controller, which also hosts a lab's nodes); ``note`` (the
+conditions of the run); ``figures`` (keys depend on the kind, and end in their unit).
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from trivet.paths import collection_root
 FORMAT = 1
 FOLDER_VARIABLE = "TRIVET_RESULTS"
 NOTE_VARIABLE = "TRIVET_RESULTS_NOTE"
-"""A sentence for ``note``: what else ran on the machine, or what the lab had just been through."""
+"""Supplies ``note``: for example, other load on the machine, or the lab's recent history."""
 
 
 class ResultKind(StrEnum):
@@ -34,40 +34,36 @@ class ResultKind(StrEnum):
 
     PROBE = "probe"
     CHANGE = "change"
-    """A change of nodes with the probe beside it."""
+    """A change of nodes, measured by the probe."""
     BROKEN_CHANGE = "broken-change"
-    """A change that was broken off and continued: bin/test failures."""
+    """A change that was interrupted and resumed: bin/test failures."""
     CHAOS = "chaos"
-    """The failure suite: rows as :class:`trivet.chaos.result.ScenarioResult` has them."""
+    """The chaos tests: one :class:`trivet.chaos.result.ScenarioResult` per row."""
     NODE_LOSS = "node-loss"
     CONVERGE = "converge"
     """benchmarks/converge.py."""
     OVERHEAD = "overhead"
-    """benchmarks/rotation.py: seconds per node ÷ what its services and its machine take by themselves."""
+    """benchmarks/rotation.py: the time per node, relative to a plain restart of its services and machine."""
     PUSH = "push"
-    """benchmarks/push.py: seconds of a `git push` to the live answer of all nodes."""
+    """benchmarks/push.py: seconds from `git push` until all nodes serve the release."""
     BRANCH = "branch"
     """benchmarks/branch.py: a branch environment with its parent's data."""
     BACKUP = "backup"
-    """benchmarks/backup.py: backups of a large shop under load, beside their programs run bare."""
+    """benchmarks/backup.py: backups of a large shop under load, compared with running the backup tools directly."""
     MESH = "mesh"
     """bin/test mesh: the same load with and without encryption between the nodes."""
     BALANCER = "balancer"
-    """bin/test balancer: a rotation and a dead node behind a load balancer."""
+    """bin/test balancer: a rollout and a dead node behind a load balancer."""
     AGENT = "agent"
-    """What the agents cost at rest."""
+    """The resource usage of idle agents."""
     DEMO = "demo"
     """bin/demo as a whole."""
 
 
 def leave(kind: ResultKind, figures: Mapping[str, Any]) -> Path | None:
-    """Write the figures of a run where ``$TRIVET_RESULTS`` names a folder.
-
-    Returns:
-        The file; None when nobody asked for it.
-    """
-    folder = os.environ.get(FOLDER_VARIABLE)
-    if not folder:
+    """Write a run's measurements to ``$TRIVET_RESULTS`` and return the file. Return None if it is not set."""
+    directory = os.environ.get(FOLDER_VARIABLE)
+    if not directory:
         return None
     now = datetime.now(UTC)
     document = {
@@ -79,14 +75,14 @@ def leave(kind: ResultKind, figures: Mapping[str, Any]) -> Path | None:
         "note": os.environ.get(NOTE_VARIABLE, ""),
         "figures": figures,
     }
-    path = Path(folder) / f"{now:%Y-%m-%d-%H%M%S}-{kind.value}.json"
+    path = Path(directory) / f"{now:%Y-%m-%d-%H%M%S}-{kind.value}.json"
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(json.dumps(document, indent=2, ensure_ascii=False) + "\n", encoding="utf-8")
     return path
 
 
 def machine() -> dict[str, Any]:
-    """This machine: cores, memory in MiB, kernel, release."""
+    """Return this machine's cores, memory, kernel and OS release."""
     return {
         "cores": os.cpu_count(),
         "memory_mib": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") // 2**20,
@@ -97,14 +93,14 @@ def machine() -> dict[str, Any]:
 
 def _release() -> str | None:
     try:
-        known = platform.freedesktop_os_release()
+        os_release = platform.freedesktop_os_release()
     except OSError:
         return None
-    return f"{known['NAME'].removesuffix(' GNU/Linux')} {known.get('VERSION_ID', '')}".strip()
+    return f"{os_release['NAME'].removesuffix(' GNU/Linux')} {os_release.get('VERSION_ID', '')}".strip()
 
 
 def _commit() -> str | None:
-    """The commit of the checkout that this code is in; None of an installed package."""
+    """Return the commit of this checkout, or None for an installed package."""
     command = ["git", "-C", str(collection_root()), "describe", "--always", "--dirty", "--abbrev=9", "--exclude=*"]
     try:
         return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip() or None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ends a program from outside, and how it still cleans up."""
+"""Handle termination signals so that cleanup code still runs."""
 
 from __future__ import annotations
 
@@ -11,49 +11,51 @@ from types import FrameType
 
 
 def end_signals() -> tuple[signal.Signals, ...]:
-    """What ends a program from outside: SIGTERM, and SIGHUP unless nohup(1) has it ignored."""
+    """Return SIGTERM and, unless it is ignored as under nohup(1), SIGHUP."""
     ignored = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN
     return (signal.SIGTERM,) if ignored else (signal.SIGTERM, signal.SIGHUP)
 
 
 @contextmanager
 def ended_by_signals() -> Iterator[None]:
-    """Have SIGTERM and SIGHUP end what runs as Ctrl-C does, so that it leaves nothing behind.
+    """Raise KeyboardInterrupt on SIGTERM and SIGHUP, so that they trigger the same cleanup as Ctrl-C.
 
-    Whoever heeds them already goes on doing so. A thread beside the first one gets no signals.
+    Existing handlers are left in place. This has no effect outside the main thread.
     """
 
     def interrupt(_number: int, _frame: FrameType | None) -> None:
         raise KeyboardInterrupt
 
-    first = threading.current_thread() is threading.main_thread()
-    deadly = [number for number in end_signals() if first and signal.getsignal(number) is signal.SIG_DFL]
-    for number in deadly:
+    is_main_thread = threading.current_thread() is threading.main_thread()
+    unhandled = [number for number in end_signals() if is_main_thread and signal.getsignal(number) is signal.SIG_DFL]
+    for number in unhandled:
         signal.signal(number, interrupt)
     try:
         yield
     finally:
-        for number in deadly:
+        for number in unhandled:
             signal.signal(number, signal.SIG_DFL)
 
 
 @contextmanager
 def shielded() -> Iterator[None]:
-    """Put Ctrl-C, SIGTERM and SIGHUP off until what must be done is done; it is bounded in time.
+    """Defer Ctrl-C, SIGTERM and SIGHUP until the end of the block, then raise KeyboardInterrupt if one arrived.
 
-    Raises:
-        KeyboardInterrupt: at the end, when one of them came.
+    The block must finish in bounded time.
     """
     if threading.current_thread() is not threading.main_thread():
         yield
         return
-    came: list[int] = []
+    received: list[int] = []
     signals = (signal.SIGINT, *end_signals())
-    before = {number: signal.signal(number, lambda got, _frame: came.append(got)) for number in signals}
+    previous_handlers = {
+        number: signal.signal(number, lambda signal_number, _frame: received.append(signal_number))
+        for number in signals
+    }
     try:
         yield
     finally:
-        for number, handler in before.items():
+        for number, handler in previous_handlers.items():
             signal.signal(number, handler)
-    if came:
+    if received:
         raise KeyboardInterrupt

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What people hand over as text: typed, piped, copied from a page, saved by an editor. Standard library only."""
+"""Normalize and validate text that users type, pipe, paste or save in an editor. Uses only the standard library."""
 
 from __future__ import annotations
 
@@ -19,18 +19,18 @@ from trivet.node.specs.gateway import HTTP_PORT, HTTPS_PORT
 SPACES = dict.fromkeys("\u00a0\u202f", "a no-break space") | dict.fromkeys(
     "\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u205f\u3000", "a typographic space"
 )
-"""Characters that look as a space does, and are none to a shell or a parser."""
+"""Characters that look like a space, but are not one to a shell or a parser."""
 UNSEEN = {
     "\u00ad": "a soft hyphen",
     "\u200b": "a zero-width space",
-    "\u200e": "a mark of direction",
-    "\u200f": "a mark of direction",
+    "\u200e": "a direction mark",
+    "\u200f": "a direction mark",
     "\u2060": "a word joiner",
     "\ufeff": "a byte order mark",
 }
-"""Characters that nobody sees. Joiners are not among them: some scripts need them."""
+"""Invisible characters. Joiners are excluded, because some writing systems need them."""
 QUOTES = "“”„‟‘’‚‛"
-"""Quotes that word processors and web pages put in the place of ``"`` and ``'``."""
+"""Typographic quotes, which word processors and web pages substitute for ``"`` and ``'``."""
 BYTE_ORDER_MARK = "\ufeff"
 _UTF_16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 _SHELL = re.compile(r"\\.|'[^']*'|\"(?:\\.|[^\"\\])*\"|(?:(?<=\s)|^)#[^\n]*", re.DOTALL | re.MULTILINE)
@@ -53,16 +53,16 @@ VARIABLE_NAME = r"(?:build:)?(?:env:|php:)?[A-Za-z_][A-Za-z0-9_.-]{0,254}"
 PROCESS_VARIABLE_NAME = r"[A-Za-z_][A-Za-z0-9_]*"
 """What follows ``env:``."""
 LARGEST_MIB = 4
-"""Of a file or a value. What people bring fits into a hundredth of it."""
+"""The size limit for a file or a value: about a hundred times what real input needs."""
 LARGEST_BYTES = LARGEST_MIB * 2**20
 
 
 class NoTextError(ValueError):
-    """Bytes that are no UTF-8.
+    """The input is not valid UTF-8.
 
     Attributes:
-        line: of the first one, from 1.
-        what: a sentence with the byte and its place in the line.
+        line: The 1-based line of the first invalid byte.
+        what: A message with that byte and its column.
     """
 
     def __init__(self, content: bytes, start: int) -> None:
@@ -74,11 +74,7 @@ class NoTextError(ValueError):
 
 
 def decoded(content: bytes) -> str:
-    """The text of a file in UTF-8, without a byte order mark.
-
-    Raises:
-        NoTextError: it is in another encoding.
-    """
+    """Decode UTF-8 and strip a byte order mark. Raise NotUtf8Error for any other encoding."""
     try:
         return content.decode("utf-8").lstrip(BYTE_ORDER_MARK)
     except UnicodeDecodeError as problem:
@@ -86,70 +82,67 @@ def decoded(content: bytes) -> str:
 
 
 def too_large(size: int) -> str:
-    """What is wrong with a file of so many bytes; empty when nothing is."""
-    return f"has {size / 2**20:.1f} MiB; a file has {LARGEST_MIB} at most" if size > LARGEST_BYTES else ""
+    """Return an error message if a file of ``size`` bytes exceeds the limit, else ""."""
+    return f"is {size / 2**20:.1f} MiB; the limit is {LARGEST_MIB} MiB" if size > LARGEST_BYTES else ""
 
 
 def value_of(content: bytes) -> str:
-    """The one value that a file or a pipe has, without what editors and shells add to it.
+    """Decode a single value from a file or a pipe, stripping the byte order mark and trailing newlines.
 
-    Also UTF-16 with its mark is read, as PowerShell's ``>`` writes it.
-
-    Raises:
-        NoTextError: it is in another encoding.
+    UTF-16 with a byte order mark, which PowerShell's ``>`` writes, is also accepted.
     """
     if content.startswith(_UTF_16):
-        # What is broken in it is told as what it is not: UTF-8.
+        # Invalid UTF-16 is reported below, as invalid UTF-8.
         with contextlib.suppress(UnicodeDecodeError):
             content = content.decode("utf-16").encode()
     return decoded(content).rstrip("\r\n")
 
 
 def called(character: str) -> str:
-    """A character that cannot be seen, or is easily mistaken, in words."""
+    """Describe an invisible or confusable character by its name and code point."""
     name = SPACES.get(character) or UNSEEN.get(character) or f"the character {character}"
     return f"{name} (U+{ord(character):04X})"
 
 
 def unseen(text: str) -> str | None:
-    """The first character that nobody sees or that only looks as a space does; None when there is none."""
+    """Return the first invisible character or non-standard space, or None."""
     return next((character for character in text if character in SPACES or character in UNSEEN), None)
 
 
 def misread(command: str) -> tuple[int, str] | None:
-    """Where a shell takes a character for a letter that was meant as a blank or a quote; None when nowhere.
+    """Find a character that looks like a space or a quote, but that a shell treats as part of a word.
 
-    What stands in quotes, a comment or a here-document is for people to read, and so is what ``echo`` prints.
+    Quoted strings, comments and here-documents are ignored, and so are typographic quotes after ``echo``.
 
     Returns:
-        The index of the character, and the character.
+        The index and the character, or None.
     """
     if command.isascii():
         return None
-    bare = _SHELL.sub(lambda match: " " * len(match[0]), _without_documents(command))
-    for index, character in enumerate(bare):
+    unquoted = _SHELL.sub(lambda match: " " * len(match[0]), _without_documents(command))
+    for index, character in enumerate(unquoted):
         if character in SPACES or character in UNSEEN:
             return index, character
         if character in QUOTES:
-            row = bare[bare.rfind("\n", 0, index) + 1 : index]
-            if not re.search(r"\b(?:echo|printf)\b", row) and not _apostrophe(bare, index):
+            line_start = unquoted[unquoted.rfind("\n", 0, index) + 1 : index]
+            if not re.search(r"\b(?:echo|printf)\b", line_start) and not _apostrophe(unquoted, index):
                 return index, character
     return None
 
 
 def _without_documents(command: str) -> str:
-    """The command with blanks in the place of its here-documents."""
-    rows: list[str] = []
-    end = ""
-    for row in command.split("\n"):
-        if end:
-            rows.append(" " * len(row))
-            end = "" if row.strip() == end else end
+    """Replace the contents of here-documents with spaces."""
+    lines: list[str] = []
+    delimiter = ""
+    for line in command.split("\n"):
+        if delimiter:
+            lines.append(" " * len(line))
+            delimiter = "" if line.strip() == delimiter else delimiter
             continue
-        rows.append(row)
-        if (match := _DOCUMENT.search(row)) is not None:
-            end = match["end"]
-    return "\n".join(rows)
+        lines.append(line)
+        if (match := _DOCUMENT.search(line)) is not None:
+            delimiter = match["end"]
+    return "\n".join(lines)
 
 
 def _apostrophe(text: str, index: int) -> bool:
@@ -157,10 +150,10 @@ def _apostrophe(text: str, index: int) -> bool:
 
 
 def host(name: str) -> str:
-    """A host name as browsers ask for it: in lower case, and with ``xn--`` where it has other letters than English.
+    """Normalize a host name as browsers do: lower case, with non-ASCII labels in Punycode (``xn--``).
 
-    Invisible characters and a final dot are dropped. Letters such as ``ß`` stay themselves, as in browsers (UTS 46)
-    and unlike in Python's codec ``idna``.
+    Invisible characters and a trailing dot are dropped. Letters such as ``ß`` are preserved, as in browsers (UTS 46)
+    and unlike in Python's ``idna`` codec.
     """
     name = "".join(character for character in name if character not in UNSEEN).removesuffix(".")
     if name.isascii():
@@ -170,7 +163,7 @@ def host(name: str) -> str:
 
 
 def host_of(text: str) -> str:
-    """A host name, typed alone or pasted as a URL without a path. Any other URL fails :func:`is_host`."""
+    """Normalize a host name, which may be given as a URL without a path. Any other URL fails :func:`is_host`."""
     url = re.fullmatch(r"(?i)(?:(?P<scheme>https?)://)?(?P<name>[^/]+)/?", trimmed(text))
     if url is None:
         return host(text)
@@ -179,18 +172,14 @@ def host_of(text: str) -> str:
 
 
 def trimmed(text: str) -> str:
-    """A pasted word, without the spaces, invisible characters and quotes around it."""
+    """Strip whitespace, invisible characters and enclosing quotes from a pasted value."""
     text = text.strip("".join((*SPACES, *UNSEEN, string.whitespace)))
     is_quoted = len(text) > 1 and (text[0] == text[-1] in "'\"`" or (text[0] in QUOTES and text[-1] in QUOTES))
     return text[1:-1].strip() if is_quoted else text
 
 
 def secret_line(stream: BinaryIO) -> str:
-    """The next line of standard input, as a secret.
-
-    Raises:
-        InputError: It is not text.
-    """
+    """Read a secret from the next line of standard input. Raise an InputError if it is not text."""
     line = stream.readline(LARGEST_BYTES)
     if line.startswith(codecs.BOM_UTF16_LE) and len(line) % 2:
         line += stream.read(1)
@@ -201,12 +190,12 @@ def secret_line(stream: BinaryIO) -> str:
 
 
 def is_host(name: str) -> bool:
-    """Whether a name, as :func:`host` gives it, can be one of DNS."""
+    """Return whether a name normalized by :func:`host` is a valid DNS name."""
     return _HOST.fullmatch(name) is not None
 
 
 def near(word: str, known: Iterable[str]) -> str:
-    """``; did you mean `x`?`` when a known word is near, else nothing."""
+    """Return the suffix ``; did you mean `x`?`` if a known word is similar, else ""."""
     names = list(known)
     same = [name for name in names if name.lower() == word.strip().lower()]
     close = same or difflib.get_close_matches(word, names, n=1, cutoff=0.7)
@@ -214,7 +203,6 @@ def near(word: str, known: Iterable[str]) -> str:
 
 
 def is_ipv4(text: str) -> bool:
-    """Whether a text is an IPv4 address, and nothing beside."""
     try:
         ipaddress.IPv4Address(text)
     except ValueError:
@@ -223,11 +211,7 @@ def is_ipv4(text: str) -> bool:
 
 
 def duration(text: str) -> float:
-    """The seconds of a duration such as ``90s``, ``30min``, ``1h30m`` or ``1w``.
-
-    Raises:
-        InputError: It is not a valid duration.
-    """
+    """Parse a duration such as ``90s``, ``30min``, ``1h30m`` or ``1w`` into seconds."""
     compact = "".join(text.lower().split())
     parts = re.findall(r"(\d{1,9})([a-z]+)", compact, re.ASCII)
     is_valid = "".join(number + unit for number, unit in parts) == compact and all(unit in _UNITS for _, unit in parts)

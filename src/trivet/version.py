@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which Trivet this is."""
+"""The installed version of Trivet."""
 
 from __future__ import annotations
 
 
 def trivet_version() -> str:
-    """The version of this Trivet; "unknown" where it runs without being installed."""
-    # Here, not above: it takes longer to load than the help to print.
+    """Return the version, or "unknown" if Trivet is not installed as a package."""
+    # Imported here: loading it takes longer than printing the help.
     from importlib.metadata import PackageNotFoundError, version
 
     try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The words of the domain: environments, nodes and sizes. Pure: nothing here talks to a host."""
+"""The domain model: environments, nodes and sizes. Nothing here contacts a node."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What describes a verb: its role, its options by SSH, and its form for buttons and REST. Pure."""
+"""Describe an action: its required role, the options allowed over SSH, and its form in the console and REST API."""
 
 from __future__ import annotations
 
@@ -15,37 +15,37 @@ SHOWN: Mapping[str, bool] = {"--json": FLAG}
 WORD = r"[A-Za-z0-9_][A-Za-z0-9_.-]*"
 
 Values = Mapping[str, str]
-"""Arguments by their names; a flag is ``true`` or empty."""
+"""Argument values by name. A flag is ``true`` or empty."""
 
 
 class Trait(StrEnum):
-    """What an environment must be or have for a verb; each value completes "it takes …"."""
+    """A precondition of an action. The values are displayed to users, as what the action requires."""
 
     BRANCH = "a branch environment"
     ACTIVE = "an active branch environment"
     INACTIVE = "an inactive branch environment"
-    AWAKE = "a branch environment that is awake"
-    ASLEEP = "a branch environment that sleeps"
+    AWAKE = "a running branch environment"
+    ASLEEP = "a paused branch environment"
     CHILD = "an active branch environment with a parent"
     GIT = "a repository on a grid machine"
     CLUSTER = "a cluster"
-    VARIABLES = "a branch environment, or the console of the controller, which has the inventory"
-    BACKUPS = "a cluster that is backed up"
+    VARIABLES = "a branch environment, or the console on the controller, which has the inventory"
+    BACKUPS = "a cluster with backups enabled"
     METRICS = "a cluster that records metrics"
-    MACHINES = "the console of the controller, which has the provider"
-    UNFINISHED = "an unfinished rotation, and the console of the controller"
+    MACHINES = "the console on the controller, which has access to the provider"
+    UNFINISHED = "an unfinished rollout, and the console on the controller"
 
 
 @dataclass(frozen=True, slots=True)
 class Argument:
-    """A field of a form, and a key of a request.
+    """A form field, which is also a key of a REST request.
 
     Attributes:
-        option: of the command; empty for a word after the environment.
-        pattern: that all of a value matches.
-        choices: all that it takes.
-        among: names what an environment offers as choices, such as ``snapshots``.
-        piped: it goes by standard input and is kept nowhere, since it may be a secret.
+        option: The command-line option; empty for a positional argument after the environment.
+        pattern: A regular expression that the whole value must match.
+        longest: The maximum length.
+        among: The name of an environment-specific list of choices, such as ``snapshots``.
+        piped: Pass the value on stdin and never store it, because it may be a secret.
     """
 
     name: str
@@ -61,14 +61,10 @@ class Argument:
     piped: bool = False
 
     def checked(self, value: object) -> str:
-        """A value of a form or of JSON, as text.
-
-        Raises:
-            InputError: it takes no such value.
-        """
+        """Validate a form or JSON value and return it as a string. Raise an InputError if it is invalid."""
         if self.flag:
             if value not in (True, False, "true", "false", "", None):
-                raise InputError(f"{self.name} takes true or false")
+                raise InputError(f"{self.name} must be true or false")
             return "true" if value in (True, "true") else ""
         if value is None or value == "":
             if self.required:
@@ -77,9 +73,9 @@ class Argument:
         if isinstance(value, int) and not isinstance(value, bool) and value.bit_length() < 64:
             value = str(value)
         if not isinstance(value, str) or len(value) > self.longest or re.search(r"[\x00\ud800-\udfff]", value):
-            raise InputError(f"{self.name} takes a text of up to {self.longest} characters")
+            raise InputError(f"{self.name} must be a string of at most {self.longest} characters")
         if self.choices and value not in self.choices:
-            raise InputError(f"{self.name} takes {', '.join(self.choices)}")
+            raise InputError(f"{self.name} must be one of {', '.join(self.choices)}")
         if not (self.piped or self.among or re.fullmatch(self.pattern, value)):
             raise InputError(f"{self.name} cannot be {value!r}. {self.help}".strip())
         return value
@@ -87,14 +83,15 @@ class Argument:
 
 @dataclass(frozen=True, slots=True)
 class Form:
-    """A verb as a button, and as a path of the REST API.
+    """An action's button in the console and its path in the REST API.
 
     Attributes:
-        slug: last part of that path.
-        page: where the button stands: ``environment``, ``changes``, ``backups``, ``performance``, ``variables``
+        slug: The last segment of the REST path.
+        takes: The precondition.
+        page: The page with the button: ``environment``, ``changes``, ``backups``, ``performance``, ``variables``
             or ``snapshots``.
-        planned: where it changes a cluster, its plan is shown first.
-        typed: data are replaced or removed, so the name of the environment has to be typed.
+        planned: Show a plan first if the action changes a cluster.
+        typed: Require typing the environment's name to confirm, because data is replaced or deleted.
     """
 
     slug: str
@@ -107,29 +104,25 @@ class Form:
     typed: bool = False
 
     def checked(self, given: Mapping[str, object]) -> dict[str, str]:
-        """A value for each argument.
-
-        Raises:
-            InputError: one is unknown, missing or wrong.
-        """
+        """Validate a request and return a value for each argument. Raise an InputError if it is invalid."""
         names = [item.name for item in self.arguments]
         if unknown := sorted(given.keys() - set(names)):
-            raise InputError(f"{self.slug} takes {', '.join(names) or 'no arguments'}, and not {unknown[0][:40]!r}")
+            raise InputError(f"unknown argument {unknown[0][:40]!r}; {self.slug} accepts {', '.join(names) or 'none'}")
         return {item.name: item.checked(given.get(item.name)) for item in self.arguments}
 
 
 @dataclass(frozen=True, slots=True)
 class Verb:
-    """A command that may be asked for.
+    """A ``trivet`` command that users can run over SSH, in the console or through the REST API.
 
     Attributes:
-        role: that it takes.
-        options: that may be given by SSH: whether each has a value.
-        added: what it always gets: nobody can be asked, and no file of this machine is written.
-        rest: what follows the branch goes to the application as it is.
-        branch: whether it is about a branch; else about a project.
-        cluster: it takes an inventory. Not by SSH, where no plan would be shown and no activity kept.
-        from_parent: it copies the parent's data, and takes the role there too.
+        role: The minimum role.
+        options: The options allowed over SSH, and whether each takes a value.
+        added: Arguments that are always added, so that the command neither prompts nor writes a local file.
+        rest: Pass everything after the branch to the application unchanged.
+        branch: Whether it applies to a branch rather than to a project.
+        cluster: Whether it needs an inventory. These are not offered over SSH, which has no plans or activities.
+        from_parent: Whether it copies the parent's data, and so requires the role on the parent too.
     """
 
     role: str

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The one table of verbs: commands of ``trivet`` as SSH, buttons, REST and OpenAPI offer them. Pure."""
+"""The table of ``trivet`` commands that are offered over SSH, in the console, and in the REST API."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.model.size import SIZES
 from trivet.user_input import VARIABLE_NAME
 
 BRANCH, MERGE, ROLLBACK, RECOVER = "branch", "environment merge", "rollback", "recover"
-"""Verbs that other modules name."""
+"""Actions that other modules refer to."""
 
 _YES = ("--yes",)
 _LINES = {**SHOWN, "--lines": VALUE, "-n": VALUE, "--follow": FLAG, "-f": FLAG}
@@ -19,22 +19,22 @@ _RELATIONSHIP = {"--relationship": VALUE, "-r": VALUE}
 _PATH = r"(?![-/])(?!(.*/)?\.\.(/|$))[^\x00-\x1f\x7f-\x9f]+"
 """Any relative path without ``..``, control characters or a leading dash."""
 _VARIABLE = Argument("name", "Name", "NAME, env:NAME, php:NAME or build:NAME.", pattern=VARIABLE_NAME)
-_NODE = Argument("node", "Node", "Leave it empty for all.", "--node", required=False, among="nodes")
-_BACKUP = Argument("backup", "Backup", "Leave it empty for the last.", "--backup", required=False, among="backups")
+_NODE = Argument("node", "Node", "Leave empty for all nodes.", "--node", required=False, among="nodes")
+_BACKUP = Argument("backup", "Backup", "Leave empty for the latest.", "--backup", required=False, among="backups")
 _RESTORED = (
     _BACKUP,
     Argument(
         "to",
-        "Up to a moment",
+        "Point in time",
         "In UTC, such as 2026-11-30 14:03:20; or latest.",
         "--to",
         required=False,
         pattern=r"[0-9A-Za-z][0-9A-Za-z :.+-]*",
     ),
-    Argument("database", "A database", "Its name.", "--database", required=False),
-    Argument("files", "Or shared files", "A path below the shared folder.", "--files", required=False, pattern=_PATH),
+    Argument("database", "Database", "The name of the database.", "--database", required=False),
+    Argument("files", "Or shared files", "A path in the shared directory.", "--files", required=False, pattern=_PATH),
     Argument("everything", "Or everything", "After a total loss.", "--everything", required=False, flag=True),
-    Argument("into", "Into", "A new database or path, beside what is live.", "--into", required=False, pattern=_PATH),
+    Argument("into", "Into", "A new database or path, to keep the live data.", "--into", required=False, pattern=_PATH),
 )
 
 
@@ -58,22 +58,26 @@ VERBS: Mapping[str, Verb] = {
         form=Form(
             "branch",
             "Branch",
-            "Make a new environment with the code and the data of this one.",
+            "Create a new environment with the code and data of this one.",
             Trait.ACTIVE,
-            (Argument("name", "Name of the new branch", "As Git takes it, such as feature/checkout.", pattern=r"\S+"),),
+            (
+                Argument(
+                    "name", "Name of the new branch", "A Git branch name, such as feature/checkout.", pattern=r"\S+"
+                ),
+            ),
         ),
     ),
     "environment activate": Verb(
         CONTRIBUTOR,
         from_parent=True,
-        form=Form("activate", "Activate", "Make its containers anew, with the data of its parent.", Trait.INACTIVE),
+        form=Form("activate", "Activate", "Recreate its containers with its parent's data.", Trait.INACTIVE),
     ),
     MERGE: Verb(
         CONTRIBUTOR,
         form=Form(
             "merge",
             "Merge",
-            "Merge its code into another branch, which is deployed as by a push.",
+            "Merge its code into another branch, and deploy that branch.",
             Trait.GIT,
             (Argument("target", "Into", among="branches"),),
             planned=True,
@@ -81,7 +85,7 @@ VERBS: Mapping[str, Verb] = {
     ),
     "environment redeploy": Verb(
         CONTRIBUTOR,
-        form=Form("redeploy", "Redeploy", "Run its hooks again, with the variables as they are now.", Trait.ACTIVE),
+        form=Form("redeploy", "Redeploy", "Run its hooks again with the current variables.", Trait.ACTIVE),
     ),
     "environment sync": Verb(
         CONTRIBUTOR,
@@ -90,7 +94,7 @@ VERBS: Mapping[str, Verb] = {
         form=Form(
             "sync",
             "Sync",
-            "Merge the code of its parent, or replace all its data by those of its parent.",
+            "Merge its parent's code, or replace all its data with its parent's.",
             Trait.CHILD,
             (Argument("what", "What", choices=("code", "data")),),
             typed=True,
@@ -101,7 +105,7 @@ VERBS: Mapping[str, Verb] = {
         form=Form(
             "snapshot",
             "Take a snapshot",
-            "Keep all its data of this moment under a name.",
+            "Save all its current data under a name.",
             Trait.ACTIVE,
             (
                 Argument(
@@ -117,7 +121,7 @@ VERBS: Mapping[str, Verb] = {
         form=Form(
             "restore-snapshot",
             "Restore a snapshot",
-            "Replace all its data by those of a snapshot.",
+            "Replace all its data with a snapshot.",
             Trait.ACTIVE,
             (Argument("name", "Snapshot", among="snapshots"),),
             "snapshots",
@@ -125,9 +129,9 @@ VERBS: Mapping[str, Verb] = {
         ),
     ),
     "environment sleep": Verb(
-        CONTRIBUTOR, {}, form=Form("sleep", "Sleep", "Stop its containers until the next request.", Trait.AWAKE)
+        CONTRIBUTOR, {}, form=Form("sleep", "Pause", "Stop its containers until the next request.", Trait.AWAKE)
     ),
-    "environment wake": Verb(CONTRIBUTOR, form=Form("wake", "Wake", "Start its containers.", Trait.ASLEEP)),
+    "environment wake": Verb(CONTRIBUTOR, form=Form("wake", "Resume", "Start its containers.", Trait.ASLEEP)),
     "ssh": Verb(CONTRIBUTOR, {}, rest=True),
     "logs": Verb(CONTRIBUTOR, _LINES),
     "relationships": Verb(CONTRIBUTOR),
@@ -144,12 +148,14 @@ VERBS: Mapping[str, Verb] = {
         form=Form(
             "set-variable",
             "Set a variable",
-            "The application gets it by its next deploy.",
+            "Takes effect at the next deploy.",
             Trait.VARIABLES,
             (
                 _VARIABLE,
                 Argument("value", "Value", required=False, longest=32768, piped=True),
-                Argument("sensitive", "Sensitive", "Show it nowhere.", "--sensitive", required=False, flag=True),
+                Argument(
+                    "sensitive", "Sensitive", "Never display the value.", "--sensitive", required=False, flag=True
+                ),
             ),
             "variables",
         ),
@@ -159,7 +165,7 @@ VERBS: Mapping[str, Verb] = {
         form=Form(
             "delete-variable",
             "Delete a variable",
-            "The application loses it by its next deploy.",
+            "Takes effect at the next deploy.",
             Trait.VARIABLES,
             (_VARIABLE,),
             "variables",
@@ -181,14 +187,14 @@ VERBS: Mapping[str, Verb] = {
     ),
     "redeploy": _of_cluster(
         CONTRIBUTOR,
-        Form("redeploy", "Redeploy", "Deploy the release that serves once more.", Trait.CLUSTER, planned=True),
+        Form("redeploy", "Redeploy", "Deploy the active release again.", Trait.CLUSTER, planned=True),
     ),
     ROLLBACK: _of_cluster(
         CONTRIBUTOR,
         Form(
             "rollback",
             "Roll back",
-            "Serve an earlier release. The database stays as it is.",
+            "Activate an earlier release. The database is not changed.",
             Trait.CLUSTER,
             (Argument("instance", "Release", among="instances"),),
             planned=True,
@@ -199,7 +205,7 @@ VERBS: Mapping[str, Verb] = {
         Form(
             "profile",
             "Profile a page",
-            "Request a page once as a guest, past every cache, and see where PHP spends its time.",
+            "Request a page once as a guest, bypassing all caches, and see where PHP spends its time.",
             Trait.METRICS,
             (Argument("url", "Page", "A path, such as /sale.html.", pattern=r"(/|https?://)\S*", longest=2000),),
             "performance",
@@ -211,9 +217,9 @@ VERBS: Mapping[str, Verb] = {
         Form(
             "backup",
             "Back up now",
-            "Make a backup while customers go on.",
+            "Create a backup while the shop stays online.",
             Trait.BACKUPS,
-            (Argument("keep", "Keep it for good as", "Such as before-the-sale.", "--keep", required=False),),
+            (Argument("keep", "Keep permanently as", "Such as before-the-sale.", "--keep", required=False),),
             "backups",
         ),
         added=(),
@@ -222,8 +228,8 @@ VERBS: Mapping[str, Verb] = {
         ADMIN,
         Form(
             "verify",
-            "Prove the last",
-            "Restore the last backup in a container, and check it.",
+            "Verify latest backup",
+            "Restore the latest backup in a container, and check it.",
             Trait.BACKUPS,
             page="backups",
         ),
@@ -234,7 +240,7 @@ VERBS: Mapping[str, Verb] = {
         Form(
             "restore",
             "Restore",
-            "Have a database, shared files or everything back.",
+            "Restore a database, shared files or everything from a backup.",
             Trait.BACKUPS,
             _RESTORED,
             "backups",
@@ -245,33 +251,33 @@ VERBS: Mapping[str, Verb] = {
     "upscale": _rotation(
         "upscale",
         "Upscale",
-        "Resize the nodes one after the other.",
+        "Resize the nodes one at a time.",
         Trait.MACHINES,
-        Argument("size", "Size", "CPUs of the three nodes together.", "--size", choices=tuple(SIZES)),
+        Argument("size", "Size", "Total CPUs of the three nodes.", "--size", choices=tuple(SIZES)),
     ),
     "restart": _of_cluster(
         OPERATOR,
         Form(
             "restart",
             "Restart",
-            "Restart the services of the nodes, one node after the other.",
+            "Restart all services, one node at a time.",
             Trait.MACHINES,
-            (_NODE, Argument("reboot", "Restart the machines too", "", "--reboot", required=False, flag=True)),
+            (_NODE, Argument("reboot", "Also reboot the machines", "", "--reboot", required=False, flag=True)),
             "changes",
             planned=True,
         ),
         added=("--all", *_YES),
     ),
-    "patch": _rotation("patch", "Patch", "Upgrade packages, one node after the other.", Trait.MACHINES, _NODE),
-    "rotation resume": _rotation("resume", "Resume", "Continue the unfinished rotation.", Trait.UNFINISHED),
-    "rotation abort": _rotation("abort", "Abort", "End the unfinished rotation where it is safe.", Trait.UNFINISHED),
-    "rotation rollback": _rotation("take-back", "Take back", "Undo the unfinished resize.", Trait.UNFINISHED),
+    "patch": _rotation("patch", "Patch", "Upgrade packages, one node at a time.", Trait.MACHINES, _NODE),
+    "rotation resume": _rotation("resume", "Resume", "Continue the unfinished rollout.", Trait.UNFINISHED),
+    "rotation abort": _rotation("abort", "Abort", "End the unfinished rollout at a safe point.", Trait.UNFINISHED),
+    "rotation rollback": _rotation("take-back", "Roll back resize", "Undo the unfinished resize.", Trait.UNFINISHED),
     RECOVER: _of_cluster(
         OPERATOR,
         Form(
             "recover",
             "Recover",
-            "Repair now what the agents would repair.",
+            "Run the agents' repairs now.",
             Trait.CLUSTER,
             page="changes",
             planned=True,
@@ -279,6 +285,6 @@ VERBS: Mapping[str, Verb] = {
         added=(),
     ),
 }
-"""By the words of their commands."""
+"""Actions by command name."""
 
 FORMS: Mapping[str, Form] = {name: verb.form for name, verb in VERBS.items() if verb.form}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The load balancer in front of an environment, as the inventory describes it."""
+"""The inventory's description of the load balancer in front of an environment."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ FAILURES = "trivet_balancer_check_failures"
 TIMEOUT = "trivet_balancer_check_timeout_seconds"
 VARIABLES = (ADDRESSES, NETWORKS, INTERVAL, FAILURES, TIMEOUT)
 LONGEST_NOTICE_SECONDS = 600
-"""A node is drained for a limited time, and must have left the balancer well within it."""
+"""A drain expires, so the balancer must stop using the node well before then."""
 
 
 @dataclass(frozen=True, slots=True)
 class Checks:
-    """How a balancer asks the health page of a node.
+    """The health check settings of a load balancer.
 
     Attributes:
-        failures: so many checks in a row take a node out. No more than as many bring it back.
+        failures: Consecutive failed checks that take a node out of service. At most as many bring it back.
     """
 
     interval_seconds: int = 15
@@ -36,48 +36,44 @@ class Checks:
 
     @property
     def notice_seconds(self) -> int:
-        """The longest that the balancer needs to learn that a node has left, or is back."""
+        """The maximum time until the balancer detects that a node was drained or is back."""
         return self.interval_seconds * self.failures + self.timeout_seconds
 
     @property
     def dead_seconds(self) -> int:
-        """The longest that it sends customers to a node that has died: each check may wait for its timeout."""
+        """The maximum time that it keeps sending traffic to a dead node, where every check runs into its timeout."""
         return (self.interval_seconds + self.timeout_seconds) * self.failures
 
     @property
     def quiet_seconds(self) -> int:
-        """When no connection has come for so long, the balancer sends none any more."""
+        """The time without new connections after which the balancer is assumed to have stopped using a node."""
         return 2 * self.interval_seconds
 
     @classmethod
     def from_variables(cls, variables: Mapping[str, Any], where: str) -> Checks:
-        """Read them from an inventory's variables.
-
-        Raises:
-            InputError: one is no whole number above 0, or together they are too slow.
-        """
-        usual = cls()
+        """Read the settings from inventory variables. Raise an InputError if they are invalid or too slow."""
+        defaults = cls()
         checks = cls(
-            _number(variables, INTERVAL, usual.interval_seconds, where),
-            _number(variables, FAILURES, usual.failures, where),
-            _number(variables, TIMEOUT, usual.timeout_seconds, where),
+            _number(variables, INTERVAL, defaults.interval_seconds, where),
+            _number(variables, FAILURES, defaults.failures, where),
+            _number(variables, TIMEOUT, defaults.timeout_seconds, where),
         )
         if checks.notice_seconds > LONGEST_NOTICE_SECONDS:
             raise InputError(
                 f"{where}: {INTERVAL} times {FAILURES}, plus {TIMEOUT}, is {checks.notice_seconds} s; "
-                f"a balancer may take {LONGEST_NOTICE_SECONDS} s at most to notice that a node is gone",
-                "have the balancer check more often, and set these variables to what it does",
+                f"a balancer must detect a failed node within {LONGEST_NOTICE_SECONDS} s",
+                "shorten the balancer's health check interval, and set these variables to match",
             )
         return checks
 
 
 @dataclass(frozen=True, slots=True)
 class Balancer:
-    """Somebody's load balancer, which passes TCP on to the service nodes.
+    """An external load balancer that forwards TCP to the service nodes.
 
     Attributes:
-        addresses: where customers connect.
-        networks: where its connections and checks come from.
+        addresses: The addresses that customers connect to.
+        networks: The source networks of its connections and health checks.
     """
 
     addresses: tuple[str, ...]
@@ -86,11 +82,7 @@ class Balancer:
 
     @classmethod
     def from_variables(cls, variables: Mapping[str, Any], where: str) -> Balancer:
-        """Read it from an inventory's variables.
-
-        Raises:
-            InputError: for a missing or malformed value.
-        """
+        """Read the balancer from inventory variables. Raise an InputError for a missing or malformed value."""
         addresses = _words(variables, ADDRESSES, "the addresses that customers connect to", "203.0.113.10", where)
         for address in addresses:
             if not is_ipv4(address):
@@ -102,27 +94,27 @@ class Balancer:
 
 
 def _words(variables: Mapping[str, Any], key: str, what: str, example: str, where: str) -> tuple[str, ...]:
-    found = variables.get(key)
-    if not isinstance(found, list) or not found:
-        said = "is not set" if found is None else f"is {found!r}"
-        raise InputError(f"{where}: {key} {said}; with {MODE.name} {BALANCER} it takes a list of {what}: [{example}]")
-    words = tuple(map(str, found))
-    if len(set(words)) != len(words):
-        raise InputError(f"{where}: {key} names one twice")
-    return words
+    value = variables.get(key)
+    if not isinstance(value, list) or not value:
+        state = "is not set" if value is None else f"is {value!r}"
+        raise InputError(f"{where}: {key} {state}; with {MODE.name} {BALANCER} it must list {what}: [{example}]")
+    items = tuple(map(str, value))
+    if len(set(items)) != len(items):
+        raise InputError(f"{where}: {key} contains a duplicate")
+    return items
 
 
 def _check_network(text: str, where: str) -> None:
     try:
         network = ipaddress.IPv4Network(text, strict=False)
     except ValueError as error:
-        raise InputError(f"{where}: {NETWORKS} has {text!r}, which is no IPv4 network, such as 10.0.0.0/24") from error
+        raise InputError(f"{where}: {NETWORKS} has {text!r}, which is not an IPv4 network like 10.0.0.0/24") from error
     if text not in (str(network), str(network.network_address)):
-        raise InputError(f"{where}: {NETWORKS} has {text!r}; write {network}, or {text.partition('/')[0]} alone")
+        raise InputError(f"{where}: {NETWORKS} has {text!r}; write {network} or {text.partition('/')[0]}")
     if network.prefixlen == 0:
         raise InputError(
-            f"{where}: {NETWORKS} has {text}, which is everybody; who connects from there can pass for any customer",
-            "name the balancer's own addresses, or the private network that it is in",
+            f"{where}: {NETWORKS} must not contain {text}: any host could forge client addresses",
+            "list the balancer's own addresses, or its private network",
         )
 
 
@@ -131,5 +123,5 @@ def _number(variables: Mapping[str, Any], key: str, default: int, where: str) ->
     if isinstance(value, str) and value.isdecimal():
         value = int(value)
     if isinstance(value, bool) or not isinstance(value, int) or value < 1:
-        raise InputError(f"{where}: {key} is {value!r}; it takes a whole number above 0, as it is set in the balancer")
+        raise InputError(f"{where}: {key} is {value!r}; it must be a positive integer that matches the balancer")
     return value

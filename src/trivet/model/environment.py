@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An environment as the inventory describes it, checked before anything is touched."""
+"""The environment model, built from an inventory and validated before anything is changed."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ GRID_GROUP = "trivet_grid"
 EDGE_GROUP = "trivet_edge"
 ALLOWED_NODE_COUNTS = (1, 3)
 FIRST_WEB_NODE_ID = 11
-# A web node of one of these groups is in no HAProxy: it is being made, or being taken away.
+# Web nodes in these groups are being added or removed, and are not HAProxy backends.
 GROUPS_OUT_OF_SERVICE = ("trivet_web_joining", "trivet_web_leaving")
 
 
@@ -42,18 +42,18 @@ UNATTENDED_SSH = ("-o", "RemoteCommand=none", "-o", "PermitLocalCommand=no")
 
 @dataclass(frozen=True, slots=True)
 class ExecTransport:
-    """The way into a node that has no SSH: a program that runs commands in it.
+    """A program that runs commands in a node without SSH.
 
     Attributes:
-        program: its words. It takes ``-t`` for a terminal or ``-T`` for none, then ``--`` and what is to be run.
-        machine: whose program it is; None for this machine.
+        program: Its argv. It accepts ``-t`` (terminal) or ``-T`` (none), followed by ``--`` and the command.
+        machine: The machine that runs the program; None for this one.
     """
 
     program: tuple[str, ...]
     machine: Node | None = None
 
     def command(self, words: Sequence[str], *, terminal: bool) -> list[str]:
-        """The command of its machine that runs something in the node; the last word is a line for a shell there."""
+        """Return the argv that runs a command in the node. Its last argument is a shell line."""
         return [*self.program, "-t" if terminal else "-T", "--", "sh", "-c", shlex.join(words)]
 
 
@@ -62,11 +62,11 @@ class Node:
     """One machine of an environment.
 
     Attributes:
-        node_id: 1-based number; the gateway address of the same number is at home on it. Web nodes have 11 and more.
-        address: its own private IPv4 address.
-        variables: the host's inventory variables.
-        in_service: false for a web node that no HAProxy has: it is being made, or being taken away.
-        door: how it is entered, when not by SSH.
+        node_id: Numbered from 1; web nodes from 11. A service node is the home of the gateway address of its number.
+        address: Its private IPv4 address.
+        variables: Its inventory variables.
+        in_service: False for a web node that is being added or removed, and so is not an HAProxy backend.
+        door: The transport for a node that is not reached over SSH.
     """
 
     name: str
@@ -78,30 +78,30 @@ class Node:
 
     @property
     def ssh_host(self) -> str:
-        """Where SSH reaches it."""
+        """The host name or address for SSH."""
         return str(self.variables.get("ansible_host", self.address))
 
     @property
     def login(self) -> str:
-        """User and host of its SSH."""
+        """The SSH destination, ``user@host``."""
         return f"{self.variables.get('ansible_user', 'root')}@{self.ssh_host}"
 
 
 @dataclass(frozen=True, slots=True)
 class Environment:
-    """A checked environment: one or three service nodes, and any number of web nodes.
+    """A validated environment: one or three service nodes, and any number of web nodes.
 
     Attributes:
-        inventory: the inventory folder or file it was read from.
-        nodes: the service nodes, which run everything and are members of every cluster.
-        gateways: one address for each service node; none behind a balancer.
-        domains: the host names that it answers to, the main one first.
-        web_nodes: nodes with nginx and PHP-FPM only, by their ids.
-        terms: ports, paths and names of the services.
-        application: what runs on it; None when the inventory describes none.
-        grid: the machine that takes pushes, the first of its group; None when the inventory has none.
-        balancer: what customers come through; None where they come to the gateway addresses.
-        edges: caches in other places. They are no nodes: their number is 0.
+        inventory: The inventory directory or file.
+        nodes: The service nodes, which run all services and are members of every cluster.
+        gateways: One address per service node; empty behind a load balancer.
+        domains: The host names that it serves, the main one first.
+        web_nodes: The nodes that run only nginx and PHP-FPM, ordered by id.
+        terms: The services' settings, such as ports, paths and names.
+        application: None if the inventory defines none.
+        grid: The first grid machine, which receives pushes; None if there is none.
+        balancer: None if customers connect to the gateway addresses.
+        edges: Caches in other locations. Their ``node_id`` is 0.
     """
 
     name: str
@@ -120,7 +120,7 @@ class Environment:
 
     @property
     def public_addresses(self) -> tuple[str, ...]:
-        """Where customers connect."""
+        """The addresses that customers connect to."""
         return self.balancer.addresses if self.balancer else self.gateways
 
     @property
@@ -130,19 +130,19 @@ class Environment:
 
     @property
     def proxies(self) -> tuple[Node, ...]:
-        """The nodes whose HAProxy an application uses: what is held or released must be so on all of them."""
+        """The nodes whose HAProxy the application uses. A hold or release must apply to all of them."""
         return self.nodes + tuple(node for node in self.web_nodes if node.in_service)
 
     @property
     def label(self) -> str:
-        """What an operator types for ENV: the lab's name, else the inventory folder's."""
+        """The ENV argument for commands: the lab's name, or else the inventory directory's name."""
         return str(
             self.variables.get("trivet_lab") or (self.inventory if self.inventory.is_file() else self.inventory.name)
         )
 
     @property
     def branch(self) -> str:
-        """What the platform would call it: its files and Magento's own tools know ``production`` by that name."""
+        """The branch name in Magento Cloud terms. Project files and Magento's tools recognize ``production`` by it."""
         return str(self.variables.get("trivet_branch", self.name))
 
     @property
@@ -152,22 +152,22 @@ class Environment:
 
     @property
     def lacks_backups(self) -> bool:
-        """Whether it is a Production without backups. A lab needs none."""
+        """Whether this is a production environment without backups. Labs are exempt."""
         return self.branch == "production" and not self.terms[backup.ENABLED] and not self.variables.get("trivet_lab")
 
     @property
     def domain(self) -> str:
-        """The main domain: what nodes are asked for."""
+        """The main domain, used as the host name in requests to the nodes."""
         return self.domains[0]
 
     @property
     def probe_contract(self) -> str | None:
-        """The contract that the probe keeps to here, if the application names one."""
+        """The probe's default workload, if the application defines one."""
         return self.application.probe if self.application else None
 
     @property
     def php_source(self) -> PackageSource | None:
-        """The repository of other PHP versions than Debian's."""
+        """The repository for PHP versions that Debian does not ship."""
         return package_sources.php_source(self.variables, self.inventory)
 
     @property
@@ -176,15 +176,11 @@ class Environment:
         return package_sources.database_source(self.variables, self.inventory)
 
     def terms_on(self, release: str) -> SettingValues:
-        """What holds on a node that runs a release of Debian, whatever the inventory says of all of them."""
+        """Return the service settings for a node on the given Debian release, instead of the inventory's release."""
         return terms_on(self.variables, release)
 
     def node(self, name: str) -> Node:
-        """The node of a name.
-
-        Raises:
-            InputError: when there is none.
-        """
+        """Return a node by name, or raise an InputError."""
         for node in self.machines:
             if node.name == name:
                 return node
@@ -192,18 +188,14 @@ class Environment:
 
     @classmethod
     def from_inventory(cls, listing: Mapping[str, Any], inventory: Path) -> Environment:
-        """Build and check an environment from the output of ``ansible-inventory --list``.
-
-        Raises:
-            InputError: for a node count other than 1 or 3, a repeated address, a missing or malformed value.
-        """
+        """Build an environment from the output of ``ansible-inventory --list``. Raise an InputError if invalid."""
         host_variables: Mapping[str, Any] = listing.get("_meta", {}).get("hostvars", {})
         names = _hosts_of(listing, SERVICE_GROUP)
         where = str(inventory)
         if len(names) not in ALLOWED_NODE_COUNTS:
             raise InputError(
-                f"{where}: group {SERVICE_GROUP} has {len(names)} nodes; an environment has 1 or 3, "
-                "since two cannot form a quorum and four survive no more than three"
+                f"{where}: group {SERVICE_GROUP} has {len(names)} nodes; it must have 1 or 3, "
+                "because two lose quorum if one fails, and four tolerate no more failures than three"
             )
         nodes = tuple(sorted((_node(name, host_variables[name], where) for name in names), key=lambda n: n.node_id))
         web_nodes = _web_nodes(listing, host_variables, where)
@@ -236,26 +228,26 @@ class Environment:
 
 
 def _terms(machines: tuple[Node, ...], where: str) -> SettingValues:
-    """The settings of the contracts. Every machine must have the lasting ones alike: it asks the others by its own."""
-    found = []
+    """Return the service settings, which must match on all nodes: each uses its own to reach the others."""
+    per_node = []
     for node in machines:
         try:
-            found.append(terms_of(node.variables))
+            per_node.append(terms_of(node.variables))
         except ValueError as error:
             raise InputError(f"{where}: {node.name}: {error}") from error
-    wanted = lasting(settings_of(found[0]))
-    for node, terms in zip(machines, found, strict=True):
+    expected = lasting(settings_of(per_node[0]))
+    for node, terms in zip(machines, per_node, strict=True):
         for name, value in lasting(settings_of(terms)).items():
-            if value != wanted[name]:
+            if value != expected[name]:
                 raise InputError(
-                    f"{where}: {name} is {value!r} for {node.name} and {wanted[name]!r} for {machines[0].name}; "
-                    "it takes one value for all nodes"
+                    f"{where}: {name} is {value!r} for {node.name} and {expected[name]!r} for {machines[0].name}; "
+                    "it must be the same on all nodes"
                 )
-    return found[0]
+    return per_node[0]
 
 
 def _check_sources(machines: tuple[Node, ...], inventory: Path) -> None:
-    """A release must find the same packages on every node."""
+    """Check that all nodes have the same package sources, so that a release finds the same packages on each."""
     first = machines[0]
     package_sources.configured_sources(first.variables, inventory)
     for node in machines:
@@ -282,23 +274,23 @@ def _required(variables: Mapping[str, Any], key: str, where: str) -> Any:
 
 
 def _domains(variables: Mapping[str, Any], where: str) -> tuple[str, ...]:
-    found = _required(variables, "trivet_domains", where)
-    if not isinstance(found, list) or not found:
-        hint = _as_list(found)
+    value = _required(variables, "trivet_domains", where)
+    if not isinstance(value, list) or not value:
+        hint = _as_list(value)
         raise InputError(
-            f"{where}: trivet_domains is {found!r}; it takes a list of host names, the main one first{hint}"
+            f"{where}: trivet_domains is {value!r}; it must be a list of host names, the main one first{hint}"
         )
-    domains = tuple(host(str(name)) for name in found)
-    for name, domain in zip(found, domains, strict=True):
+    domains = tuple(host(str(name)) for name in value)
+    for name, domain in zip(value, domains, strict=True):
         if not is_host(domain):
-            raise InputError(f"{where}: trivet_domains has {name!r}, which is no host name, such as shop.example.com")
+            raise InputError(f"{where}: trivet_domains has {name!r}, which is not a host name like shop.example.com")
     if len(set(domains)) != len(domains):
-        raise InputError(f"{where}: trivet_domains names a domain twice")
+        raise InputError(f"{where}: trivet_domains contains a duplicate")
     return domains
 
 
 def _as_list(value: Any) -> str:
-    """How a text is written as the list that was meant."""
+    """Return a hint that shows a string as the list that was probably intended."""
     return f": [{', '.join(value.replace(',', ' ').split())}]" if isinstance(value, str) and value.strip() else ""
 
 
@@ -317,7 +309,7 @@ def _node(name: str, variables: Mapping[str, Any], where: str) -> Node:
     if raw in (None, "") or "{{" in str(raw):
         raw = variables.get("ansible_host")
     if raw in (None, ""):
-        # Ansible takes the name of a host for its address, too.
+        # Like Ansible, fall back to the host's name as its address.
         if not is_ipv4(name):
             raise InputError(f"{where}: host {name} has neither ansible_host nor trivet_address")
         raw = name
@@ -326,32 +318,32 @@ def _node(name: str, variables: Mapping[str, Any], where: str) -> Node:
         is_text = isinstance(node_id, str) and node_id.strip().isdecimal()
         hint = ", without quotes" if is_text else ""
         raise InputError(
-            f"{where}: trivet_node_id of {name} is {node_id!r}; it takes 1, 2 or 3, for a web node 11 and more{hint}"
+            f"{where}: trivet_node_id of {name} is {node_id!r}; it must be 1, 2 or 3, or from 11 for a web node{hint}"
         )
     return Node(name, node_id, _address(raw, f"the address of {name}", where), variables)
 
 
 def _web_nodes(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where: str) -> tuple[Node, ...]:
-    absent = {name for group in GROUPS_OUT_OF_SERVICE for name in _hosts_of(listing, group)}
-    # A host is listed in the group of its state and, by some inventories, in the group of all as well.
+    out_of_service = {name for group in GROUPS_OUT_OF_SERVICE for name in _hosts_of(listing, group)}
+    # Some inventories list a host both in its state's group and in the parent group.
     names = dict.fromkeys(_hosts_of(listing, WEB_GROUP))
-    found = [replace(_node(name, host_variables[name], where), in_service=name not in absent) for name in names]
-    for node in found:
+    nodes = [replace(_node(name, host_variables[name], where), in_service=name not in out_of_service) for name in names]
+    for node in nodes:
         if node.node_id < FIRST_WEB_NODE_ID:
             raise InputError(
-                f"{where}: trivet_node_id of {node.name} is {node.node_id}; web nodes have {FIRST_WEB_NODE_ID} and more"
+                f"{where}: trivet_node_id of {node.name} is {node.node_id}; web node ids start at {FIRST_WEB_NODE_ID}"
             )
-    return tuple(sorted(found, key=lambda node: node.node_id))
+    return tuple(sorted(nodes, key=lambda node: node.node_id))
 
 
 def _check_machines(machines: tuple[Node, ...], where: str) -> None:
-    """No node may be of both kinds, and no two may have one address or id."""
+    """Check that no host is both a service node and a web node, and that addresses and ids are unique."""
     addresses: dict[str, str] = {}
     ids: dict[int, str] = {}
     names: set[str] = set()
     for node in machines:
         if node.name in names:
-            raise InputError(f"{where}: {node.name} is in {SERVICE_GROUP} and in {WEB_GROUP}; a node has one kind")
+            raise InputError(f"{where}: {node.name} cannot be in both {SERVICE_GROUP} and {WEB_GROUP}")
         if node.address in addresses:
             raise InputError(f"{where}: {addresses[node.address]} and {node.name} have the same address {node.address}")
         if node.node_id in ids and node.node_id >= FIRST_WEB_NODE_ID:
@@ -365,12 +357,12 @@ def _check_machines(machines: tuple[Node, ...], where: str) -> None:
 def _check_grid(
     listing: Mapping[str, Any], host_variables: Mapping[str, Any], nodes: tuple[Node, ...], where: str
 ) -> None:
-    """No machine of the grid is a node: the first holds what opens all of them. Each has an address of its own."""
+    """Check that grid machines have unique addresses and are not nodes: the first holds the keys to all nodes."""
     names = dict.fromkeys(_hosts_of(listing, GRID_GROUP))
     taken = {address: node.name for node in nodes for address in (node.address, node.ssh_host)}
     for name in names:
         if name in {node.name for node in nodes}:
-            raise InputError(f"{where}: {name} is a node and in {GRID_GROUP}; that takes a machine of its own")
+            raise InputError(f"{where}: {name} is both a node and in {GRID_GROUP}; a grid machine must be separate")
         address = _grid_address(name, host_variables.get(name, {}), len(names), where)
         if address in taken:
             raise InputError(f"{where}: {taken[address]} and {name} have the same address {address}")
@@ -378,7 +370,7 @@ def _check_grid(
 
 
 def _grid_address(name: str, variables: Mapping[str, Any], machines: int, where: str) -> str:
-    """Where a machine of the grid is found. One alone may have a name; several have routes to one another."""
+    """Return a grid machine's address. A single machine may use a host name; several need IPv4 for routing."""
     raw = variables.get("trivet_address")
     if raw in (None, "") or "{{" in str(raw):
         raw = variables.get("ansible_host", name)
@@ -386,7 +378,7 @@ def _grid_address(name: str, variables: Mapping[str, Any], machines: int, where:
 
 
 def _grid(listing: Mapping[str, Any], host_variables: Mapping[str, Any]) -> Node | None:
-    """The machine that takes pushes. It is no node: its number is 0."""
+    """Return the first grid machine, which receives pushes, or None."""
     for name in _hosts_of(listing, GRID_GROUP):
         variables = host_variables.get(name, {})
         return Node(name, 0, str(variables.get("ansible_host", name)), variables)
@@ -394,7 +386,7 @@ def _grid(listing: Mapping[str, Any], host_variables: Mapping[str, Any]) -> Node
 
 
 def _edges(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where: str) -> tuple[Node, ...]:
-    """Each is a machine of its own: its HAProxy would take the place of a node's."""
+    """Return the edges. Each needs its own machine, because its HAProxy would replace that of a node."""
 
     def machine(name: str) -> Node:
         variables = host_variables.get(name, {})
@@ -403,9 +395,9 @@ def _edges(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where:
     others = [machine(name) for group in (SERVICE_GROUP, WEB_GROUP, GRID_GROUP) for name in _hosts_of(listing, group)]
     edges = tuple(map(machine, sorted(set(_hosts_of(listing, EDGE_GROUP)))))
     for edge in edges:
-        place = (edge.address, edge.variables.get("ansible_port"))
-        if same := [one.name for one in others if (one.address, one.variables.get("ansible_port")) == place]:
-            raise InputError(f"{where}: {edge.name} of {EDGE_GROUP} is the machine of {same[0]}; it needs its own")
+        endpoint = (edge.address, edge.variables.get("ansible_port"))
+        if same := [other.name for other in others if (other.address, other.variables.get("ansible_port")) == endpoint]:
+            raise InputError(f"{where}: {edge.name} in {EDGE_GROUP} shares a machine with {same[0]}; it needs its own")
         others.append(edge)
     return edges
 
@@ -413,15 +405,15 @@ def _edges(listing: Mapping[str, Any], host_variables: Mapping[str, Any], where:
 def _check_nodes(nodes: tuple[Node, ...], where: str) -> None:
     if [node.node_id for node in nodes] != list(range(1, len(nodes) + 1)):
         ids = ", ".join(f"{node.name}={node.node_id}" for node in nodes)
-        raise InputError(f"{where}: trivet_node_id must number the nodes from 1 on, each once; it is {ids}")
+        raise InputError(f"{where}: trivet_node_id must number the nodes consecutively from 1; found {ids}")
 
 
 def _mode(variables: Mapping[str, Any], where: str) -> str:
     given = variables.get(MODE.name, MODE.default)
     if given in PLANNED_MODES:
         raise InputError(
-            f"{where}: {MODE.name} is {given!r}, which this Trivet does not have yet; it takes {MODE.takes}",
-            f"where no address moves by ARP, set {MODE.name}: {BALANCER} (docs/how-to/balancer.md)",
+            f"{where}: {MODE.name} is {given!r}, which is not supported yet; it must be {MODE.takes}",
+            f"if ARP cannot move addresses, set {MODE.name}: {BALANCER} (docs/how-to/balancer.md)",
         )
     try:
         return MODE.read(given)
@@ -430,17 +422,17 @@ def _mode(variables: Mapping[str, Any], where: str) -> str:
 
 
 def _balancer(variables: Mapping[str, Any], machines: tuple[Node, ...], where: str) -> Balancer | None:
-    """The balancer of an environment that has one. Addresses of the other mode would answer nobody."""
+    """Return the load balancer, if any. Reject addresses of the other gateway mode, which nothing would serve."""
     if _mode(variables, where) == ARP:
         if variables.get(BALANCER_ADDRESSES, []) != []:
             raise InputError(
-                f"{where}: {BALANCER_ADDRESSES} is set, and {MODE.name} is {ARP}, which has no balancer",
+                f"{where}: {BALANCER_ADDRESSES} is set, but {MODE.name} is {ARP}, which uses no balancer",
                 f"set {MODE.name}: {BALANCER}, or remove {BALANCER_ADDRESSES}",
             )
         return None
     if variables.get("trivet_gateway_addresses", []) != []:
         raise InputError(
-            f"{where}: trivet_gateway_addresses is set, and {MODE.name} is {BALANCER}, where no node answers them",
+            f"{where}: trivet_gateway_addresses is set, but {MODE.name} is {BALANCER}, which does not use them",
             f"remove trivet_gateway_addresses; customers connect to {BALANCER_ADDRESSES}",
         )
     balancer = Balancer.from_variables(variables, where)
@@ -461,7 +453,7 @@ def _gateways(
         )
     gateways = tuple(_address(item, "trivet_gateway_addresses", where) for item in raw)
     if len(set(gateways)) != len(gateways):
-        raise InputError(f"{where}: trivet_gateway_addresses names an address twice")
+        raise InputError(f"{where}: trivet_gateway_addresses contains a duplicate")
     for node in machines:
         if node.address in gateways:
             raise InputError(f"{where}: {node.address} is both a gateway address and the address of {node.name}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The machines of a grid, and which of them an environment goes to. Pure, and standard library alone."""
+"""The machines of a grid, and the placement of environments on them. Uses only the standard library."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from dataclasses import dataclass, field
 from trivet.errors import InputError
 
 FIRST = ""
-"""Stands for the first machine, which keeps Git, builds and routes: alone, it needs no name."""
+"""Identifies the first machine, which hosts Git, builds and routing. A single-machine grid needs no name."""
 
 
 @dataclass(frozen=True, slots=True)
 class Machines:
-    """The machines that branch environments live on.
+    """The machines that host branch environments.
 
     Attributes:
-        name: of the first one, in the inventory.
-        address: of the first one.
-        others: addresses of the others, by their names.
-        ssh: options of SSH by which the first one reaches them.
+        name: The first machine's inventory name.
+        address: The first machine's address.
+        others: The addresses of the other machines, by name.
+        ssh: The SSH options with which the first machine reaches the others.
     """
 
     name: str = "this machine"
@@ -30,19 +30,15 @@ class Machines:
 
     @property
     def all(self) -> tuple[str, ...]:
-        """Every machine as environments name it: the first one by :data:`FIRST`."""
+        """The identifiers of all machines; :data:`FIRST` for the first one."""
         return (FIRST, *self.others)
 
     def called(self, member: str) -> str:
-        """What an operator calls a machine."""
+        """Return the inventory name for a machine identifier."""
         return member or self.name
 
     def named(self, name: str) -> str:
-        """The machine that an operator calls so.
-
-        Raises:
-            InputError: there is none.
-        """
+        """Return the identifier for an inventory name, or raise an InputError."""
         if name == self.name:
             return FIRST
         if name not in self.others:
@@ -53,18 +49,17 @@ class Machines:
 
 
 ALONE = Machines()
-"""One machine."""
 
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """A machine as it is at this moment.
+    """The current state of a grid machine.
 
     Attributes:
-        member: which one, as environments name it.
-        memory_mib: that it has; 0 when it does not answer.
-        free_mib: memory that nobody uses.
-        evacuated: it is to have no environment.
+        member: The machine's identifier.
+        memory_mib: Total memory; 0 if it is unreachable.
+        free_mib: Unused memory.
+        evacuated: Whether it must not host environments.
     """
 
     member: str
@@ -74,27 +69,22 @@ class Seen:
 
     @property
     def answers(self) -> bool:
-        """Whether it can be asked."""
         return self.memory_mib > 0
 
 
 def place(seen: Sequence[Seen], needed_mib: int, beside: str | None = None) -> str:
-    """The machine that a new environment goes to.
+    """Choose the machine for a new environment.
 
-    A copy stays beside what it is copied from, where that costs no more than what it writes, as long as there is memory
-    for it. Anything else goes where most memory is free.
+    A copy stays on its source's machine if that has enough free memory, because it is copy-on-write there. Otherwise
+    the machine with the most free memory is chosen.
 
     Args:
-        needed_mib: memory that the environment may use.
-        beside: the machine of the environment that it is a copy of.
-
-    Raises:
-        InputError: no machine answers that may have environments.
+        source_machine: The machine of the environment that is copied.
     """
-    takes = [item for item in seen if item.answers and not item.evacuated]
-    if not takes:
-        raise InputError("no machine of the grid takes an environment now", "trivet grid list")
-    near = next((item for item in takes if item.member == beside), None)
-    if near is not None and near.free_mib >= needed_mib:
-        return near.member
-    return max(takes, key=lambda item: item.free_mib).member
+    available = [item for item in seen if item.answers and not item.evacuated]
+    if not available:
+        raise InputError("no grid machine is available for a new environment", "trivet grid list")
+    preferred = next((item for item in available if item.member == beside), None)
+    if preferred is not None and preferred.free_mib >= needed_mib:
+        return preferred.member
+    return max(available, key=lambda item: item.free_mib).member

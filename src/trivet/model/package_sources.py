@@ -29,7 +29,7 @@ LARGEST_KEY_BYTES = 2**20
 
 @dataclass(frozen=True)
 class Preset:
-    """A well-known repository. ``{series}`` in its address stands for the MariaDB series."""
+    """A well-known repository. ``{series}`` in its address is replaced by the MariaDB series."""
 
     name: str
     address: str
@@ -63,7 +63,7 @@ class AptPaths:
 
 
 def apt_paths(setting: str) -> AptPaths:
-    """The paths for ``php_source`` or ``database_source``."""
+    """Return the paths for ``php_source`` or ``database_source``."""
     name = "trivet-" + setting.removesuffix("_source")
     return AptPaths(
         f"{SOURCES_DIRECTORY}/{name}.sources", f"/etc/apt/keyrings/{name}.gpg", f"/etc/apt/preferences.d/{name}.pref"
@@ -76,11 +76,10 @@ class PackageSource:
 
     Attributes:
         address: URL of the repository.
-        key: File on this machine with its public key.
+        key: The local file with its public key.
         suite: The Debian release that its packages are built for.
-        component: Component of the repository.
         versions: The PHP versions that it supplies.
-        fingerprint: Of the only key in the file that is trusted. If empty, all of them are.
+        fingerprint: The only key in the file to trust. If empty, all of them are trusted.
         key_url: Where the key is downloaded from when the file is missing or the key expires soon.
         series: The MariaDB series that it supplies; empty for a PHP source.
     """
@@ -111,11 +110,11 @@ class PackageSource:
 
     @property
     def required_packages(self) -> dict[str, str]:
-        """The packages that it must have, each with the start of its version, without the epoch."""
+        """The packages that it must provide, each with its version prefix, excluding the epoch."""
         if self.series:
             return {"mariadb-server": f"{self.series}.", "mariadb-backup": f"{self.series}."}
-        own = debian.RELEASES[self.suite].php
-        return {f"php{version}-fpm": f"{version}." for version in self.versions if version != own}
+        debian_version = debian.RELEASES[self.suite].php
+        return {f"php{version}-fpm": f"{version}." for version in self.versions if version != debian_version}
 
     @property
     def preferences(self) -> str:
@@ -139,11 +138,7 @@ class PackageSource:
         return "\n".join(f"Package: {names}\nPin: {pin}\nPin-Priority: {value}\n" for names, pin, value in records)
 
     def apt_files(self) -> dict[str, bytes]:
-        """Key, preferences and sources file by path, in an order that is safe to write.
-
-        Raises:
-            InputError: As for :meth:`public_key`.
-        """
+        """Return the key, preferences and sources files by path, in an order that is safe to write."""
         paths, keys = apt_paths(self.setting), self._usable_keys()
         lines = [f"# Written by Trivet from {self.setting}, for {self.series or ', '.join(self.versions)}."]
         if expires := _expiry(keys):
@@ -156,10 +151,10 @@ class PackageSource:
         }
 
     def public_key(self) -> bytes:
-        """A binary keyring with the pinned key alone. The key of a preset is downloaded when it is needed.
+        """Return a binary keyring with only the pinned key. A preset's key is downloaded when needed.
 
         Raises:
-            InputError: The key cannot be read or downloaded, or has another fingerprint.
+            InputError: The key cannot be read or downloaded, or has the wrong fingerprint.
         """
         return b"".join(key.content for key in self._usable_keys())
 
@@ -176,7 +171,7 @@ class PackageSource:
         try:
             return self._download()
         except InputError:
-            # Publishers extend their keys. Until that is fetched, `trivet status` warns of the expiry.
+            # Publishers extend a key's expiry. Until the download succeeds, `trivet status` warns about it.
             return cached
 
     def _stored_keys(self) -> list[SigningKey]:
@@ -225,20 +220,12 @@ def _expiry(keys: list[SigningKey]) -> datetime | None:
 
 
 def php_source(variables: Mapping[str, Any], inventory: Path) -> PackageSource | None:
-    """Read ``php_source`` from an inventory's variables. Return None if it is not set.
-
-    Raises:
-        InputError: The setting is malformed.
-    """
+    """Parse ``php_source`` from an inventory's variables. Return None if it is not set."""
     return _source(PHP_SOURCE, variables, inventory, "")
 
 
 def database_source(variables: Mapping[str, Any], inventory: Path) -> PackageSource | None:
-    """Read ``database_source`` from an inventory's variables. Return None if it is not set.
-
-    Raises:
-        InputError: The setting is malformed, or there is no ``database_series``.
-    """
+    """Parse ``database_source``, which requires ``database_series``. Return None if it is not set."""
     if variables.get(DATABASE_SOURCE) and SERIES.name not in variables:
         raise InputError(
             f"{inventory}: {DATABASE_SOURCE} is set, but {SERIES.name} is not",
@@ -252,10 +239,10 @@ def database_source(variables: Mapping[str, Any], inventory: Path) -> PackageSou
 
 
 def configured_sources(variables: Mapping[str, Any], inventory: Path) -> tuple[PackageSource, ...]:
-    """The sources of an inventory, with their key files verified. Nothing is downloaded.
+    """Return an inventory's package sources, after verifying their key files. Download nothing.
 
     Raises:
-        InputError: A setting is malformed, a key has another fingerprint, or nothing supplies the MariaDB series.
+        InputError: A setting is malformed, a key has the wrong fingerprint, or nothing supplies the MariaDB series.
     """
     sources = tuple(filter(None, (php_source(variables, inventory), database_source(variables, inventory))))
     for source in sources:
@@ -270,7 +257,7 @@ def configured_sources(variables: Mapping[str, Any], inventory: Path) -> tuple[P
 
 
 def preset_has_series(series: str, release: debian.Release) -> bool:
-    """Whether ``database_source: mariadb`` can have a series for a Debian release.
+    """Return whether ``database_source: mariadb`` provides a series for a Debian release.
 
     MariaDB builds no series that is older than the release's own (``SUPPORTED_PLATFORMS`` in MariaDB/buildbot).
     """
@@ -286,7 +273,7 @@ class MissingSeries:
 
 
 def missing_series(variables: Mapping[str, Any], release: debian.Release) -> MissingSeries | None:
-    """Check that nodes on a Debian release have a source of the inventory's MariaDB series."""
+    """Return the problem if nodes on a Debian release have no source for the inventory's MariaDB series."""
     series, preset = SERIES.read(variables.get(SERIES.name, release.mariadb)), PRESETS[DATABASE_SOURCE].name
     source, in_preset = variables.get(DATABASE_SOURCE), preset_has_series(series, release)
     if series == release.mariadb or (source and (source != preset or in_preset)):
@@ -295,7 +282,7 @@ def missing_series(variables: Mapping[str, Any], release: debian.Release) -> Mis
     problem = f"{SERIES.name} is {series}, but Debian {release.version} has MariaDB {release.mariadb} and {reason}"
     if in_preset:
         return MissingSeries(problem, f"add this line to the inventory: {DATABASE_SOURCE}: {preset}")
-    remedy = f"name a repository that has it: {DATABASE_SOURCE}: {{address: URL, key_file: FILE, fingerprint: HEX}}"
+    remedy = f"set a repository that has it: {DATABASE_SOURCE}: {{address: URL, key_file: FILE, fingerprint: HEX}}"
     if older := debian.release_where(lambda other: preset_has_series(series, other)):
         line = "" if series == older.mariadb else f" and {DATABASE_SOURCE}: {preset}"
         remedy = f"use Debian {older.version} ({DEBIAN_RELEASE.name}: {older.name}{line}), or {remedy}"
@@ -303,22 +290,22 @@ def missing_series(variables: Mapping[str, Any], release: debian.Release) -> Mis
 
 
 def php_versions(release: debian.Release, source: PackageSource | None) -> tuple[str, ...]:
-    """The PHP versions that a machine can install, oldest first."""
+    """Return the PHP versions that a machine can install, oldest first."""
     return tuple(sorted({release.php, *(source.versions if source else ())}))
 
 
 def key_files(variables: Mapping[str, Any], inventory: Path) -> dict[str, Path]:
-    """The absolute ``key_file`` of each setting that has one."""
-    folder = inventory.parent if inventory.is_file() else inventory
+    """Return the absolute ``key_file`` of each setting that has one."""
+    directory = inventory.parent if inventory.is_file() else inventory
     return {
-        setting: (folder / Path(str(value["key_file"])).expanduser()).absolute()
+        setting: (directory / Path(str(value["key_file"])).expanduser()).absolute()
         for setting in SETTINGS
         if isinstance(value := variables.get(setting), Mapping) and "key_file" in value
     }
 
 
 def with_key_files(variables: Mapping[str, Any], files: Mapping[str, Path]) -> dict[str, Any]:
-    """The variables for a copy of the inventory, with another ``key_file`` for each of these settings."""
+    """Return a copy of the variables in which each setting's ``key_file`` is replaced."""
     return {**variables, **{setting: {**variables[setting], "key_file": str(file)} for setting, file in files.items()}}
 
 
@@ -372,5 +359,5 @@ def _source(setting: str, variables: Mapping[str, Any], inventory: Path, series:
 
 def _versions(value: Any, where: str) -> tuple[str, ...]:
     if not (isinstance(value, list) and value and all(str(version) in PHP_VERSIONS for version in value)):
-        raise InputError(f"{where}.versions is {value!r}; it must be a list out of {', '.join(PHP_VERSIONS)}")
+        raise InputError(f"{where}.versions is {value!r}; it must be a list of versions from {', '.join(PHP_VERSIONS)}")
     return tuple(sorted(set(map(str, value))))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The projects that a grid machine keeps: which branch goes to which environment, and who may push."""
+"""The Git projects on a grid machine: which branch deploys to which environment, and who may push."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ VARIABLE = "trivet_projects"
 KEYS = ("branches", "keys", "roles", "integration", "origin")
 _PROJECT = re.compile(r"[a-z][a-z0-9-]{0,38}")
 _PUSHER = re.compile(r"[a-z0-9][a-z0-9._-]{0,63}")
-# git-check-ref-format(1), less what nobody needs: such a name is quoted nowhere.
+# A subset of git-check-ref-format(1) that never needs quoting.
 _BRANCH = re.compile(r"(?!.*(?:\.\.|//|\.lock(?:/|$)|/\.|\.$|/$))[A-Za-z0-9][A-Za-z0-9._/-]{0,199}")
 _ENVIRONMENT = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
 _ORIGIN = re.compile(
@@ -29,14 +29,14 @@ _KEY = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class GitProject:
-    """One repository.
+    """A Git repository and its settings.
 
     Attributes:
-        branches: the environment that a branch goes to, by the branch.
-        keys: public SSH keys by the name of who has it; one may have several.
-        integration: whether every other branch is an environment of its own on the grid machine.
-        roles: of people, by branch.
-        origin: address of a repository elsewhere whose pushes it follows; empty for none.
+        branches: The target environment by branch.
+        keys: (user name, public SSH key) pairs. A user may have several keys.
+        integration: Whether every other branch gets its own environment on the grid machine.
+        roles: Roles by user and branch.
+        origin: The URL of an upstream repository whose pushes are mirrored; empty for none.
     """
 
     branches: Mapping[str, str]
@@ -47,77 +47,69 @@ class GitProject:
 
     @property
     def pushers(self) -> tuple[str, ...]:
-        """Who may push and fetch."""
+        """The users who may push and fetch."""
         return tuple(dict.fromkeys(name for name, _key in self.keys))
 
 
 def projects_of(value: Any, where: str) -> dict[str, GitProject]:
-    """Read and check ``trivet_projects``.
-
-    Args:
-        value: of the inventory; None or empty for no project.
-        where: the inventory, for messages.
-
-    Raises:
-        InputError: naming project and key.
-    """
+    """Parse and validate ``trivet_projects``. ``where`` names the inventory in error messages."""
     if value in (None, "", {}):
         return {}
     if not isinstance(value, Mapping):
-        raise InputError(f"{where}: {VARIABLE} takes a dictionary of projects by their names")
-    found = {str(name): _project(str(name), item, f"{where}: {VARIABLE}.{name}") for name, item in value.items()}
-    _check_keys(found, f"{where}: {VARIABLE}")
-    return found
+        raise InputError(f"{where}: {VARIABLE} must be a dictionary of projects by name")
+    projects = {str(name): _project(str(name), item, f"{where}: {VARIABLE}.{name}") for name, item in value.items()}
+    _check_keys(projects, f"{where}: {VARIABLE}")
+    return projects
 
 
 def _project(name: str, value: Any, where: str) -> GitProject:
     if not _PROJECT.fullmatch(name):
         raise InputError(
-            f"{where}: a project's name has lower-case letters, digits and dashes, and begins with a letter"
+            f"{where}: a project name must start with a letter and contain only lower-case letters, digits and dashes"
         )
     if not isinstance(value, Mapping) or not set(KEYS) >= set(value):
-        raise InputError(f"{where} takes the keys {', '.join(KEYS)}")
+        raise InputError(f"{where} must be a dictionary with no keys other than {', '.join(KEYS)}")
     integration = value.get("integration", False)
     if not isinstance(integration, bool):
-        raise InputError(f"{where}.integration is {integration!r}; it takes true or false")
+        raise InputError(f"{where}.integration is {integration!r}; it must be true or false")
     branches, keys = value.get("branches"), value.get("keys")
     if not isinstance(branches, Mapping) or not branches:
-        raise InputError(f"{where}.branches takes the environment of each branch, as {{production: production}}")
+        raise InputError(f"{where}.branches must map branches to environments, such as {{production: production}}")
     for branch, environment in branches.items():
         if not _BRANCH.fullmatch(str(branch)):
-            raise InputError(f"{where}.branches: {branch!r} cannot name a branch")
+            raise InputError(f"{where}.branches: {branch!r} is not a valid branch name")
         if not _ENVIRONMENT.fullmatch(str(environment)):
-            raise InputError(f"{where}.branches.{branch}: {environment!r} cannot name an environment")
+            raise InputError(f"{where}.branches.{branch}: {environment!r} is not a valid environment name")
     environments = list(branches.values())
     for environment in environments:
         if environments.count(environment) > 1:
-            raise InputError(f"{where}.branches: {environment} is named by two branches; each would undo the other")
+            raise InputError(f"{where}.branches: two branches deploy to {environment}, and would overwrite each other")
     if not isinstance(keys, list):
-        raise InputError(f"{where}.keys takes a list of {{name, key}}")
+        raise InputError(f"{where}.keys must be a list of {{name, key}}")
     checked = tuple(_key(item, f"{where}.keys") for item in keys)
     roles = roles_of(value.get("roles", {}), (name for name, _key in checked), f"{where}.roles")
     origin = str(value.get("origin") or "")
     if origin and not _ORIGIN.fullmatch(origin):
-        raise InputError(f"{where}.origin is {origin!r}; it takes an address such as git@github.com:me/shop.git")
+        raise InputError(f"{where}.origin is {origin!r}; it must be a Git URL such as git@github.com:me/shop.git")
     return GitProject({str(k): str(v) for k, v in branches.items()}, checked, integration, roles, origin)
 
 
 def _wrong_key(key: str) -> str:
     if "{{" in key:
-        return "is a template, which nobody renders here; write the key itself"
+        return "is a template, which is not rendered here; use the literal key"
     if key.startswith(("---- BEGIN SSH2", "PuTTY")):
-        return "is in PuTTY's format; `ssh-keygen -i -f FILE` prints it as it is wanted"
-    if (found := _KEY.search(key)) is not None and found.start() and "\n" not in key:
-        return "has options before its type; leave them out"
-    return "is no public SSH key, such as `ssh-ed25519 AAAA…`"
+        return "is in PuTTY's format; convert it with `ssh-keygen -i -f FILE`"
+    if (match := _KEY.search(key)) is not None and match.start() and "\n" not in key:
+        return "has options before its type; remove them"
+    return "is not a public SSH key, such as `ssh-ed25519 AAAA…`"
 
 
 def _key(item: Any, where: str) -> tuple[str, str]:
     if not isinstance(item, Mapping) or set(item) != {"name", "key"}:
-        raise InputError(f"{where} takes a list of {{name, key}}")
+        raise InputError(f"{where} must be a list of {{name, key}}")
     name, key = str(item["name"]), str(item["key"]).strip()
     if not _PUSHER.fullmatch(name):
-        raise InputError(f"{where}: {name!r} cannot name a person: use lower-case letters, digits and . _ -")
+        raise InputError(f"{where}: {name!r} is not a valid user name: use lower-case letters, digits and . _ -")
     if "\n" not in key:
         key = " ".join(key.split())
     if not _KEY.fullmatch(key):
@@ -126,7 +118,7 @@ def _key(item: Any, where: str) -> tuple[str, str]:
 
 
 def _check_keys(projects: Mapping[str, GitProject], where: str) -> None:
-    """One key says one name: who pushes is told by it."""
+    """Check that each key belongs to one user, since it identifies them, and each environment to one project."""
     owners: dict[str, str] = {}
     for project in projects.values():
         for name, key in project.keys:
@@ -136,4 +128,4 @@ def _check_keys(projects: Mapping[str, GitProject], where: str) -> None:
     for name, project in projects.items():
         for environment in project.branches.values():
             if targets.setdefault(environment, name) != name:
-                raise InputError(f"{where}: {targets[environment]} and {name} both go to {environment}")
+                raise InputError(f"{where}: {targets[environment]} and {name} both deploy to {environment}")

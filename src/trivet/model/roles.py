@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a person may do in a project: the platform's three roles and a fourth, each with all rights before it."""
+"""Project roles: Magento Cloud's three, plus operator. Each role includes the rights of the previous ones."""
 
 from __future__ import annotations
 
@@ -9,77 +9,70 @@ from typing import Any
 from trivet.errors import InputError
 
 VIEWER, CONTRIBUTOR, ADMIN, OPERATOR = ROLES = ("viewer", "contributor", "admin", "operator")
-"""Sees what there is and what happened; changes code and data, and enters applications; removes, and sets variables;
-changes machines, and restores."""
+"""A viewer reads state and history. A contributor changes code and data, and has shell access. An admin deletes
+environments and sets variables. An operator changes machines and restores backups."""
 EVERY_BRANCH = "*"
 
 Roles = Mapping[str, Mapping[str, str]]
-"""Roles by person, by branch; ``*`` is every other branch."""
+"""Roles by user, then by branch. ``*`` matches every other branch."""
 
 PERSON_VARIABLE = "TRIVET_PUSHER"
-"""Has the name of who acts, from the connection of a client to the hook of Git."""
+"""Passes the acting user's name from the client's connection to the Git hook."""
 _MARK = "administrator:"
 
 
 class Administrator(str):
-    """The name of who may do everything: root of a grid machine or of a controller, or a repository that is followed.
+    """A user with all rights: root on a grid machine or controller, or a mirrored upstream repository.
 
-    A type, and nothing that a name could look like: that of a person may be an address of mail.
+    It is a type rather than a naming convention, because an ordinary user's name may be any email address.
     """
 
     __slots__ = ()
 
 
 def to_variable(who: str) -> str:
-    """What another process of this machine is told of who acts.
-
-    Raises:
-        InputError: a person has a name that would make them an administrator.
-    """
+    """Encode a user for another local process. Reject an ordinary name that would decode as an administrator."""
     if isinstance(who, Administrator):
         return f"{_MARK}{who}"
     if who.startswith(_MARK):
-        raise InputError(f"{who!r} cannot name a person")
+        raise InputError(f"{who!r} is not a valid user name")
     return who
 
 
 def from_variable(text: str) -> str:
-    """Read what :func:`to_variable` gave: an :class:`Administrator` or the name of a person."""
+    """Decode the result of :func:`encode_user`."""
     return Administrator(text.removeprefix(_MARK)) if text.startswith(_MARK) else text
 
 
 def role_of(roles: Roles, person: str, branch: str) -> str:
-    """The role of somebody who has a key, for a branch. Without a word of the inventory it is contributor."""
-    own = roles.get(person, {})
-    return own.get(branch) or own.get(EVERY_BRANCH) or CONTRIBUTOR
+    """Return a user's role on a branch. The default is contributor."""
+    by_branch = roles.get(person, {})
+    return by_branch.get(branch) or by_branch.get(EVERY_BRANCH) or CONTRIBUTOR
 
 
 def suffices(role: str, needed: str) -> bool:
-    """Whether a role has the rights of another one."""
+    """Return whether ``role`` includes the rights of ``needed``."""
     return ROLES.index(role) >= ROLES.index(needed)
 
 
 def roles_of(value: Any, people: Iterable[str], where: str) -> dict[str, dict[str, str]]:
-    """Read and check the roles of a project.
+    """Parse and validate a project's roles.
 
     Args:
-        value: of the inventory: a role by person, or roles by branch by person.
-        people: who has a key.
-        where: what stands before it, for messages.
-
-    Raises:
-        InputError: naming the person.
+        value: For each user, either a role or a dictionary of roles by branch.
+        users: The users who have a key.
+        where: The prefix for error messages.
     """
     if not isinstance(value, Mapping):
-        raise InputError(f"{where} takes the role of each person, as {{anna: admin, ben: viewer}}")
+        raise InputError(f"{where} must map users to roles, such as {{anna: admin, ben: viewer}}")
     known = set(people)
-    found = {}
-    for person, given in value.items():
-        if person not in known:
-            raise InputError(f"{where}: {person} has no key in this project")
-        own = given if isinstance(given, Mapping) else {EVERY_BRANCH: given}
-        for branch, role in own.items():
+    roles = {}
+    for user, given in value.items():
+        if user not in known:
+            raise InputError(f"{where}: {user} has no key in this project")
+        by_branch = given if isinstance(given, Mapping) else {EVERY_BRANCH: given}
+        for branch, role in by_branch.items():
             if role not in ROLES:
-                raise InputError(f"{where}.{person}: {role!r} is no role for {branch}; there is {', '.join(ROLES)}")
-        found[str(person)] = {str(branch): str(role) for branch, role in own.items()}
-    return found
+                raise InputError(f"{where}.{user}: unknown role {role!r} for {branch}; use {', '.join(ROLES)}")
+        roles[str(user)] = {str(branch): str(role) for branch, role in by_branch.items()}
+    return roles

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads fingerprint and expiry of OpenPGP public keys (RFC 9580), so that the controller needs no GnuPG.
+"""Read the fingerprint and expiry of OpenPGP public keys (RFC 9580), so that the controller needs no GnuPG.
 
-Signatures are not verified here. That is apt's job, with the one key whose fingerprint is pinned.
+Signatures are not verified here. apt verifies them, using only the key whose fingerprint is pinned.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ class SigningKey:
     """A primary key with its subkeys.
 
     Attributes:
-        fingerprint: Of the primary key, in upper case.
+        fingerprint: The primary key's fingerprint, in upper case.
         expires: When it can no longer sign; None if never.
-        content: A binary keyring with this key alone.
+        content: A binary keyring with only this key.
     """
 
     fingerprint: str
@@ -46,11 +46,7 @@ class _Packet:
 
 
 def read_keys(content: bytes) -> list[SigningKey]:
-    """The keys in a binary or ASCII-armored file.
-
-    Raises:
-        ValueError: It is not a file of version 4 public keys.
-    """
+    """Parse a binary or ASCII-armored file. Raise a ValueError unless it contains version 4 public keys."""
     if blocks := ARMOR.findall(content):
         content = b"".join(base64.b64decode(block) for block in blocks)
     try:
@@ -80,7 +76,7 @@ def _packets(content: bytes) -> Iterator[_Packet]:
 
 
 def _length(content: bytes, start: int) -> tuple[int, int]:
-    """The length that is encoded at an offset, and the offset after it."""
+    """Decode the length at an offset. Return it with the offset that follows."""
     first = content[start]
     if first < 192:
         return first, start + 1
@@ -90,7 +86,7 @@ def _length(content: bytes, start: int) -> tuple[int, int]:
 
 
 def _split(packets: list[_Packet], *kinds: int) -> list[list[_Packet]]:
-    """Groups of packets that each start with a packet of one of these types."""
+    """Split packets into groups that each start with a packet of one of these types."""
     starts = [index for index, packet in enumerate(packets) if packet.kind in kinds]
     return [packets[start:end] for start, end in zip(starts, [*starts[1:], len(packets)], strict=False)]
 
@@ -98,7 +94,7 @@ def _split(packets: list[_Packet], *kinds: int) -> list[list[_Packet]]:
 def _key(packets: list[_Packet]) -> SigningKey:
     body = packets[0].body
     if body[0] != 4:
-        raise ValueError(f"key of version {body[0]}")
+        raise ValueError(f"unsupported key version {body[0]}")
     fingerprint = hashlib.sha1(b"\x99" + len(body).to_bytes(2) + body, usedforsecurity=False).digest()
     validity = [_validity(group, fingerprint) for group in _split(packets, PUBLIC_KEY, SUBKEY)]
     last_signer = max((end for end, signs in validity if signs), default=float("inf"))
@@ -108,14 +104,16 @@ def _key(packets: list[_Packet]) -> SigningKey:
 
 
 def _validity(packets: list[_Packet], fingerprint: bytes) -> tuple[float, bool]:
-    """When a key or subkey expires and whether it can sign, according to its newest self-signature."""
+    """Return when a key or subkey expires and whether it can sign, according to its newest self-signature."""
     signatures = [
         _subpackets(packet.body)
         for packet in packets
         if packet.kind == SIGNATURE and packet.body[0] == 4 and packet.body[1] in SELF_SIGNATURES
     ]
-    own = [item for item in signatures if item.get(ISSUER_FINGERPRINT, item.get(ISSUER, b""))[-8:] == fingerprint[-8:]]
-    newest = max(own, key=lambda item: item.get(CREATED, b""), default={})
+    self_signatures = [
+        item for item in signatures if item.get(ISSUER_FINGERPRINT, item.get(ISSUER, b""))[-8:] == fingerprint[-8:]
+    ]
+    newest = max(self_signatures, key=lambda item: item.get(CREATED, b""), default={})
     lifetime = int.from_bytes(newest.get(LIFETIME, b""))
     end = int.from_bytes(packets[0].body[1:5]) + lifetime if lifetime else float("inf")
     return end, bool(newest.get(KEY_FLAGS, bytes([CAN_SIGN]))[0] & CAN_SIGN)

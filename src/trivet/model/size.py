@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cluster sizes, named by their CPU total over three equal nodes (Magento Commerce Cloud Pro's names)."""
+"""Cluster sizes, named as in Magento Commerce Cloud Pro: by the total CPUs of three equal nodes."""
 
 from __future__ import annotations
 
@@ -10,12 +10,10 @@ from trivet.errors import InputError
 
 @dataclass(frozen=True, slots=True)
 class Size:
-    """What each node of a cluster has.
+    """The resources of each node in a cluster.
 
     Attributes:
-        name: CPU total of the cluster at scale 1, as text ("6", "12" …).
-        cpus: virtual CPUs per node.
-        memory_mib: RAM per node in MiB.
+        name: The cluster's total CPUs at scale 1, such as "6" or "12".
     """
 
     name: str
@@ -35,49 +33,38 @@ SIZES: dict[str, Size] = {
     )
 }
 
-# Below this every service together does not fit (measured on the lab: docs/sizing.md).
+# The services do not fit in less memory (measured in the lab: docs/sizing.md).
 SMALLEST_NODE_MIB = 1536
 
 
-# The kernel and the platform keep some of a machine's memory for themselves.
+# The kernel and the hypervisor reserve part of a machine's memory.
 MEMORY_TOLERANCE = 0.15
 
 
 def is_of_size(cpus: int, memory_mib: int, size: Size) -> bool:
-    """Whether a machine has what a size says, but for what the kernel keeps of its memory."""
+    """Return whether a machine's CPUs and memory match a size, allowing for reserved memory."""
     return cpus == size.cpus and abs(memory_mib - size.memory_mib) <= MEMORY_TOLERANCE * size.memory_mib
 
 
 def session_memory_mib(memory_mib: int) -> int:
-    """What a node of so much memory gives the sessions in Redis, in MiB.
+    """Return the Redis session memory of a node.
 
-    The rule is that of plugins/filter/sizing.py (``redis_session_maxmemory_mib``); a test holds the two together.
+    Must match ``redis_session_maxmemory_mib`` in plugins/filter/sizing.py, which a test checks.
     """
     return max(64, memory_mib // 24)
 
 
 def size_named(name: str) -> Size:
-    """The size of a name.
-
-    Raises:
-        InputError: when the table has no such size.
-    """
+    """Return a size by name, or raise an InputError."""
     if name not in SIZES:
-        raise InputError(f"size {name!r} is not in the table; sizes are {', '.join(SIZES)}", "trivet upscale --help")
+        raise InputError(f"unknown size {name!r}; sizes are {', '.join(SIZES)}", "trivet upscale --help")
     return SIZES[name]
 
 
 def scaled(size: Size, scale: float, cpu_limit: int | None = None) -> Size:
-    """The size shrunk by a factor (0 < scale ≤ 1), as the lab does on a machine that is too small for the table.
-
-    Args:
-        cpu_limit: at most so many CPUs (those of the machine).
-
-    Raises:
-        InputError: when the factor is out of range.
-    """
+    """Shrink a size by a factor (0 < scale ≤ 1) and cap its CPUs at ``cpu_limit``, to fit a lab on its host."""
     if not 0 < scale <= 1:
-        raise InputError(f"--scale is {scale}; it takes a number above 0 and at most 1")
+        raise InputError(f"--scale is {scale}; it must be greater than 0 and at most 1")
     cpus = max(1, round(size.cpus * scale))
     if cpu_limit is not None:
         cpus = min(cpus, cpu_limit)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takes a push on the grid machine: who may, which environment it is for, what it waits for, and what is kept of it.
+"""Handle ``git push`` on the grid machine: authorization, target environment, queueing and the activity log.
 
-Git itself receives the objects. Its hook ``pre-receive`` asks this room, before any branch moves.
+Git itself receives the objects. Its ``pre-receive`` hook calls this package before any branch is updated.
 """
 
 from __future__ import annotations

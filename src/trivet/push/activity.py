@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Activities: what was done to an environment by a push, by whom and how it ended, with its log."""
+"""Activities: records of what was done to an environment, by whom and with what result, each with a log."""
 
 from __future__ import annotations
 
@@ -21,24 +21,25 @@ from trivet.push.refs import Push
 
 RUNNING, DONE, REFUSED, FAILED = "running", "done", "refused", "failed"
 KEPT_VARIABLE = "TRIVET_ACTIVITY"
-"""Tells a command that it runs as an activity already."""
+"""Signals to a command that it is already being recorded as an activity."""
 _OF_CONSOLE = ("what", "token", "request", "process")
 
 
 @dataclass(slots=True)
 class Record:
-    """What is kept of an activity beside its log.
+    """The stored metadata of an activity. Only the console sets ``what`` and the fields after it.
 
     Attributes:
-        id: sorts by the moment of the beginning.
+        id: Sorts by start time.
         state: ``running``, ``done``, ``refused`` (nothing was changed) or ``failed``.
-        kind: what was done, such as ``push``.
-        began: epoch seconds; as ``ended``, which is None until then.
-        verdict: how it ended, in words.
-        what: its verb and arguments. The console alone writes this and the following.
-        token: name of the one that asked for it.
-        request: hashes by which a repeated request is known.
-        process: id of its command, by which the nodes' journals name their runner.
+        kind: The type of activity, such as ``push``.
+        began: The start time in epoch seconds.
+        ended: The end time; None while it is running.
+        verdict: A description of the outcome.
+        what: The action and its arguments.
+        token: The name of the API token that requested it.
+        request: Hashes that identify a repeated request.
+        process: The command's process id, by which the nodes' journals identify their runner.
     """
 
     id: str
@@ -60,17 +61,17 @@ class Record:
 
     @property
     def summary(self) -> str:
-        """What it is, since when and by whom, in words."""
-        began = time.strftime("%H:%M UTC", time.gmtime(self.began))
-        return f"{self.kind} {self.id} of {self.project} to {self.environment}, begun at {began} by {self.by}"
+        """A one-line description, with the start time and the user."""
+        start_time = time.strftime("%H:%M UTC", time.gmtime(self.began))
+        return f"{self.kind} {self.id} of {self.project} to {self.environment}, started at {start_time} by {self.by}"
 
 
 class Activity:
-    """An activity that is under way.
+    """A running activity.
 
     Args:
-        directory: with all of them.
-        output: is told each line at once.
+        directory: Where all activities are stored.
+        output: Also receives each log line.
     """
 
     def __init__(self, directory: Path, record: Record, output: Callable[[str], None]) -> None:
@@ -78,7 +79,7 @@ class Activity:
         self.record = record
         self._output = output
         self._log = (directory / f"{record.id}.log").open("a", encoding="utf-8")
-        # Ends with this process, however it ends.
+        # The kernel releases the lock when this process exits, even if it is killed.
         fcntl.flock(self._log, fcntl.LOCK_EX)
         save(self._directory, self.record)
 
@@ -86,86 +87,77 @@ class Activity:
     def begin(
         cls, directory: Path, output: Callable[[str], None], *, kind: str, project: str, push: Push, by: str
     ) -> Activity:
-        """Begin one now.
-
-        Args:
-            kind: what is done, such as ``push``.
-            push: the branch, and where it goes.
-        """
+        """Start a new activity."""
         directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         now = time.time()
         name = new_name(now)
         return cls(directory, Record(name, kind, project, **asdict(push), by=by, state=RUNNING, began=now), output)
 
     def line(self, text: str) -> None:
-        """Tell a line, and keep it."""
+        """Append a line to the log and pass it to the output."""
         self._log.write(text + "\n")
         self._log.flush()
         self._output(text)
 
     def end(self, state: str, verdict: str) -> None:
-        """Nothing more comes."""
+        """Record the outcome and close the log."""
         self.record.state, self.record.verdict, self.record.ended = state, verdict, time.time()
         save(self._directory, self.record)
         self._log.close()
 
 
 def new_name(now: float) -> str:
-    """The id of an activity that begins at a moment."""
+    """Return a new id for an activity that starts at ``now``."""
     return f"{time.strftime('%Y%m%d-%H%M%S', time.gmtime(now))}-{secrets.token_hex(2)}"
 
 
 def save(directory: Path, record: Record) -> None:
-    """Write what is kept of an activity. Earlier readers refuse the console's keys, so empty ones are left out."""
-    kept = {key: value for key, value in asdict(record).items() if value or key not in _OF_CONSOLE}
-    replace_file(directory / f"{record.id}.json", json.dumps(kept, indent=2) + "\n")
+    """Write an activity's record. Omit empty console fields, which earlier versions of Trivet reject."""
+    stored = {key: value for key, value in asdict(record).items() if value or key not in _OF_CONSOLE}
+    replace_file(directory / f"{record.id}.json", json.dumps(stored, indent=2) + "\n")
 
 
 def names(directory: Path) -> list[str]:
-    """The ids of all, the newest first."""
+    """Return the ids of all activities, newest first."""
     return sorted((path.stem for path in directory.glob("*.json")), reverse=True)
 
 
 def find(directory: Path, name: str) -> Record | None:
-    """The activity of an id, which may be any text."""
+    """Return an activity by id, or None. The id may be untrusted input."""
     path = directory / f"{name}.json"
     return _current(path) if re.fullmatch(r"[0-9a-z-]{1,64}", name) and path.is_file() else None
 
 
 def activities(directory: Path, environment: str = "") -> list[Record]:
-    """All of them, the newest first; one whose process was killed has failed.
-
-    Args:
-        environment: of which alone; empty for all.
-    """
-    found = (_current(directory / f"{name}.json") for name in names(directory))
-    # One that cannot be read may be of any.
-    return [record for record in found if not environment or record.environment in (environment, "")]
+    """Return the activities, newest first, optionally of one environment. A killed one is reported as failed."""
+    records = (_current(directory / f"{name}.json") for name in names(directory))
+    # An unreadable record has no environment and could belong to any.
+    return [record for record in records if not environment or record.environment in (environment, "")]
 
 
 def _current(path: Path) -> Record:
     record = _read(path)
     if record.state == RUNNING and not _is_held(path.with_suffix(".log")):
-        # It may have ended well between the two looks.
+        # Read it again: it may have finished normally since the first read.
         record = _read(path)
         if record.state == RUNNING:
-            record.state, record.verdict = FAILED, "its process ended without a word"
+            record.state, record.verdict = FAILED, "its process exited without reporting a result"
     return record
 
 
 def _read(path: Path) -> Record:
-    """What is kept of an activity; one that cannot be read is told as such."""
+    """Read a record. If it is unreadable, return a failed record that says so."""
     try:
-        said = formats.ACTIVITY.checked(json.loads(path.read_text(encoding="utf-8")))
-        return Record(**formats.known_keys(Record, said))
+        data = formats.ACTIVITY.checked(json.loads(path.read_text(encoding="utf-8")))
+        return Record(**formats.known_keys(Record, data))
     except (OSError, ValueError, TypeError) as error:
-        began = path.stat().st_mtime if path.exists() else 0.0
-        verdict = f"{path} cannot be read: {error}"
-        return Record(path.stem, "", "", "", "", "", "", "", FAILED, began, verdict=verdict)
+        started_at = path.stat().st_mtime if path.exists() else 0.0
+        outcome = f"{path} cannot be read: {error}"
+        return Record(path.stem, "", "", "", "", "", "", "", FAILED, started_at, verdict=outcome)
 
 
 def _is_held(log: Path) -> bool:
-    """Whether the process of an activity lives."""
+    """Return whether the activity's process is alive, which is when it holds the lock on its log."""
     try:
         descriptor = os.open(log, os.O_RDONLY | os.O_CLOEXEC)
     except FileNotFoundError:
@@ -180,16 +172,12 @@ def _is_held(log: Path) -> bool:
 
 
 def log_of(directory: Path, name: str) -> str:
-    """The log of an activity.
-
-    Raises:
-        InputError: there is none of that name.
-    """
+    """Return an activity's log, or raise an InputError."""
     if name not in names(directory):
         raise InputError(f"there is no activity {name}", "trivet activity list")
     return (directory / f"{name}.log").read_text(encoding="utf-8")
 
 
 def to_dict(record: Record) -> dict[str, Any]:
-    """As JSON data."""
+    """Return the public fields as JSON-serializable data."""
     return {key: value for key, value in asdict(record).items() if key not in ("request", "process")}

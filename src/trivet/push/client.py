@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who pushes, at the other end of the connection: gets the lines of the log, or has gone away."""
+"""Send log lines to the Git client of a push, and detect when it disconnects."""
 
 from __future__ import annotations
 
@@ -14,13 +14,10 @@ SERVER = "sshd"
 
 
 class Client:
-    """Writes to the client of a push, by the descriptor that Git's hook was given.
+    """Write to the client through a file descriptor of the Git hook.
 
-    Git does not tell a hook that the client is gone: it goes on without reading what the hook writes. So this looks
-    whether the connection's sshd is still among the processes that this one comes from.
-
-    Args:
-        descriptor: takes the lines.
+    Git does not notify a hook when the client disconnects; it just stops reading the hook's output. So this checks
+    whether the connection's sshd is still an ancestor of this process.
     """
 
     def __init__(self, descriptor: int = 2) -> None:
@@ -28,34 +25,30 @@ class Client:
         self._connected = _comes_from_server()
 
     def write(self, line: str) -> None:
-        """Send a line; nothing in it does anything to the terminal there.
-
-        Raises:
-            OSError: the client is gone, or reads nothing any more.
-        """
+        """Send a line with control characters escaped. Raise an OSError if the client is gone or stops reading."""
         if self._connected and not _comes_from_server():
-            raise ConnectionError("the connection has ended")
-        left = f"{visible(line)}\n".encode()
-        ready = select.poll()
-        ready.register(self._descriptor, select.POLLOUT)
-        while left:
-            if not ready.poll(PATIENCE_SECONDS * 1000):
-                raise TimeoutError("nobody reads")
-            # A pipe that can be written to takes so much without blocking (pipe(7)).
-            left = left[os.write(self._descriptor, left[: select.PIPE_BUF]) :]
+            raise ConnectionError("the client has disconnected")
+        remaining = f"{visible(line)}\n".encode()
+        poller = select.poll()
+        poller.register(self._descriptor, select.POLLOUT)
+        while remaining:
+            if not poller.poll(PATIENCE_SECONDS * 1000):
+                raise TimeoutError("the client is not reading")
+            # A writable pipe accepts PIPE_BUF bytes without blocking (pipe(7)).
+            remaining = remaining[os.write(self._descriptor, remaining[: select.PIPE_BUF]) :]
 
 
 def _comes_from_server() -> bool:
-    """Whether an sshd is among the ancestors of this process; what an ended one started belongs to process 1."""
-    process = os.getppid()
-    while process > 1:
+    """Return whether sshd is an ancestor of this process. When sshd exits, its children are reparented to pid 1."""
+    pid = os.getppid()
+    while pid > 1:
         try:
-            text = Path(f"/proc/{process}/stat").read_text(encoding="utf-8", errors="replace")
+            text = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace")
         except OSError:
             return False
-        # proc_pid_stat(5): pid (name) state parent …; the name may have blanks.
+        # proc_pid_stat(5): pid (name) state parent …; the name may contain spaces.
         head, _, tail = text.rpartition(")")
         if head.partition("(")[2].startswith(SERVER):
             return True
-        process = int(tail.split()[1])
+        pid = int(tail.split()[1])
     return False

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The forced command of a key: fetches, pushes, and the verbs of :mod:`trivet.push.ssh_commands`, for its owner's projects.
+"""The forced command of a push key. It allows fetch, push and :mod:`trivet.push.ssh_commands` on the user's projects.
 
-OpenSSH starts it for every connection of the account ``git``, whatever the client asked for (sshd(8), *command=*), as
-that account and without a right to read anything that Trivet keeps secret. Standard library alone, since it starts for
-every fetch.
+OpenSSH runs it for every connection to the ``git`` account, whatever the client requested (sshd(8), *command=*). That
+account cannot read Trivet's secrets. This module starts for every fetch, so it uses only the standard library.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from trivet.push.ssh_commands import VERBS, is_asked, told
 
 GIT, SUDO = "/usr/bin/git", "/usr/bin/sudo"
 ACT = "/usr/local/lib/trivet/act"
-"""What the account may run as root beside the hook of a push: it takes who asks, and what for."""
+"""Apart from the push hook, the only program that the account may run as root. It takes a user and a command."""
 PATH = "/usr/local/bin:/usr/bin:/bin"
 _ASKED = re.compile(
     r"git[- ](?P<verb>receive-pack|upload-pack) (?P<quote>'?)/?(?P<project>[a-z][a-z0-9-]{0,38})(?:\.git)?/?(?P=quote)"
@@ -30,62 +29,47 @@ _PROTOCOL = re.compile(r"version=[0-9](?::version=[0-9])*")
 
 
 def asked(command: str) -> tuple[str, str]:
-    """The verb of Git and the project that a client asks for; nothing else has a form that fits.
-
-    Args:
-        command: what it sent.
-
-    Raises:
-        InputError: it is no push and no fetch.
-    """
-    found = _ASKED.fullmatch(command)
-    if found is None:
-        raise InputError(f"this account takes `git push`, `git fetch`, and by SSH: {', '.join(VERBS)}")
-    return found["verb"], found["project"]
+    """Return the Git service and the project in a client's command. Reject anything but a push or a fetch."""
+    match = _ASKED.fullmatch(command)
+    if match is None:
+        raise InputError(f"this account accepts only `git push`, `git fetch`, and over SSH: {', '.join(VERBS)}")
+    return match["verb"], match["project"]
 
 
 def allowed(settings: Settings, name: str, project: str) -> Project:
-    """The project, when that person may use it. A project of others is as unknown as one that is not there.
-
-    Raises:
-        InputError: naming those that they may use.
-    """
-    mine = [item.name for item in settings.projects.values() if name in item.pushers]
-    if project not in mine:
-        raise InputError(f"{name} has no project {project}; there is {', '.join(mine) or 'none'}")
+    """Return a project that the user may access. Other users' projects are reported as if they did not exist."""
+    accessible = [item.name for item in settings.projects.values() if name in item.pushers]
+    if project not in accessible:
+        raise InputError(f"{name} has no project {project}; available: {', '.join(accessible) or 'none'}")
     return settings.projects[project]
 
 
 def environment_of(given: Mapping[str, str], name: str) -> dict[str, str]:
-    """What Git runs with: nothing of the client's but the version of its protocol.
-
-    Args:
-        given: the environment of the connection.
-    """
-    made = {"PATH": PATH, "HOME": given.get("HOME", "/"), "LANG": "C.UTF-8", PERSON_VARIABLE: to_variable(name)}
+    """Return Git's environment. Only the protocol version is taken from the client's variables."""
+    variables = {"PATH": PATH, "HOME": given.get("HOME", "/"), "LANG": "C.UTF-8", PERSON_VARIABLE: to_variable(name)}
     if _PROTOCOL.fullmatch(given.get("GIT_PROTOCOL", "")):
-        made["GIT_PROTOCOL"] = given["GIT_PROTOCOL"]
-    return made
+        variables["GIT_PROTOCOL"] = given["GIT_PROTOCOL"]
+    return variables
 
 
 def terminal_of(given: Mapping[str, str]) -> dict[str, str]:
-    """What a verb runs with: nothing of the client's but the kind of its terminal."""
-    kind = given.get("TERM", "")
-    return {"PATH": PATH, "LANG": "C.UTF-8", "TERM": kind if _TERMINAL.fullmatch(kind) else "dumb"}
+    """Return the environment for an SSH command. Only the terminal type is taken from the client's variables."""
+    terminal = given.get("TERM", "")
+    return {"PATH": PATH, "LANG": "C.UTF-8", "TERM": terminal if _TERMINAL.fullmatch(terminal) else "dumb"}
 
 
 def main() -> None:
-    """Become Git, or what does one of the verbs; or say why not."""
-    name, command = sys.argv[1], os.environ.get("SSH_ORIGINAL_COMMAND", "")
+    """Execute Git or the SSH command handler, or print why the request is refused."""
+    user, command = sys.argv[1], os.environ.get("SSH_ORIGINAL_COMMAND", "")
     if is_asked(command):
-        os.execve(SUDO, [SUDO, "-n", ACT, name, command], terminal_of(os.environ))
+        os.execve(SUDO, [SUDO, "-n", ACT, user, command], terminal_of(os.environ))
     try:
-        verb, project = asked(command)
-        repository = allowed(read_settings(), name, project).repository
+        service, project = asked(command)
+        repository = allowed(read_settings(), user, project).repository
     except InputError as error:
         print(*told(error), sep="\n", file=sys.stderr)
         sys.exit(1)
-    os.execve(GIT, ["git", verb, str(repository)], environment_of(os.environ, name))
+    os.execve(GIT, ["git", service, str(repository)], environment_of(os.environ, user))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Moves branches in the repository of a project, as the account that owns it: what comes is pushed there as any other.
+"""Update branches in a project's repository by pushing to it locally, so that they deploy like any other push.
 
-Root opens no repository of that account (see :mod:`trivet.push.repository`): each command of Git runs as its owner.
+Git always runs as the repository's owner, because root must not open it (see :mod:`trivet.push.repository`).
 """
 
 from __future__ import annotations
@@ -21,22 +21,20 @@ GIT_SECONDS = 120.0
 SHOWN_COMMITS = 50
 PATH = "/usr/local/bin:/usr/bin:/bin"
 FOLLOWED = "refs/origin/"
-"""Has the branches of another repository as they were fetched last; no client sees them."""
+"""The last fetched branches of the upstream repository. Hidden from clients."""
 ADDRESS = "trivet.invalid"
-"""Of who merges: Git wants an address for everybody."""
+"""The email domain for merge commits, because Git requires an address."""
 _TOLD = re.compile(r"remote: ?(.*?)\s*")
 
 Say = Callable[[str], None]
-"""Takes a line of the log."""
 
 
 class Branches:
     """The branches of a bare repository.
 
     Args:
-        repository: its folder.
-        person: who acts: the name of a key, or an administrator.
-        variables: that Git gets beside its own.
+        user: The acting user: the name of a key, or an administrator.
+        variables: Extra environment variables for Git.
     """
 
     def __init__(self, repository: Path, person: str, variables: Mapping[str, str] | None = None) -> None:
@@ -47,35 +45,27 @@ class Branches:
         self._variables = variables or {}
 
     def commit(self, branch: str) -> str | None:
-        """The commit that a branch is at; None when there is no such branch."""
-        done = self._git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{BRANCH}{branch}")
-        return done.stdout.strip() if done.returncode == 0 else None
+        """Return a branch's commit, or None if the branch does not exist."""
+        completed = self._git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{BRANCH}{branch}")
+        return completed.stdout.strip() if completed.returncode == 0 else None
 
     def refs(self) -> dict[str, str]:
-        """What each ref of the repository is at, by its whole name."""
+        """Return the object id of every ref, by its full name."""
         lines = self._must("for-each-ref", "--format=%(refname) %(objectname)").splitlines()
         return dict(line.split(" ", 1) for line in lines)
 
     def ahead(self, source: str, target: str) -> list[tuple[str, str]]:
-        """Id and subject of the newest commits that a merge would bring.
-
-        Raises:
-            InputError: there is no such branch.
-        """
-        span = f"{self._there(target)}..{self._there(source)}"
-        said = self._must(
-            "log", f"--max-count={SHOWN_COMMITS}", "--abbrev=16", "--format=%h %<(120,trunc)%s", "-z", span
+        """Return the id and subject of the newest commits that a merge would add to ``target``."""
+        revision_range = f"{self._there(target)}..{self._there(source)}"
+        output = self._must(
+            "log", f"--max-count={SHOWN_COMMITS}", "--abbrev=16", "--format=%h %<(120,trunc)%s", "-z", revision_range
         )
         return [
-            (name, subject.strip()) for name, _, subject in (line.partition(" ") for line in said.split("\0")) if name
+            (name, subject.strip()) for name, _, subject in (line.partition(" ") for line in output.split("\0")) if name
         ]
 
     def begin(self, branch: str, at: str) -> bool:
-        """Have a branch begin where another one is; whether it was made. One that there is stays where it is.
-
-        Args:
-            at: the other branch; nothing is made when Git does not have it.
-        """
+        """Create a branch from the branch ``start``. Return False if it exists already, or if ``start`` does not."""
         commit = self.commit(at)
         if commit is None or self.commit(branch) is not None:
             return False
@@ -83,53 +73,47 @@ class Branches:
         return True
 
     def merge(self, source: str, target: str, say: Say) -> str:
-        """Bring what a branch has into another one, which is deployed by that as by a push.
-
-        It is moved on where it has nothing of its own, else it gets a merge commit.
-
-        Args:
-            say: takes each line of the push.
-
-        Returns:
-            the commit that the target is at.
+        """Merge ``source`` into ``target``, by fast-forward if possible, and deploy it. Return the new commit.
 
         Raises:
-            InputError: there is no such branch, nothing to merge, or they conflict.
-            ChangeHalted: the push was refused, or failed.
+            InputError: A branch does not exist, there is nothing to merge, or there are conflicts.
+            ChangeHalted: The push was refused or failed.
         """
         theirs, ours = self._there(source), self._there(target)
         if self._is_within(theirs, ours):
-            raise InputError(f"{target} has all that {source} has: there is nothing to merge")
+            raise InputError(f"nothing to merge: {target} already contains {source}")
         commit = theirs if self._is_within(ours, theirs) else self._merged(source, theirs, target, ours)
         if not self._pushed(f"{commit}:{BRANCH}{target}", say):
-            raise ChangeHalted(f"{source} was not merged into {target}: the push says why", "trivet activity list")
+            raise ChangeHalted(
+                f"{source} was not merged into {target}: see the log of the push", "trivet activity list"
+            )
         return commit
 
     def follow(self, origin: str, branch: str, say: Say) -> bool:
-        """Have a branch as another repository has it now; whether it is live.
-
-        Args:
-            origin: address of the other repository.
-            say: takes each line of the push.
+        """Fetch a branch from the upstream repository and deploy it. Return whether the deploy succeeded.
 
         Raises:
-            InputError: the other repository cannot be read, or has no such branch.
+            InputError: The fetch failed.
         """
-        there = f"{FOLLOWED}{branch}"
-        checked = ("-c", "fetch.fsckObjects=true", "fetch", "--quiet", "--no-tags", "--no-write-fetch-head")
-        self._must(*checked, "--end-of-options", origin, f"+{BRANCH}{branch}:{there}")
-        return self._pushed(f"+{there}:{BRANCH}{branch}", say)
+        tracking_ref = f"{FOLLOWED}{branch}"
+        fetch = ("-c", "fetch.fsckObjects=true", "fetch", "--quiet", "--no-tags", "--no-write-fetch-head")
+        self._must(*fetch, "--end-of-options", origin, f"+{BRANCH}{branch}:{tracking_ref}")
+        return self._pushed(f"+{tracking_ref}:{BRANCH}{branch}", say)
 
     def _pushed(self, what: str, say: Say) -> bool:
-        """Push to this very repository, whose hook deploys; whether it was taken."""
-        words = ["push", "--porcelain", ".", what]
+        """Push to this same repository, which triggers the deploy hook. Return whether the push was accepted."""
+        arguments = ["push", "--porcelain", ".", what]
         with subprocess.Popen(
-            self._words(*words), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
+            self._words(*arguments),
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            text=True,
         ) as push:
             assert push.stderr is not None
             for line in push.stderr:
-                if found := _TOLD.fullmatch(line.rstrip("\n")):
-                    say(found[1])
+                if match := _TOLD.fullmatch(line.rstrip("\n")):
+                    say(match[1])
         return push.returncode == 0
 
     def _there(self, branch: str) -> str:
@@ -141,25 +125,25 @@ class Branches:
         return self._git("merge-base", "--is-ancestor", one, other).returncode == 0
 
     def _merged(self, source: str, theirs: str, target: str, ours: str) -> str:
-        """A commit that has both, on no branch yet (git-merge-tree(1))."""
-        tried = self._git("merge-tree", "--write-tree", "--name-only", "--no-messages", ours, theirs)
-        tree, *files = tried.stdout.splitlines() or [""]
-        if tried.returncode == 1:
+        """Create a merge commit without updating any branch (git-merge-tree(1))."""
+        completed = self._git("merge-tree", "--write-tree", "--name-only", "--no-messages", ours, theirs)
+        tree, *files = completed.stdout.splitlines() or [""]
+        if completed.returncode == 1:
             raise InputError(
-                f"{source} and {target} both changed {', '.join(filter(None, files))}",
+                f"merge conflict: {source} and {target} both changed {', '.join(filter(None, files))}",
                 f"git merge {target} in {source}, and push it",
             )
-        if tried.returncode != 0:
-            raise InputError(f"{source} cannot be merged into {target}: {tried.stderr.strip()}")
+        if completed.returncode != 0:
+            raise InputError(f"{source} cannot be merged into {target}: {completed.stderr.strip()}")
         message = f"Merge branch '{source}' into {target}"
         return self._must("commit-tree", tree, "-p", ours, "-p", theirs, "-m", message).strip()
 
     def _must(self, *words: str) -> str:
-        done = self._git(*words)
-        if done.returncode != 0:
-            verb = next(word for word in words if word.replace("-", "").isalpha() and not word.startswith("-"))
-            raise InputError(f"git {verb} failed: {' / '.join(done.stderr.strip().splitlines()[-3:])}")
-        return done.stdout
+        completed = self._git(*words)
+        if completed.returncode != 0:
+            subcommand = next(word for word in words if word.replace("-", "").isalpha() and not word.startswith("-"))
+            raise InputError(f"git {subcommand} failed: {' / '.join(completed.stderr.strip().splitlines()[-3:])}")
+        return completed.stdout
 
     def _git(self, *words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
@@ -173,16 +157,18 @@ class Branches:
         )
 
     def _words(self, *words: str) -> list[str]:
-        who = {f"GIT_{role}_{key}": value for role in ("AUTHOR", "COMMITTER") for key, value in self._names().items()}
-        given = {
+        identity = {
+            f"GIT_{role}_{key}": value for role in ("AUTHOR", "COMMITTER") for key, value in self._names().items()
+        }
+        environment = {
             "PATH": PATH,
             "HOME": "/",
             "LANG": "C.UTF-8",
             PERSON_VARIABLE: to_variable(self._person),
-            **who,
+            **identity,
             **self._variables,
         }
-        variables = [f"{name}={value}" for name, value in given.items()]
+        variables = [f"{name}={value}" for name, value in environment.items()]
         owner = self._repository.stat().st_uid
         become = [] if owner == os.geteuid() else ["runuser", "-u", pwd.getpwuid(owner).pw_name, "--"]
         return [*become, "env", "-i", *variables, "git", "-C", str(self._repository), *words]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The platform's words for what happens (cloud documentation of a push, in its order)."""
+"""The log messages of a push, worded and ordered as in Magento Cloud's documentation."""
 
 from __future__ import annotations
 
@@ -15,12 +15,7 @@ HOOKS = (DeployStep.STATIC, DeployStep.HOOK, DeployStep.POST_DEPLOY)
 
 
 class Deploying:
-    """Tells the steps of a deploy.
-
-    Args:
-        application: name of what is deployed.
-        say: takes a line of the log.
-    """
+    """A listener that writes a deploy's events to the push log."""
 
     def __init__(self, application: str, say: Callable[[str], None]) -> None:
         self._say = say
@@ -37,14 +32,13 @@ class Deploying:
         }
 
     def __call__(self, event: Event) -> None:
-        """Tell an event."""
         match event:
             case StepStarted():
                 self._step = event.step
                 if event.step in self._words:
                     self._say(f"  {self._words[DeployStep(event.step)]}")
             case Progressed():
-                # What a hook says is the application's; the rest is about a node.
+                # Hook output comes from the application, so it gets no node prefix.
                 self._say(f"    {event.text}" if self._step in HOOKS else f"    {event.node}: {event.text}")
             case Noted() | LeaseEvent():
                 self._say(f"  {event.text}")
@@ -53,7 +47,7 @@ class Deploying:
 
 
 def configuration(project: Project, applications: Sequence[Application]) -> Iterator[str]:
-    """The block that tells what the environment has."""
+    """Yield the log section that lists the environment's applications and services."""
     yield "  Environment configuration"
     for application in applications:
         yield f"    {application.name} (type: {application.runtime}:{application.version}{_disk(application.disk_mb)})"
@@ -66,7 +60,7 @@ def _disk(megabytes: int | None) -> str:
 
 
 def routes(project: Project, domains: Sequence[str], environment: str) -> Iterator[str]:
-    """The block that tells who answers under which address."""
+    """Yield the log section that lists the environment's routes."""
     yield "  Environment routes"
     for route in concrete(project, domains, environment):
         if route.type == "redirect":

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The turn of a push: one at a time for an environment, and none beside another change of it."""
+"""Queue pushes, so that each environment runs one push at a time, and none during another change."""
 
 from __future__ import annotations
 
@@ -14,18 +14,12 @@ from trivet.push.activity import DONE, RUNNING, Record, activities
 
 POLL_SECONDS = 0.5
 NAMED_SECONDS = 5.0
-"""After which it is looked again who is at it."""
+"""How often to look up which activity is ahead in the queue."""
 Say = Callable[[str], None]
-"""Takes a line of the log."""
 
 
 class Queue:
-    """What a push waits for, with a limit for all of it together.
-
-    Args:
-        environment: that the push is for.
-        seconds: the limit, from now on.
-    """
+    """Make a push wait for other changes. LeaseHeld is raised once all waits together exceed ``seconds``."""
 
     def __init__(self, directory: Path, environment: str, seconds: float, say: Say) -> None:
         self._directory = directory
@@ -39,32 +33,18 @@ class Queue:
 
     @contextmanager
     def turn(self, own: str) -> Iterator[None]:
-        """Have no other push of this environment beside one. Who came first is first.
-
-        Args:
-            own: id of this activity.
-
-        Raises:
-            LeaseHeld: the limit is over.
-        """
+        """Hold the environment's push lock, which is granted in order of arrival."""
         with in_turn(self._directory / f"{self._environment}.turn", lambda: self._wait_for_another(own)):
             yield
 
     def until(self, holder: Callable[[], str | None]) -> None:
-        """Wait while somebody else is at it.
-
-        Args:
-            holder: who, since when and what for, in words; None when nobody is.
-
-        Raises:
-            LeaseHeld: the limit is over.
-        """
-        while (who := holder()) is not None:
-            self._tell(who)
+        """Wait until ``holder``, which describes the blocking change, returns None."""
+        while (blocker := holder()) is not None:
+            self._tell(blocker)
             time.sleep(POLL_SECONDS)
 
     def _wait_for_another(self, own: str) -> None:
-        """Say who is before this one; that is looked up now and then alone, since all activities are read for it."""
+        """Report the activity that is ahead. The lookup reads all activities, so it is rate-limited."""
         if time.monotonic() >= self._next_look:
             self._next_look = time.monotonic() + NAMED_SECONDS
             self._before = self._other(own)
@@ -72,7 +52,7 @@ class Queue:
 
     def _tell(self, who: str) -> None:
         if time.monotonic() > self._deadline:
-            raise LeaseHeld(f"waited {self._seconds:.0f} s in vain for {who}", "push again later")
+            raise LeaseHeld(f"timed out after {self._seconds:.0f} s waiting for {who}", "push again later")
         if who != self._told:
             self._say(f"Waiting for {who}")
             self._told = who
@@ -83,17 +63,13 @@ class Queue:
         return others[0].summary if others else f"another push to {self._environment}"
 
 
-def overtaken(own: Record, others: list[Record]) -> Record | None:
-    """The push of the same branch that went live while this one waited, so that this one's branch is not where it was.
-
-    Args:
-        others: all activities of the environment.
-    """
+def overtaken(current: Record, others: list[Record]) -> Record | None:
+    """Return a push to the same branch that was deployed while ``current`` waited, making it out of date."""
     for other in others:
-        if other.id == own.id or not other.new:
+        if other.id == current.id or not other.new:
             continue
-        if other.state != DONE or other.branch != own.branch or other.ended is None:
+        if other.state != DONE or other.branch != current.branch or other.ended is None:
             continue
-        if other.ended >= own.began and other.new != own.old:
+        if other.ended >= current.began and other.new != current.old:
             return other
     return None

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Git refuses only after its hook has run: seen here before anything is built.
+"""Reject, before the build, the ref updates that Git would reject only after the hook has run.
 
-``git receive-pack`` gives its hook refs that it will not move. A deploy for such a ref would serve what no branch has.
+``git receive-pack`` passes such refs to its hook anyway. Deploying one would serve a commit that is on no branch.
 """
 
 from __future__ import annotations
@@ -19,91 +19,81 @@ from trivet.push.merge import Branches
 from trivet.push.refs import BRANCH, Ref
 
 SHALLOW = "shallow_*"
-"""In the repository while Git takes a push: the commits whose parents the client does not have."""
+"""Temporary files in which Git lists the commits whose parents the pushing client does not have."""
 APART_SECONDS = 5
-"""Between that file and the folder of the new objects, which Git makes right after it."""
+"""The maximum time between that file and the quarantine directory, which Git creates right after it."""
 _COMMIT = re.compile(r"[0-9a-f]{40,64}")
 
 
 def refuse(place: Path, refs: Collection[Ref], quarantine: str) -> None:
-    """Refuse what Git would not take in the end.
+    """Raise an InputError for conflicting ref names, a branch that is not at a commit, or a shallow history.
 
     Args:
-        place: the bare repository.
-        refs: all that the push moves.
-        quarantine: folder with the new objects, as Git names it to the hook; empty when there is none.
-
-    Raises:
-        InputError: a name excludes another one, a branch would be at no commit, or the history is cut off.
+        bare_repository: The project's repository.
+        quarantine: The directory with the pushed objects, as Git passes it to the hook; empty if there is none.
     """
-    there = Branches(place, "").refs()
-    # What the same push deletes goes first: so a branch is renamed.
-    stay = there.keys() - {ref.name for ref in refs if ref.deleted}
-    refuse_names([ref.name for ref in refs if ref.created and not ref.deleted], stay)
-    wanted = [ref for ref in refs if not ref.deleted]
-    cut = _cut(place, quarantine)
+    existing = Branches(place, "").refs()
+    # Git applies deletions first, so a single push can rename a branch.
+    remaining = existing.keys() - {ref.name for ref in refs if ref.deleted}
+    refuse_names([ref.name for ref in refs if ref.created and not ref.deleted], remaining)
+    updates = [ref for ref in refs if not ref.deleted]
+    boundary = _cut(place, quarantine)
     with repository.opened(place, quarantine) as objects:
-        for ref in wanted:
+        for ref in updates:
             _refuse_no_commit(objects, ref)
-        if cut and _misses(objects, [ref.new for ref in wanted], there.values(), cut):
+        if boundary and _misses(objects, [ref.new for ref in updates], existing.values(), boundary):
             raise InputError(
-                "the history that is pushed is cut off (a shallow clone), and Git does not take it",
-                "git fetch --unshallow, and push again; in CI have the whole history: "
+                "cannot push from a shallow clone: Git rejects the incomplete history",
+                "git fetch --unshallow, and push again; in CI, fetch the full history: "
                 "`fetch-depth: 0` (GitHub, actions/checkout), `GIT_DEPTH: 0` (GitLab)",
             )
 
 
 def refuse_names(new: Iterable[str], there: Iterable[str]) -> None:
-    """Refuse a ref that is a folder of another one, or the other way round: Git keeps each as a file.
-
-    Args:
-        new: refs that are to be made.
-        there: those of the repository.
-
-    Raises:
-        InputError: naming both.
-    """
+    """Reject a new ref whose name is a directory of another ref, or the reverse. Git stores each ref as a file."""
     names = sorted({*new})
     for name in names:
         for other in (*sorted(there), *names):
             if f"{other}/".startswith(f"{name}/") != f"{name}/".startswith(f"{other}/"):
-                one, two = name.removeprefix(BRANCH), other.removeprefix(BRANCH)
+                branch, other_branch = name.removeprefix(BRANCH), other.removeprefix(BRANCH)
                 raise InputError(
-                    f"Git cannot have {one} beside {two}: one name is a folder of the other",
-                    f"push under another name, or remove {two} first: git push trivet --delete {two}",
+                    f"cannot create {branch} while {other_branch} exists: one name is a path prefix of the other",
+                    f"push under another name, or remove {other_branch} first: git push trivet --delete {other_branch}",
                 )
 
 
 def _refuse_no_commit(objects: Path, ref: Ref) -> None:
-    """Refuse what a branch cannot be at, such as an annotated tag, though a build finds its files."""
+    """Reject a branch that points to anything but a commit, such as an annotated tag, although it could be built."""
     if ref.name.startswith(BRANCH) and (kind := repository.kind(objects, ref.new)) != "commit":
         branch = ref.name.removeprefix(BRANCH)
         raise InputError(
-            f"{branch} would be at a {kind}, and Git has branches at commits alone",
-            f"push the commit that it names: git push trivet 'TAG^{{}}:{ref.name}'",
+            f"{branch} would point to a {kind}, but a branch must point to a commit",
+            f"push the tagged commit: git push trivet 'TAG^{{}}:{ref.name}'",
         )
 
 
 def _cut(place: Path, quarantine: str) -> set[str]:
-    """The commits whose parents the client does not have. Other pushes have such files, and killed ones leave them."""
+    """Return the client's shallow boundary commits, ignoring the files of concurrent or killed pushes."""
     if not quarantine:
         return set()
-    said = subprocess.run(["stat", "--format=%W", "--", quarantine], capture_output=True, text=True, check=False).stdout
-    made = int(said) if said.strip().isdecimal() else 0
-    found: set[str] = set()
+    output = subprocess.run(
+        ["stat", "--format=%W", "--", quarantine], capture_output=True, text=True, check=False
+    ).stdout
+    created_at = int(output) if output.strip().isdecimal() else 0
+    commits: set[str] = set()
     for path in place.glob(SHALLOW):
-        # One of another push goes with it.
+        # A concurrent push deletes its file when it ends.
         with suppress(FileNotFoundError):
-            seen = path.lstat()
-            if stat.S_ISREG(seen.st_mode) and not (made and abs(seen.st_mtime - made) > APART_SECONDS):
-                found.update(_COMMIT.findall(path.read_text(encoding="ascii", errors="replace")))
-    return found
+            status = path.lstat()
+            if stat.S_ISREG(status.st_mode) and not (created_at and abs(status.st_mtime - created_at) > APART_SECONDS):
+                commits.update(_COMMIT.findall(path.read_text(encoding="ascii", errors="replace")))
+    return commits
 
 
 def _misses(objects: Path, wanted: Iterable[str], there: Iterable[str], cut: set[str]) -> bool:
-    """Whether what is pushed stands on a commit that is cut off, and that no ref of the repository has whole."""
+    """Return whether the pushed history includes a shallow boundary commit that no existing ref contains."""
     try:
         return not cut.isdisjoint(repository.brought(objects, wanted, there))
     except InputError:
-        # A parent is nowhere.
+        # A parent commit is missing.
         return True

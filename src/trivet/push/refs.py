@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a push wants to move, and what it means here. Pure."""
+"""Parse the ref updates of a push, and map them to an environment."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _NAME = re.compile(r"refs/[^\x00-\x20\x7f~^:?*\[\\]+")
 
 @dataclass(frozen=True, slots=True)
 class Ref:
-    """A line of what Git gives to ``pre-receive`` (githooks(5)): zeros stand for what is not there."""
+    """One input line of the ``pre-receive`` hook (githooks(5)). An id of all zeros means "does not exist"."""
 
     old: str
     new: str
@@ -26,23 +26,21 @@ class Ref:
 
     @property
     def deleted(self) -> bool:
-        """Whether it goes."""
         return not self.new.strip("0")
 
     @property
     def created(self) -> bool:
-        """Whether it was not there before."""
         return not self.old.strip("0")
 
 
 @dataclass(frozen=True, slots=True)
 class Push:
-    """A branch on its way to an environment.
+    """A branch update to deploy to an environment.
 
     Attributes:
-        environment: one with an inventory, or the id of one of the branch's own on this machine.
-        old: the commit that it was at; empty for a new branch.
-        new: the commit that is to go live.
+        environment: The name of an inventory, or the id of a branch environment on this machine.
+        old: The branch's previous commit; empty for a new branch.
+        new: The commit to deploy.
     """
 
     branch: str
@@ -52,33 +50,29 @@ class Push:
 
 
 def refs_of(lines: Iterable[str]) -> tuple[Ref, ...]:
-    """Read the lines of a hook.
-
-    Raises:
-        InputError: one is none of Git's.
-    """
-    found = []
+    """Parse the input of the ``pre-receive`` hook."""
+    refs = []
     for line in lines:
         parts = line.rstrip("\n").split(" ")
         if len(parts) != 3 or not (_ID.fullmatch(parts[0]) and _ID.fullmatch(parts[1]) and _NAME.fullmatch(parts[2])):
-            raise InputError(f"{line.rstrip()!r} is no line of a hook of Git")
-        found.append(Ref(*parts))
-    return tuple(found)
+            raise InputError(f"{line.rstrip()!r} is not a valid pre-receive line")
+        refs.append(Ref(*parts))
+    return tuple(refs)
 
 
 def push_of(refs: Iterable[Ref], project: Project) -> Push | None:
-    """The environment that a push is for; None when it moves tags alone.
+    """Return the update to deploy, or None if there is none, as when only tags are pushed.
 
-    Git takes or refuses the refs of a push together, so that one of two environments could be live when the other fails
-    and both branches stay: a push is for one.
+    A push may deploy to only one environment. Git accepts or rejects its refs together, so if a second deploy failed,
+    the first environment would run a commit that its branch does not have.
 
     Raises:
-        InputError: a branch goes nowhere, or is to be deleted, or there are two.
+        InputError: A branch has no environment, a mapped branch would be deleted, or two branches would deploy.
     """
     pushes = [push for ref in refs if (push := _push(ref, project)) is not None]
     if len(pushes) > 1:
         names = " and ".join(push.branch for push in pushes)
-        raise InputError(f"{names} go to environments of their own: push one after the other")
+        raise InputError(f"{names} deploy to different environments: push one at a time")
     return pushes[0] if pushes else None
 
 
@@ -88,16 +82,16 @@ def _push(ref: Ref, project: Project) -> Push | None:
     branch = ref.name.removeprefix(BRANCH)
     environment = project.branches.get(branch) if ref.name.startswith(BRANCH) else None
     if environment is not None and ref.deleted:
-        raise InputError(f"{branch} is the branch of {environment}, which serves: it cannot be deleted")
+        raise InputError(f"cannot delete {branch}: it is the branch of the environment {environment}")
     if environment is None and ref.deleted:
         return None
     if environment is None and project.integration and ref.name.startswith(BRANCH):
         environment = environment_id(project.name, branch)
     if environment is None:
-        raise InputError(f"{branch} goes to no environment; {mapping(project)}")
+        raise InputError(f"{branch} is not mapped to an environment; {mapping(project)}")
     return Push(branch, environment, "" if ref.created else ref.old, ref.new)
 
 
 def mapping(project: Project) -> str:
-    """Which branch goes where, in words."""
-    return ", ".join(f"{branch} goes to {environment}" for branch, environment in project.branches.items())
+    """Describe which branch deploys to which environment."""
+    return ", ".join(f"{branch} deploys to {environment}" for branch, environment in project.branches.items())

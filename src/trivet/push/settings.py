@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the grid machine knows of its projects, as the role ``grid`` wrote it. Standard library alone."""
+"""The grid machine's project settings, as written by the ``grid`` role. Uses only the standard library."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ CONVERGE = "trivet converge ENV, on the controller"
 
 @dataclass(frozen=True, slots=True)
 class Project:
-    """A project of this machine.
+    """A project on this grid machine.
 
     Attributes:
-        branches: the environment that a branch goes to, by the branch.
-        pushers: who may push and fetch.
-        integration: whether every other branch is an environment of its own on this machine.
-        roles: of people, by branch.
-        origin: address of a repository elsewhere whose pushes it follows; empty for none.
+        branches: The target environment by branch.
+        pushers: The users who may push and fetch.
+        integration: Whether every other branch gets its own environment on this machine.
+        roles: Roles by user and branch.
+        origin: The URL of an upstream repository whose pushes are mirrored; empty for none.
     """
 
     name: str
@@ -46,29 +46,25 @@ class Project:
         return REPOSITORIES / f"{self.name}.git"
 
     def need(self, person: str, role: str, branch: str) -> None:
-        """Refuse somebody whose role does not suffice.
-
-        Args:
-            person: by the name of a key, or an administrator, who may do everything.
-
-        Raises:
-            InputError: naming the role that they have, and the one that it takes.
-        """
+        """Raise an InputError unless the user has at least ``role`` on the branch, or is an administrator."""
         if isinstance(person, Administrator):
             return
         if person not in self.pushers:
             raise InputError(f"{person} has no project {self.name}")
-        own = role_of(self.roles, person, branch)
-        if not suffices(own, role):
-            raise InputError(f"{person} is {own} of {branch}, and this takes {role}", "ask an admin of the project")
+        actual_role = role_of(self.roles, person, branch)
+        if not suffices(actual_role, role):
+            raise InputError(
+                f"{person} has the role {actual_role} on {branch}, but this requires {role}",
+                "ask an admin of the project",
+            )
 
 
 @dataclass(frozen=True, slots=True)
 class OpenId:
-    """The provider by which people without a key sign in to the console.
+    """The OpenID Connect provider through which users without an SSH key sign in to the console.
 
     Attributes:
-        groups: roles by project, by the provider's name of a group.
+        groups: Roles by the provider's group name, then by project.
     """
 
     issuer: str
@@ -79,14 +75,14 @@ class OpenId:
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """All projects of this machine.
+    """The settings of this grid machine.
 
     Attributes:
-        queue_seconds: how long a push waits for another change of the same environment.
-        domain: that the hosts of branch environments are below.
-        machines: that branch environments live on.
-        console: its address; empty without one.
-        approval: what takes an operator in the console takes two.
+        queue_seconds: How long a push waits for another change of the same environment.
+        domain: The parent domain of the branch environments' hosts.
+        machines: The machines that host branch environments.
+        console: The console's address; empty if there is none.
+        approval: Whether operator actions in the console need the approval of a second operator.
     """
 
     projects: Mapping[str, Project]
@@ -98,22 +94,14 @@ class Settings:
     openid: OpenId | None = None
 
     def project(self, name: str) -> Project:
-        """The project of a name.
-
-        Raises:
-            InputError: there is none.
-        """
+        """Return a project by name, or raise an InputError."""
         if name not in self.projects:
             raise InputError(f"this machine has no project {name!r}")
         return self.projects[name]
 
 
 def read_settings(file: Path = FILE) -> Settings:
-    """Read what the role wrote.
-
-    Raises:
-        InputError: it is missing or cannot be read.
-    """
+    """Read the settings file. Raise an InputError if it is missing or invalid."""
     try:
         raw = formats.GRID_SETTINGS.checked(json.loads(file.read_text(encoding="utf-8")))
         projects = {

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takes the word of GitHub or GitLab that a branch was pushed there, and has it here as by a push.
+"""Receive push webhooks from GitHub or GitLab, and deploy the branch through a local push.
 
-It runs as the account ``git``. Nothing of a request is believed but the name of the branch, and that only with the
-project's secret: the branch is fetched as the other repository has it by then, and its push is decided by the hook as
-every other. Standard library alone.
+It runs as the ``git`` account and uses only the standard library. A request must carry the project's secret, and
+even then no commit in it is trusted: the branch is fetched from upstream, and the hook checks it like any push.
 """
 
 from __future__ import annotations
@@ -27,19 +26,19 @@ from trivet.push.refs import BRANCH
 from trivet.push.settings import Project, read_settings
 
 FOLDER = Path("/etc/trivet/webhook")
-"""Has the secret and the deploy key of each project that follows another repository."""
+"""Contains the webhook secret and the deploy key of each project that mirrors an upstream repository."""
 PATH = "/webhook/"
 LARGEST_BYTES = 25 * 2**20
-"""GitHub sends no more."""
+"""GitHub's maximum payload size."""
 _PERSON = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,63}")
 
 
 @dataclass(frozen=True, slots=True)
 class PushEvent:
-    """That a branch was pushed elsewhere.
+    """A push to a branch of the upstream repository.
 
     Attributes:
-        by: who pushed, and where, as ``anna@github``. What they may do decides the other side.
+        by: The user and the service, such as ``anna@github``. The upstream service has already authorized them.
     """
 
     branch: str
@@ -47,45 +46,32 @@ class PushEvent:
 
 
 def is_signed(headers: Mapping[str, str], body: bytes, secret: str) -> bool:
-    """Whether a request has the secret; it takes as long whatever is wrong.
-
-    Args:
-        headers: by their names in lower case.
-        secret: of the project.
-    """
-    signed = hmac.new(secret.encode(), body, hashlib.sha256).hexdigest()
-    by_github = hmac.compare_digest(headers.get("x-hub-signature-256", "").encode(), f"sha256={signed}".encode())
+    """Check a request's signature or token in constant time. Header names must be in lower case."""
+    digest = hmac.new(secret.encode(), body, hashlib.sha256).hexdigest()
+    by_github = hmac.compare_digest(headers.get("x-hub-signature-256", "").encode(), f"sha256={digest}".encode())
     by_gitlab = hmac.compare_digest(headers.get("x-gitlab-token", "").encode(), secret.encode())
     return bool(secret) and (by_github or by_gitlab)
 
 
 def word_of(headers: Mapping[str, str], body: bytes) -> PushEvent | None:
-    """What a signed request says; None when no branch was pushed: a ping, a tag, or a branch that is gone.
-
-    Raises:
-        InputError: it cannot be read.
-    """
+    """Parse a signed request. Return None for a ping, a tag or a deleted branch."""
     event = headers.get("x-github-event") or headers.get("x-gitlab-event") or ""
     if event not in ("push", "Push Hook"):
         return None
     try:
-        said = json.loads(body)
-        ref, after = str(said["ref"]), str(said["after"])
-        person = said["pusher"]["name"] if event == "push" else said["user_username"]
+        payload = json.loads(body)
+        ref, after = str(payload["ref"]), str(payload["after"])
+        user = payload["pusher"]["name"] if event == "push" else payload["user_username"]
     except (ValueError, KeyError, TypeError) as error:
-        raise InputError(f"the request has no push: {error!r}") from error
+        raise InputError(f"the request is not a valid push event: {error!r}") from error
     if not ref.startswith(BRANCH) or not after.strip("0"):
         return None
-    known = str(person) if _PERSON.fullmatch(str(person)) else "somebody"
-    return PushEvent(ref.removeprefix(BRANCH), Administrator(f"{known}@{'github' if event == 'push' else 'gitlab'}"))
+    name = str(user) if _PERSON.fullmatch(str(user)) else "somebody"
+    return PushEvent(ref.removeprefix(BRANCH), Administrator(f"{name}@{'github' if event == 'push' else 'gitlab'}"))
 
 
 class Follower:
-    """Brings branches here, one after the other for each; what is told meanwhile of one that waits is in it already.
-
-    Args:
-        bring: has a branch of a project as the other repository has it.
-    """
+    """Run ``mirror`` in the background, one call at a time per branch. Events that arrive meanwhile are coalesced."""
 
     def __init__(self, bring: Callable[[Project, PushEvent], None]) -> None:
         self._bring = bring
@@ -94,7 +80,7 @@ class Follower:
         self._busy: set[tuple[str, str]] = set()
 
     def take(self, project: Project, word: PushEvent) -> None:
-        """Have a branch brought soon."""
+        """Schedule a branch for mirroring."""
         key = project.name, word.branch
         with self._lock:
             self._waiting[key] = word
@@ -106,37 +92,38 @@ class Follower:
     def _run(self, project: Project, key: tuple[str, str]) -> None:
         while True:
             with self._lock:
-                word = self._waiting.pop(key, None)
-                if word is None:
+                event = self._waiting.pop(key, None)
+                if event is None:
                     self._busy.discard(key)
                     return
             try:
-                self._bring(project, word)
+                self._bring(project, event)
             except TrivetError as error:
-                print(f"{project.name}: {word.branch}: {error.message}", flush=True)
+                print(f"{project.name}: {event.branch}: {error.message}", flush=True)
 
 
 def bring(project: Project, word: PushEvent, folder: Path = FOLDER) -> None:
-    """Have a branch as the other repository has it, by the deploy key of the project.
-
-    Raises:
-        InputError: it cannot be fetched.
-    """
-    key, known = folder / f"{project.name}.key", project.repository / "origin-hosts"
-    options = ["IdentitiesOnly=yes", "BatchMode=yes", "StrictHostKeyChecking=accept-new", f"UserKnownHostsFile={known}"]
+    """Fetch a branch from upstream with the project's deploy key, and deploy it."""
+    key, known_hosts = folder / f"{project.name}.key", project.repository / "origin-hosts"
+    options = [
+        "IdentitiesOnly=yes",
+        "BatchMode=yes",
+        "StrictHostKeyChecking=accept-new",
+        f"UserKnownHostsFile={known_hosts}",
+    ]
     ssh = " ".join(["ssh", "-i", str(key), *(f"-o {option}" for option in options)])
     branches = Branches(project.repository, word.by, {"GIT_SSH_COMMAND": ssh, "GIT_TERMINAL_PROMPT": "0"})
     live = branches.follow(project.origin, word.branch, lambda line: None)
-    print(f"{project.name}: {word.branch} of {word.by} {'is live' if live else 'was refused, or failed'}", flush=True)
+    print(f"{project.name}: {word.branch} of {word.by} {'is live' if live else 'was refused or failed'}", flush=True)
 
 
 class Receiver(ThreadingHTTPServer):
-    """Takes requests for ``/webhook/PROJECT`` on this machine itself; the router leads there.
+    """Serve ``/webhook/PROJECT`` on localhost, behind the router.
 
     Args:
-        port: of this machine; 0 for any that is free.
-        projects: that follow another repository, by name.
-        folder: with their secrets.
+        port: 0 selects a free port.
+        projects: The mirrored projects by name.
+        directory: Contains their secrets.
     """
 
     daemon_threads = True
@@ -146,19 +133,19 @@ class Receiver(ThreadingHTTPServer):
         self.projects, self.folder, self.follower = projects, folder, follower
 
     def taken(self, path: str, headers: Mapping[str, str], body: bytes) -> tuple[int, str]:
-        """Status and text of the answer to a request. Whoever does not have the secret learns of no project."""
+        """Return the HTTP status and text for a request. Without the secret, do not reveal whether a project exists."""
         project = self.projects.get(path.removeprefix(PATH))
         secret = (self.folder / project.name).read_text(encoding="ascii").strip() if project else ""
         if not is_signed(headers, body, secret) or project is None:
-            return 403, "the signature is not that of this project"
+            return 403, "invalid signature for this project"
         try:
-            word = word_of(headers, body)
+            event = word_of(headers, body)
         except InputError as error:
             return 400, error.message
-        if word is None:
+        if event is None:
             return 200, "nothing to deploy"
-        self.follower.take(project, word)
-        return 202, f"{word.branch} is fetched and deployed: trivet activity list"
+        self.follower.take(project, event)
+        return 202, f"{event.branch} will be fetched and deployed: trivet activity list"
 
 
 class _Request(BaseHTTPRequestHandler):
@@ -168,7 +155,7 @@ class _Request(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         length = self.headers.get("Content-Length", "")
         if not length.isdecimal() or int(length) > LARGEST_BYTES:
-            self._answer(413, f"it takes a body of up to {LARGEST_BYTES} bytes")
+            self._answer(413, f"the request needs a Content-Length of at most {LARGEST_BYTES} bytes")
             return
         headers = {name.lower(): value for name, value in self.headers.items()}
         self._answer(*self.server.taken(self.path, headers, self.rfile.read(int(length))))
@@ -182,13 +169,12 @@ class _Request(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def log_message(self, format: str, *args: object) -> None:
-        """The router has a log of requests."""
+        """Log nothing: the router already logs requests."""
 
 
 def main() -> None:
-    """Serve for ever."""
-    followed = {name: project for name, project in read_settings().projects.items() if project.origin}
-    Receiver(int(sys.argv[1]), followed, FOLDER, Follower(bring)).serve_forever()
+    mirrored = {name: project for name, project in read_settings().projects.items() if project.origin}
+    Receiver(int(sys.argv[1]), mirrored, FOLDER, Follower(bring)).serve_forever()
 
 
 if __name__ == "__main__":
