@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ways to reach and make machines: SSH, Ansible, providers and labs."""
+"""Access to machines and their provisioning: SSH, Ansible, providers and labs."""

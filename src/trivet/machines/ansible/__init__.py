@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ansible acts: the only place that runs Ansible (inventory, vault, playbooks by ansible-runner)."""
+"""The only package that runs Ansible: it reads inventories and vaults, and runs playbooks through ansible-runner."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads an inventory by Ansible into a checked :class:`Environment`."""
+"""Load an Ansible inventory into a validated :class:`Environment`."""
 
 from __future__ import annotations
 
@@ -20,40 +20,41 @@ from trivet.paths import inventories_directory, labs_directory, machine_inventor
 
 
 def inventory_path(environment: str) -> Path:
-    """The inventory of ENV: a path, a lab's name, or the name of a folder in inventories/.
-
-    Raises:
-        InputError: when there is no such inventory; lists those that there are. Or a lab and a folder have the name.
-    """
+    """Resolve ENV, which is a path, the name of a lab, or the name of an inventory directory."""
     if os.sep in environment or Path(environment).is_file():
         path = Path(environment)
         if path.exists():
             return path.resolve()
-        raise InputError(f"there is no inventory at {path}")
+        raise InputError(f"no inventory found at {path}")
     lab = labs_directory() / environment / "inventory"
     local = Path.cwd() / "inventories" / environment
-    here = Path.cwd() / environment
-    machine = machine_inventories_directory() / environment
-    if lab.is_dir() and (here / "group_vars").is_dir():
+    in_working_directory = Path.cwd() / environment
+    system_wide = machine_inventories_directory() / environment
+    if lab.is_dir() and (in_working_directory / "group_vars").is_dir():
         raise InputError(
-            f"{environment!r} is a folder here and a lab", f"say ./{environment} for the folder, or {lab} for the lab"
+            f"{environment!r} is both a local directory and a lab",
+            f"use ./{environment} for the directory, or {lab} for the lab",
         )
-    for candidate in (lab, here, local, machine, inventories_directory() / environment):
-        # Not every folder beside the operator's inventories is one.
-        if candidate.is_dir() and environment != "common" and (candidate != here or (here / "group_vars").is_dir()):
+    for candidate in (lab, in_working_directory, local, system_wide, inventories_directory() / environment):
+        # A subdirectory of the working directory counts as an inventory only if it has group_vars.
+        if (
+            candidate.is_dir()
+            and environment != "common"
+            and (candidate != in_working_directory or (in_working_directory / "group_vars").is_dir())
+        ):
             return candidate
     known = known_environments()
-    near = difflib.get_close_matches(environment, known, n=1)
-    if near:
-        raise InputError(f"unknown environment {environment!r}; did you mean {near[0]}?")
+    close_matches = difflib.get_close_matches(environment, known, n=1)
+    if close_matches:
+        raise InputError(f"unknown environment {environment!r}; did you mean {close_matches[0]}?")
     raise InputError(
-        f"unknown environment {environment!r}; there are {', '.join(known)}",
-        f"trivet init {environment} writes a new one",
+        f"unknown environment {environment!r}; known environments: {', '.join(known)}",
+        f"trivet init {environment} creates a new one",
     )
 
 
 def has_inventory(environment: str) -> bool:
-    """Whether there is an inventory for ENV; it may be wrong."""
+    """Return whether an inventory exists for ENV, without validating it."""
     try:
         inventory_path(environment)
     except InputError:
@@ -62,11 +63,11 @@ def has_inventory(environment: str) -> bool:
 
 
 def known_environments() -> list[str]:
-    """Names that :func:`inventory_path` takes."""
+    """Return the environment names that :func:`inventory_path` can resolve."""
     names: set[str] = set()
-    for folder in (Path.cwd() / "inventories", machine_inventories_directory(), inventories_directory()):
-        if folder.is_dir():
-            names |= {entry.name for entry in folder.iterdir() if entry.is_dir() and entry.name != "common"}
+    for directory in (Path.cwd() / "inventories", machine_inventories_directory(), inventories_directory()):
+        if directory.is_dir():
+            names |= {entry.name for entry in directory.iterdir() if entry.is_dir() and entry.name != "common"}
     names |= {path.parent.name for path in Path.cwd().glob("*/group_vars")} - {"inventories"}
     if labs_directory().is_dir():
         names |= {entry.parent.name for entry in labs_directory().glob("*/inventory")}
@@ -74,10 +75,10 @@ def known_environments() -> list[str]:
 
 
 def load_environment(environment: str) -> Environment:
-    """Read and check an environment. Nothing is contacted.
+    """Load and validate an environment's inventory, without contacting any host.
 
     Raises:
-        InputError: for an unknown or invalid inventory, naming file and key.
+        InputError: The inventory is unknown or invalid.
     """
     path = inventory_path(environment)
     listing = inventory_listing(path)
@@ -87,26 +88,22 @@ def load_environment(environment: str) -> Environment:
 
 
 def inventory_listing(path: Path) -> dict[str, Any]:
-    """The inventory as :mod:`trivet.machines.ansible.listing` gives it.
-
-    Raises:
-        InputError: when it cannot be read, with the file and the line, or with Ansible's own words.
-    """
+    """Return the inventory as printed by :mod:`trivet.machines.ansible.listing`, from the cache if possible."""
     check_readable(path)
     environment = {**os.environ, **ansible_environment(), **QUIET, "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True"}
-    kept = KeptListing(path, environment)
-    known = kept.read()
-    text = known or _listed(path, environment)
+    cache = KeptListing(path, environment)
+    cached = cache.read()
+    text = cached or _listed(path, environment)
     listing: dict[str, Any] = json.loads(text, object_hook=_plain)
     files = listing["_meta"].pop("files")
-    if files is not None and known is None:
-        kept.write(text, files)
+    if files is not None and cached is None:
+        cache.write(text, files)
     return listing
 
 
 def _listed(path: Path, environment: dict[str, str]) -> str:
     completed = subprocess.run(
-        # -P: the modules beside the program are no modules of the standard library.
+        # -P: the script's sibling modules must not shadow the standard library.
         [sys.executable, "-P", str(Path(__file__).with_name("listing.py")), "-i", str(path), "--list"],
         env=environment,
         capture_output=True,
@@ -121,15 +118,15 @@ def _listed(path: Path, environment: dict[str, str]) -> str:
 
 
 def _reason(said: str) -> str:
-    """The errors in what Ansible said; all of it where it names none."""
+    """Extract the error lines from Ansible's stderr, falling back to all of it."""
     lines = [line.strip() for line in said.splitlines() if line.strip()]
     if "Traceback (most recent call last):" in lines:
-        # Settings are read before anybody catches an error.
+        # Ansible parses its settings before it installs an error handler.
         return lines[-1].partition(": ")[2] or lines[-1]
     errors = [line for line in lines if not line.startswith("[WARNING]")]
     return " ".join(errors or lines)[-1200:]
 
 
 def _plain(value: dict[str, Any]) -> Any:
-    # ansible-inventory wraps what it may not treat as a template.
+    # ansible-inventory wraps values that must not be templated.
     return value["__ansible_unsafe"] if set(value) == {"__ansible_unsafe"} else value

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The last listing of an inventory, for as long as nothing that Ansible has read for it changes.
+"""Cache an inventory's listing until one of the files that Ansible read for it changes.
 
-It holds what the vault holds, so it is encrypted by the vault's password. Whatever is wrong with it, Ansible is asked.
+The listing contains vault secrets, so it is encrypted with the vault password. Any error counts as a cache miss.
 """
 
 from __future__ import annotations
@@ -23,21 +23,21 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.paths import cache_directory, made
 
 KEPT_SECONDS = 12 * 3600
-"""Less than Ansible keeps the facts of nodes, which a variable may be made of."""
+"""Shorter than the lifetime of Ansible's fact cache, because variables may depend on facts."""
 SETTLED_SECONDS = 2.0
-"""The coarsest clock of a file system. A younger file could change again without a new time."""
+"""The coarsest file system timestamp resolution. A newer file could change again and keep its timestamp."""
 SETTINGS = ("ANSIBLE_", "TRIVET_", "PYTHON", "HOME")
-"""How the environment variables begin that bear on a listing."""
+"""Prefixes of the environment variables that affect a listing."""
 SALT_BYTES = 12
 ROUNDS = 10_000
-"""Of PBKDF2, as in Ansible's vault."""
+"""As in Ansible Vault."""
 
 
 class KeptListing:
-    """What is kept for one inventory. Make it before Ansible is asked.
+    """The cache entry of one inventory. Create it before running Ansible, because it records the start time.
 
     Args:
-        environment: the variables under which Ansible runs.
+        environment: The environment variables that Ansible runs with.
     """
 
     def __init__(self, inventory: Path, environment: Mapping[str, str]) -> None:
@@ -47,44 +47,47 @@ class KeptListing:
         self._file = cache_directory() / "listings" / hashlib.sha256(os.fsencode(inventory.absolute())).hexdigest()
 
     def read(self) -> str | None:
-        """The listing; None where none holds."""
+        """Return the cached listing, or None if it is missing or stale."""
         try:
             content = self._file.read_bytes()
             salt = content[:SALT_BYTES]
-            kept = json.loads(self._cipher(salt).decrypt(salt, content[SALT_BYTES:], self._circumstances()))
+            entry = json.loads(self._cipher(salt).decrypt(salt, content[SALT_BYTES:], self._circumstances()))
         except (OSError, ValueError, InvalidTag):
             return None
-        is_fresh = 0 <= self._began - kept["began"] < KEPT_SECONDS
-        return str(kept["listing"]) if is_fresh and _states(kept["files"]) == kept["files"] else None
+        is_fresh = 0 <= self._began - entry["began"] < KEPT_SECONDS
+        return str(entry["listing"]) if is_fresh and _states(entry["files"]) == entry["files"] else None
 
     def write(self, listing: str, opened: Iterable[str]) -> None:
-        """Keep a listing, unless one of its files was written just now or the cache cannot be written.
+        """Cache a listing, unless one of its source files was just modified or the cache is not writable.
 
         Args:
-            opened: the files and folders that Ansible has read for it.
+            source_paths: The files and directories that Ansible read.
         """
         with suppress(OSError, TrivetError):
             files = _states({*opened, *map(str, self._looked_for())})
             if any(state and state[0] / 1e9 > self._began - SETTLED_SECONDS for state in files.values()):
                 return
             salt = os.urandom(SALT_BYTES)
-            plain = json.dumps({"began": self._began, "files": files, "listing": listing}).encode()
-            for other in made(self._file.parent, 0o700).iterdir():
-                if other.stat().st_mtime < self._began - KEPT_SECONDS:
-                    other.unlink()
-            sealed = self._cipher(salt).encrypt(salt, plain, self._circumstances())
-            replace_file(self._file, salt + sealed, PRIVATE, sync=False)
+            plaintext = json.dumps({"began": self._began, "files": files, "listing": listing}).encode()
+            for entry in made(self._file.parent, 0o700).iterdir():
+                if entry.stat().st_mtime < self._began - KEPT_SECONDS:
+                    entry.unlink()
+            ciphertext = self._cipher(salt).encrypt(salt, plaintext, self._circumstances())
+            replace_file(self._file, salt + ciphertext, PRIVATE, sync=False)
 
     def _looked_for(self) -> Iterator[Path]:
-        """Where a new file would count, and what Ansible reads before anybody can watch."""
-        named = ("ANSIBLE_CONFIG", "ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_CACHE_PLUGIN_CONNECTION")
-        yield from (Path(self._environment[name]) for name in named)
-        beside = (self._inventory.parent, Path.cwd())
-        for top in (self._inventory, *(folder / name for folder in beside for name in ("group_vars", "host_vars"))):
+        """Yield the paths where a new file would matter, and those that Ansible reads before tracking starts."""
+        path_variables = ("ANSIBLE_CONFIG", "ANSIBLE_VAULT_PASSWORD_FILE", "ANSIBLE_CACHE_PLUGIN_CONNECTION")
+        yield from (Path(self._environment[name]) for name in path_variables)
+        parents = (self._inventory.parent, Path.cwd())
+        for top in (
+            self._inventory,
+            *(directory / name for directory in parents for name in ("group_vars", "host_vars")),
+        ):
             yield top
-            for folder, folders, files in os.walk(top, followlinks=True):
-                folders[:] = [name for name in folders if not name.startswith(".")]
-                yield from (Path(folder, name) for name in (*folders, *files))
+            for directory, subdirectories, files in os.walk(top, followlinks=True):
+                subdirectories[:] = [name for name in subdirectories if not name.startswith(".")]
+                yield from (Path(directory, name) for name in (*subdirectories, *files))
 
     def _circumstances(self) -> bytes:
         settings = {name: value for name, value in self._environment.items() if name.startswith(SETTINGS)}
@@ -96,12 +99,12 @@ class KeptListing:
 
 
 def _states(paths: Iterable[str]) -> dict[str, list[int]]:
-    """What any change of a file changes, its time first; nothing for one that is not there."""
-    states: dict[str, list[int]] = {}
+    """Return ctime, inode and size by path; an empty list for a missing file."""
+    signatures: dict[str, list[int]] = {}
     for path in paths:
         try:
             status = Path(path).stat()
-            states[path] = [status.st_ctime_ns, status.st_ino, status.st_size]
+            signatures[path] = [status.st_ctime_ns, status.st_ino, status.st_size]
         except OSError:
-            states[path] = []
-    return states
+            signatures[path] = []
+    return signatures

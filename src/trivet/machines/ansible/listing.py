@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``ansible-inventory`` that renders what Trivet itself reads: its templates, and the login with Ansible's settings.
+"""A variant of ``ansible-inventory`` that renders the variables Trivet reads and resolves the connection settings.
 
-A program of its own, run by :mod:`trivet.machines.ansible.inventory`: Ansible keeps its state in modules. How a node is
-reached may be said by a variable, by the environment or by a configuration file; each has the name of its variable
-here, so that nobody else needs to know where it was said.
+:mod:`trivet.machines.ansible.inventory` runs it as a subprocess, because Ansible keeps global state. A connection
+setting can come from a host variable, an environment variable or ansible.cfg. It is always listed as the host variable.
 """
 
 from __future__ import annotations
@@ -29,29 +28,29 @@ CONNECTION = {
     "ansible_ssh_extra_args": "ssh_extra_args",
     "ansible_host_key_checking": "host_key_checking",
 }
-"""Variables by the names that options of the connection plugin ``ssh`` have."""
+"""Options of the ``ssh`` connection plugin, by host variable."""
 ESCALATION = {
     "ansible_become_user": "become_user",
     "ansible_become_exe": "become_exe",
     "ansible_become_flags": "become_flags",
     "ansible_become_password": "become_pass",
 }
-"""The same of the become plugins."""
+"""Options of the become plugins, by host variable."""
 RENDERED = (
     *("trivet_address", "trivet_domains", "trivet_environment", "trivet_gateway_addresses", "trivet_node_id"),
     *("trivet_branch", "trivet_gateway_mode", "trivet_provider", "trivet_size"),
     *("base_mail_relay_host", "base_mail_relay_port"),
 )
-"""Variables of Trivet that may be templates. Others may need facts of a node, which nobody has here."""
+"""Trivet variables whose templates are rendered. Others may need node facts, which are not available here."""
 READS = ("open", "os.listdir", "os.scandir")
 ASKS = ("subprocess.Popen", "os.system", "os.posix_spawn", "os.fork", "socket.connect", "socket.getaddrinfo")
-"""Both are audit events of Python."""
+"""Python audit events (sys.addaudithook)."""
 UNFORESEEABLE = re.compile(r".*\.plugins\.lookup\..+|ansible_collections\.(?!ansible\b|trivet\b).+")
-"""Modules of plugins whose answers may change while no file does."""
+"""Plugin modules whose results can change even though no file does."""
 
 
 class Reading:
-    """Watches what a listing is made of."""
+    """Track the files that Ansible reads while it lists an inventory."""
 
     def __init__(self) -> None:
         self._paths = {__file__, release.__file__}
@@ -65,43 +64,42 @@ class Reading:
             self._paths.add(os.path.join(os.getcwd(), os.fsdecode(arguments[0])))  # noqa: PTH109, PTH118
 
     def files(self) -> list[str] | None:
-        """Those that were read; None where more than files went into it."""
+        """Return the files that were read, or None if the listing depends on anything but files."""
         if self._has_asked or any(map(UNFORESEEABLE.fullmatch, sys.modules)):
             return None
-        # Of a module that is compiled, Python opens no source.
-        own = (module for name, module in sys.modules.items() if "trivet" in name)
-        sources = {str(module.__file__) for module in own if getattr(module, "__file__", None)}
+        # Python does not open the source of a module whose bytecode is cached.
+        trivet_modules = (module for name, module in sys.modules.items() if "trivet" in name)
+        sources = {str(module.__file__) for module in trivet_modules if getattr(module, "__file__", None)}
         return sorted(path for path in self._paths | sources if "__pycache__" not in path)
 
 
 class Listing(InventoryCLI):  # type: ignore[misc]
-    """The inventory as Trivet reads it, and in ``_meta.files`` what it is made of."""
+    """List the inventory, with its source files in ``_meta.files``."""
 
     def __init__(self, args: list[str]) -> None:
         self._reading = Reading()
         super().__init__(args)
 
     def json_inventory(self, top: Any) -> dict[str, Any]:
-        """All groups and hosts."""
-        found: dict[str, Any] = super().json_inventory(top)
-        found.setdefault("_meta", {})["files"] = self._reading.files()
-        return found
+        listing: dict[str, Any] = super().json_inventory(top)
+        listing.setdefault("_meta", {})["files"] = self._reading.files()
+        return listing
 
     def _get_host_variables(self, host: Any) -> dict[str, Any]:
-        found: dict[str, Any] = super()._get_host_variables(host)
-        everything = self.vm.get_vars(host=host, include_hostvars=True, stage="all")
-        templar = Templar(loader=self.loader, variables=everything)
-        for name in found:
+        variables: dict[str, Any] = super()._get_host_variables(host)
+        all_variables = self.vm.get_vars(host=host, include_hostvars=True, stage="all")
+        templar = Templar(loader=self.loader, variables=all_variables)
+        for name in variables:
             if name.startswith(("ansible_", "trivet_balancer_")) or name in RENDERED:
-                found[name] = _rendered(templar, found[name])
-        method = found.setdefault("ansible_become_method", constants.DEFAULT_BECOME_METHOD)
-        found |= _options(CONNECTION, "connection", connection_loader, "ssh", found)
-        found |= _options(ESCALATION, "become", become_loader, method, found)
-        return found
+                variables[name] = _rendered(templar, variables[name])
+        method = variables.setdefault("ansible_become_method", constants.DEFAULT_BECOME_METHOD)
+        variables |= _options(CONNECTION, "connection", connection_loader, "ssh", variables)
+        variables |= _options(ESCALATION, "become", become_loader, method, variables)
+        return variables
 
 
 def _rendered(templar: Templar, value: Any) -> Any:
-    """A value without its templates; as it is where they need what only a play has."""
+    """Render a value's templates; leave it unchanged if they need variables that exist only in a play."""
     if isinstance(value, EncryptedString):
         return str(value)
     try:
@@ -111,8 +109,8 @@ def _rendered(templar: Templar, value: Any) -> Any:
 
 
 def _options(names: dict[str, str], kind: str, loader: Any, plugin: str, variables: dict[str, Any]) -> dict[str, Any]:
-    """What Ansible takes for the options of a plugin, by the names of their variables."""
-    # Only a plugin that was looked up has its options known.
+    """Return the effective values of a plugin's options, by host variable."""
+    # Loading a plugin registers its options.
     if loader.get(plugin, class_only=True) is None:
         return {}
     values = {

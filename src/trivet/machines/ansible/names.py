@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The variables that Trivet and its roles read from an inventory, and a slip in the name of one."""
+"""Detect unused and misspelled variable names in an inventory."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ TOPOLOGY = frozenset(
         *("hetzner_server_types", "hetzner_volume_gb"),
     )
 ) | {*balancer.VARIABLES, *package_sources.SETTINGS}
-"""Those of an environment and its machines; roles have the others in their ``argument_specs``."""
+"""Variables that describe an environment and its machines. Roles declare the others in ``argument_specs``."""
 SLIP = 0.9
-"""How alike two names are, of 1, when one is a slip: `backup_enable` and `backup_enabled`, not `trivet_color`."""
+"""The similarity from which a name counts as a typo: matches `backup_enable`, but not `trivet_color`."""
 
 
 def _specifications() -> list[Path]:
@@ -39,11 +39,11 @@ def _specifications() -> list[Path]:
 
 @cache
 def _of_roles() -> frozenset[str]:
-    found: set[str] = set()
+    names: set[str] = set()
     for path in _specifications():
         entries = yaml.load(path.read_bytes(), Loader=yaml.CSafeLoader)["argument_specs"]
-        found.update(*(entry.get("options") or () for entry in entries.values()))
-    return frozenset(found)
+        names.update(*(entry.get("options") or () for entry in entries.values()))
+    return frozenset(names)
 
 
 @cache
@@ -52,12 +52,10 @@ def _prefixes() -> tuple[str, ...]:
 
 
 def unread(names: Iterable[str]) -> dict[str, str]:
-    """The names that begin as Trivet's do and are read by nobody, each with the one that is meant, else nothing.
+    """Find the variables that have a Trivet prefix but are never read. Deprecated names are not reported.
 
-    A former name is no slip.
-
-    Args:
-        names: of an inventory's variables.
+    Returns:
+        For each such name, the name that was probably intended, or an empty string.
     """
     candidates = sorted(
         {name for name in names if name.startswith(_prefixes())} - TOPOLOGY - set(SETTINGS) - deprecated.VARIABLES
@@ -65,9 +63,9 @@ def unread(names: Iterable[str]) -> dict[str, str]:
     if not candidates:
         return {}
     known = TOPOLOGY | set(SETTINGS) | _of_roles()
-    found = {}
+    suggestions = {}
     for name in candidates:
         if name not in known:
             close = difflib.get_close_matches(name, known, n=1, cutoff=SLIP)
-            found[name] = close[0] if close else ""
-    return found
+            suggestions[name] = close[0] if close else ""
+    return suggestions

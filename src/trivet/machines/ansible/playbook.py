@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs one playbook by ansible-runner and tells its progress.
+"""Run a playbook through ansible-runner and report its progress.
 
-The event handler only passes on what it is given; a slow one causes time-outs in ansible-runner (its issue 1343).
+The event handler must be fast: a slow one causes timeouts in ansible-runner (its issue 1343).
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from trivet.machines.ansible.settings import ansible_environment
 from trivet.model.environment import Environment
 from trivet.paths import cache_directory, collection_root, made, state_directory
 
-# The controller itself, by the Python that runs Trivet: modules find there what this Python has.
+# Use Trivet's own interpreter, so that modules can import the packages installed with Trivet.
 CONTROLLER: dict[str, Any] = {
     "all": {
         "hosts": {"localhost": {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}},
@@ -38,10 +38,11 @@ FINAL_EVENTS = ("runner_on_ok", "runner_on_failed", "runner_on_unreachable")
 
 @dataclass(frozen=True, slots=True)
 class PlaybookEvent:
-    """A task on a node. ``state``: begins (on no node in particular), ok, changed, failed or unreachable.
+    """The start of a task, or its result on one node.
 
     Attributes:
-        diff: what changed, or would, line by line, where Ansible was asked for it.
+        state: ``begins`` (``node`` is then empty), ``ok``, ``changed``, ``failed`` or ``unreachable``.
+        diff: A unified diff of the change, in check or diff mode.
     """
 
     node: str
@@ -55,10 +56,10 @@ class PlaybookEvent:
 
 @dataclass(slots=True)
 class PlaybookResult:
-    """What a playbook did. Counts are over all nodes.
+    """The result of a playbook. Counts are summed over all nodes.
 
     Attributes:
-        data: what it handed back by ``ansible.builtin.set_stats``.
+        data: The values that it set with ``ansible.builtin.set_stats``.
     """
 
     changed: int = 0
@@ -88,17 +89,15 @@ def run_playbook(
     """Run a playbook of the collection against an environment.
 
     Args:
-        playbook: path below playbooks/, such as ``rotation/stop.yml``.
-        limit: names of the nodes to run on; all when empty.
-        tags: of the tasks to run; all when empty.
-        check: tell what would change, line by line; touch nothing.
-        diff: tell line by line what changes.
-        verbose: print what Ansible itself says, as it comes.
-        interruptible: end the playbook at Ctrl-C and SIGTERM; else the caller's own handlers decide.
-        timeout: seconds for the whole playbook.
+        playbook: A path relative to playbooks/, such as ``rotation/stop.yml``.
+        limit: The nodes to run on; all if empty.
+        check: Use Ansible's check mode, which implies ``diff``.
+        verbose: Print Ansible's own output.
+        interruptible: Cancel the playbook on Ctrl-C and SIGTERM. Otherwise the caller's signal handlers apply.
+        timeout: Seconds for the whole playbook.
 
     Raises:
-        PlaybookError: when a task failed or a node was unreachable, with its words.
+        PlaybookError: A task failed or a node was unreachable.
     """
     return _run(
         playbook,
@@ -122,19 +121,9 @@ def run_on_controller(
     listener: Listener = lambda event: None,
     timeout: float = 3600,
 ) -> dict[str, Any]:
-    """Run a playbook of the collection on this machine, without an inventory: it asks a cloud, not a node.
+    """Run a playbook on this machine, for example to call a cloud API, and return its ``set_stats`` data.
 
-    Ctrl-C and SIGTERM do not end it, the caller's own handlers decide: a machine must not be left half-way down.
-
-    Args:
-        playbook: path below playbooks/, such as ``providers/aws_stop.yml``.
-        timeout: seconds for the whole playbook.
-
-    Returns:
-        what the playbook hands back by ``ansible.builtin.set_stats``.
-
-    Raises:
-        PlaybookError: when a task failed, with its words.
+    Ctrl-C and SIGTERM do not cancel it, so that no machine is left half stopped. The caller's signal handlers apply.
     """
     return _run(playbook, CONTROLLER, variables=variables, listener=listener, interruptible=False, timeout=timeout).data
 
@@ -147,16 +136,11 @@ def run_in_container(
     listener: Listener = lambda event: None,
     timeout: float = 900,
 ) -> PlaybookResult:
-    """Run a playbook of the collection on a running container of this machine as on a node, without SSH.
+    """Run a playbook against a local container through Incus instead of SSH, treating the container as a node.
 
     Args:
-        name: of the container, in Incus' project ``default``.
-        playbook: path below playbooks/, such as ``integration/application.yml``.
-        variables: of the host, as an inventory has them.
-        timeout: seconds for the whole playbook.
-
-    Raises:
-        PlaybookError: when a task failed, with its words.
+        name: A running container in the Incus project ``default``.
+        variables: Its host variables.
     """
     connection = {"ansible_connection": "community.general.incus", "ansible_python_interpreter": "/usr/bin/python3"}
     inventory = {"trivet_nodes": {"hosts": {name: {**connection, **variables}}}}
@@ -177,19 +161,19 @@ def _run(
     interruptible: bool,
     timeout: float,
 ) -> PlaybookResult:
-    # Here, not above: most commands run no playbook.
+    # Imported here: most commands run no playbook.
     import ansible_runner
 
     result = PlaybookResult()
     base = made(cache_directory() / "runs")
     made(cache_directory() / "facts", 0o700)
-    private = Path(tempfile.mkdtemp(prefix="run-", dir=base))
-    # ansible-runner replaces these handlers and leaves its own behind, which swallow every later Ctrl-C.
+    private_data_dir = Path(tempfile.mkdtemp(prefix="run-", dir=base))
+    # ansible-runner does not restore these handlers, and its own would swallow every later Ctrl-C.
     handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
     try:
         run = ansible_runner.run(
-            private_data_dir=str(private),
-            # Where a relative path of the inventory begins, as with ansible-playbook.
+            private_data_dir=str(private_data_dir),
+            # Relative paths in the inventory resolve from here, as with ansible-playbook.
             project_dir=str(Path.cwd()),
             playbook=str(collection_root() / "playbooks" / playbook),
             inventory=inventory,
@@ -200,7 +184,7 @@ def _run(
             envvars=ansible_environment(),
             quiet=not verbose,
             event_handler=lambda event: _record(event, result, listener),
-            # Without a callback of ours ansible-runner takes the signals for itself.
+            # ansible-runner installs its own signal handlers unless it is given a callback.
             cancel_callback=None if interruptible else (lambda: False),
             timeout=int(timeout),
         )
@@ -209,7 +193,7 @@ def _run(
         if threading.current_thread() is threading.main_thread():
             for number, handler in handlers.items():
                 signal.signal(number, handler)
-        shutil.rmtree(private, ignore_errors=True)
+        shutil.rmtree(private_data_dir, ignore_errors=True)
     return result
 
 
@@ -220,7 +204,7 @@ def _record(event: Mapping[str, Any], result: PlaybookResult, listener: Listener
         listener(PlaybookEvent("", _role(data), str(data.get("task") or ""), "begins", 0.0))
     if kind == "playbook_on_stats":
         result.data.update(data.get("artifact_data") or {})
-        # Of a task with secrets it is hidden whether it changed anything: Ansible's own count knows.
+        # Events of no_log tasks hide whether they changed anything, so use Ansible's own count.
         result.changed = sum((data.get("changed") or {}).values())
     if kind not in FINAL_EVENTS:
         return True
@@ -230,26 +214,26 @@ def _record(event: Mapping[str, Any], result: PlaybookResult, listener: Listener
     )
     if state == "failed" and data.get("ignore_errors"):
         state = "ok"
-    said = _message(outcome) if state in ("failed", "unreachable") else ""
-    told = PlaybookEvent(
+    message = _message(outcome) if state in ("failed", "unreachable") else ""
+    task_event = PlaybookEvent(
         node=str(data.get("host", "")),
         role=_role(data),
         task=str(data.get("task") or ""),
         state=state,
         seconds=float(data.get("duration") or 0.0),
-        message=said,
+        message=message,
         diff=_diff(outcome.get("diff")) if state == "changed" else "",
     )
-    result.tasks.append(told)
+    result.tasks.append(task_event)
     result.ok += state in ("ok", "changed")
     if state in ("failed", "unreachable"):
-        result.failures.append(told)
-    listener(told)
+        result.failures.append(task_event)
+    listener(task_event)
     return True
 
 
 def _diff(parts: Any) -> str:
-    """What Ansible says of a change, as a unified diff."""
+    """Format the ``diff`` of a task result as a unified diff."""
     lines: list[str] = []
     for part in parts if isinstance(parts, list) else [parts] if parts else []:
         if prepared := part.get("prepared"):
@@ -267,39 +251,39 @@ def _role(data: Mapping[str, Any]) -> str:
 
 def _message(outcome: Mapping[str, Any]) -> str:
     for item in outcome.get("results") or []:
-        # A loop's own words are that all items were completed.
+        # The message of a loop only says that all items completed; report the failed item.
         if isinstance(item, Mapping) and (item.get("failed") or item.get("unreachable")):
             subject = item.get(item.get("ansible_loop_var") or "item", "an item")
             return f"{subject}: {_message({**item, 'results': None})}"
     parts = [str(outcome.get(key) or "").strip() for key in ("msg", "stderr", "detail")]
-    words = "; ".join(part for part in parts if part)[:2000]
-    # A task with `until` that waited in vain has no words of its own.
-    return words or (f"gave up after {outcome['attempts']} attempts" if outcome.get("attempts") else "")
+    message = "; ".join(part for part in parts if part)[:2000]
+    # A task that runs out of `until` retries has no message.
+    return message or (f"gave up after {outcome['attempts']} attempts" if outcome.get("attempts") else "")
 
 
 def _raise_failure(run: Any, result: PlaybookResult, playbook: str) -> None:
     if run.rc == 0:
         return
-    kept = _kept(run, playbook)
+    log_hint = _kept(run, playbook)
     if result.failures:
-        # A failure under no_log says nothing, and a rescued one is not the reason: the last that has words is.
-        first = next((failure for failure in reversed(result.failures) if failure.message), result.failures[-1])
-        role = f"{first.role}: " if first.role else ""
-        raise PlaybookError(f"{first.node}: {role}{first.task}: {first.state}: {first.message}{kept}")
+        # no_log failures have no message, and earlier failures may have been rescued: use the last with a message.
+        cause = next((failure for failure in reversed(result.failures) if failure.message), result.failures[-1])
+        role = f"{cause.role}: " if cause.role else ""
+        raise PlaybookError(f"{cause.node}: {role}{cause.task}: {cause.state}: {cause.message}{log_hint}")
     output = " ".join(run.stdout.read().split())[:1500] if run.stdout else ""
-    raise PlaybookError(f"{playbook} ended with status {run.status} (exit code {run.rc}): {output}{kept}")
+    raise PlaybookError(f"{playbook} ended with status {run.status} (exit code {run.rc}): {output}{log_hint}")
 
 
 def _kept(run: Any, playbook: str) -> str:
-    """Keep all that Ansible said of a playbook that failed, and say where; nothing where that cannot be."""
-    said = Path(run.config.artifact_dir) / "stdout"
+    """Save the output of a failed playbook. Return a message suffix with its path, or "" if saving fails."""
+    stdout_file = Path(run.config.artifact_dir) / "stdout"
     name = f"{time.strftime('%Y-%m-%d-%H%M%S')}-{Path(playbook).stem}-{os.getpid()}.log"
     try:
-        folder = made(state_directory() / "ansible", 0o700)
-        text = TERMINAL.sub("", said.read_text(encoding="utf-8", errors="replace"))
-        (folder / name).write_text(text, encoding="utf-8")
-        for old in sorted(folder.glob("*.log"))[:-KEPT_LOGS]:
+        directory = made(state_directory() / "ansible", 0o700)
+        text = TERMINAL.sub("", stdout_file.read_text(encoding="utf-8", errors="replace"))
+        (directory / name).write_text(text, encoding="utf-8")
+        for old in sorted(directory.glob("*.log"))[:-KEPT_LOGS]:
             old.unlink(missing_ok=True)
     except (OSError, TrivetError):
         return ""
-    return f" (all that Ansible said: {folder / name})"
+    return f" (full Ansible output: {directory / name})"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Secrets of an environment: generated once into an ansible-vault file outside git, never defaults."""
+"""An environment's secrets. They have no defaults: each is generated once, into an Ansible Vault file outside Git."""
 
 from __future__ import annotations
 
@@ -20,22 +20,22 @@ from trivet.node.common.atomic import PRIVATE, replace_file
 from trivet.node.specs.registry import secrets_of
 
 PLATFORM_SECRETS = ("redis_password", "agent_channel_secret")
-"""What every environment needs; an application names its own."""
+"""Required by every environment. An application declares its own."""
 ADDABLE = ("agent_channel_secret",)
-"""Secrets of the nodes among themselves: an environment of an earlier release gets them when it converges."""
+"""Used only between nodes. A converge adds them to an environment created by an earlier Trivet version."""
 RENEWABLE = ("mesh_secret",)
 """Removing it from the vault is the documented way to renew it."""
 SENSITIVE = "trivet_sensitive_variables"
 EFFECTS = {
     "application_key": "changes the database passwords and PROJECT_ENTROPY at the next deploy",
-    "backup_password": "opens no existing backup",
+    "backup_password": "cannot open existing backups",
 }
 
 
 def secret_names(environment: Environment) -> tuple[str, ...]:
-    """The secrets that an environment needs: its own, those of its application, and of services that it has."""
-    own = environment.application.secrets if environment.application else ()
-    return tuple(dict.fromkeys((*own, *PLATFORM_SECRETS, *_of_services(environment))))
+    """Return the secrets required by an environment's application, by the platform and by its services."""
+    application_secrets = environment.application.secrets if environment.application else ()
+    return tuple(dict.fromkeys((*application_secrets, *PLATFORM_SECRETS, *_of_services(environment))))
 
 
 def _of_services(environment: Environment) -> tuple[str, ...]:
@@ -43,15 +43,14 @@ def _of_services(environment: Environment) -> tuple[str, ...]:
 
 
 def secrets_file(environment: Environment) -> Path:
-    """The vault file: group_vars/all/secrets.yml of the inventory folder."""
-    folder = environment.inventory if environment.inventory.is_dir() else environment.inventory.parent
-    return folder / "group_vars" / "all" / "secrets.yml"
+    directory = environment.inventory if environment.inventory.is_dir() else environment.inventory.parent
+    return directory / "group_vars" / "all" / "secrets.yml"
 
 
 def has_secrets(environment: Environment) -> bool:
-    """Whether secrets were generated. Before that, the vault file can already hold sensitive variables."""
+    """Return whether the secrets were generated. The vault file may exist earlier, with sensitive variables only."""
     path = secrets_file(environment)
-    # The environment can be older than the file. Opening the vault is slow, so that is done last.
+    # The vault may have been written after the environment was loaded. Decrypting it is slow, so check it last.
     return path.exists() and not (_has_only_variables(environment.variables) and _has_only_variables(read_vault(path)))
 
 
@@ -70,8 +69,8 @@ def ensure_secrets(
 
     Args:
         in_use: The secrets that the nodes already use.
-        regenerate: Those among them that may be generated again.
-        on_generated: Takes the names of the generated secrets.
+        regenerate: The secrets in use that may be generated again.
+        on_generated: Called with the names of the generated secrets.
 
     Raises:
         InputError: The file cannot be decrypted, or lacks a secret that cannot be generated.
@@ -86,14 +85,14 @@ def ensure_secrets(
     for name in regenerate:
         if name not in missing:
             raise InputError(
-                f"--regenerate-secret takes a secret that {path} lacks; it lacks {', '.join(missing) or 'none'}",
+                f"--regenerate-secret must name a secret that {path} lacks; missing: {', '.join(missing) or 'none'}",
                 f"to replace a secret, remove it first: ansible-vault edit {path}",
             )
     if lost := [name for name in missing if name in in_use and name not in (*RENEWABLE, *regenerate)]:
         effects = "; ".join(f"a new {name} {EFFECTS.get(name, 'would differ from the one in use')}" for name in lost)
         options = " ".join(f"--regenerate-secret {name}" for name in (*regenerate, *lost))
         raise InputError(
-            f"{path} lacks {', '.join(lost)}, which the nodes already use: {effects}; nothing was touched",
+            f"{path} lacks {', '.join(lost)}, which the nodes already use: {effects}; nothing was changed",
             f"restore it from a copy of the vault; if it is lost: trivet converge {environment.label} {options}",
         )
     if missing:
@@ -104,20 +103,13 @@ def ensure_secrets(
 
 
 def check_secrets(environment: Environment, optional: tuple[str, ...] = ()) -> None:
-    """Check that the vault file is there, can be opened and has every secret.
-
-    Args:
-        optional: secrets that may be missing.
-
-    Raises:
-        InputError: naming the file and the key.
-    """
+    """Raise an InputError unless the vault file exists, can be decrypted and has every secret that is not optional."""
     path = secrets_file(environment)
     if not has_secrets(environment):
         problem = "has no trivet_secrets" if path.exists() else "does not exist"
         raise InputError(
             f"{path} {problem}: the secrets of {environment.name} are missing",
-            f"trivet converge {environment.label} generates them on a first run",
+            f"trivet converge {environment.label} generates them on its first run",
         )
     present = read_vault(path)["trivet_secrets"]
     missing = [name for name in secret_names(environment) if name not in optional and not present.get(name)]
@@ -130,28 +122,20 @@ def check_secrets(environment: Environment, optional: tuple[str, ...] = ()) -> N
 
 
 def read_vault(path: Path) -> dict[str, Any]:
-    """The content of the vault file.
-
-    Raises:
-        InputError: it cannot be opened with the vault password.
-    """
+    """Decrypt and parse a vault file. The result always has the key ``trivet_secrets``."""
     content = yaml.load(_vault("view", path), Loader=Loader) or {}
     return {**content, "trivet_secrets": content.get("trivet_secrets") or {}}
 
 
 def write_vault(path: Path, content: Mapping[str, Any]) -> None:
-    """Encrypt a content into the vault file.
-
-    Raises:
-        InputError: it could not be read again.
-    """
+    """Encrypt ``content`` and replace the vault file with it."""
     text = yaml_of(content, path, "---\n")
     path.parent.mkdir(parents=True, exist_ok=True)
     replace_file(path, _vault("encrypt", path, text), PRIVATE)
 
 
 def _vault(verb: str, path: Path, text: str = "") -> str:
-    """The plain content of a file (``view``), or a text encrypted for it (``encrypt``). Plain text stays in pipes."""
+    """Decrypt a file (``view``) or encrypt a text (``encrypt``). The plaintext is never written to disk."""
     completed = subprocess.run(
         [program("ansible-vault"), verb, str(path) if verb == "view" else "--output=-"],
         env={**os.environ, **ansible_environment(), **QUIET},
@@ -162,9 +146,9 @@ def _vault(verb: str, path: Path, text: str = "") -> str:
         timeout=60,
     )
     if completed.returncode != 0:
-        words = " ".join(completed.stderr.split())[-300:]
+        stderr = " ".join(completed.stderr.split())[-300:]
         password_file = ansible_environment()["ANSIBLE_VAULT_PASSWORD_FILE"]
-        message = f"{path} cannot be opened with the vault password in {password_file}: {words}"
+        message = f"{path} cannot be opened with the vault password in {password_file}: {stderr}"
         if verb == "view":
             raise InputError(message)
         raise TrivetError(message)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Environment variables under which Trivet runs Ansible; the reasons are in docs/internals/ansible.md."""
+"""The environment variables that Trivet runs Ansible with. See docs/internals/ansible.md for the reasons."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from trivet.errors import InputError, TrivetError
 from trivet.model.environment import UNATTENDED_SSH
 from trivet.paths import cache_directory, collections_path, configuration_directory, labs_directory, made
 
-# Where Ansible looks: https://docs.ansible.com/ansible/latest/reference_appendices/config.html
+# Ansible's search order: https://docs.ansible.com/ansible/latest/reference_appendices/config.html
 OPERATORS_CONFIGURATIONS = (Path("ansible.cfg"), Path("~/.ansible.cfg"), Path("/etc/ansible/ansible.cfg"))
 INVENTORY_PLUGINS = (
     "trivet.commerce.lab",
@@ -30,26 +30,20 @@ SSH_ARGUMENTS = (
     + " ".join(UNATTENDED_SSH)
 )
 LONGEST_FOLDER = 75
-"""A socket's path has at most 107 characters; Ansible and OpenSSH add up to 30."""
+"""A socket path is limited to 107 characters, and Ansible and OpenSSH append up to 30."""
 QUIET = {"ANSIBLE_VERBOSITY": "0", "ANSIBLE_DEBUG": "False"}
-"""For programs of Ansible whose output Trivet reads: at any verbosity they print more than that."""
+"""For Ansible commands whose output Trivet parses: any verbosity would add other text."""
 
 
 def vault_password_file() -> Path:
-    """The operator's vault password, made on first use.
-
-    It is in ``$TRIVET_VAULT_PASSWORD_FILE``, by default ~/.config/trivet/vault-password.
-
-    Raises:
-        InputError: the file that the variable names is not there.
-    """
+    """Return ``$TRIVET_VAULT_PASSWORD_FILE``, or ~/.config/trivet/vault-password, which is generated on first use."""
     if configured := os.environ.get("TRIVET_VAULT_PASSWORD_FILE"):
-        # Absolute, since playbooks are started in another folder.
+        # Absolute, because playbooks run in another directory.
         path = Path(configured).expanduser().absolute()
         if not path.is_file():
             raise InputError(
-                f"$TRIVET_VAULT_PASSWORD_FILE is {configured!r}, and there is no file {path}",
-                "unset TRIVET_VAULT_PASSWORD_FILE, or name a file that holds or prints the password",
+                f"$TRIVET_VAULT_PASSWORD_FILE is {configured!r}, but {path} is not a file",
+                "unset TRIVET_VAULT_PASSWORD_FILE, or set it to a file that contains or prints the password",
             )
         return path
     path = configuration_directory() / "vault-password"
@@ -62,33 +56,29 @@ def vault_password_file() -> Path:
 
 
 def configuration_file() -> Path:
-    """The configuration file of Ansible that holds: the first that Ansible finds, else that beside this module.
-
-    Raises:
-        InputError: the one that ``$ANSIBLE_CONFIG`` names is not there.
-    """
+    """Return the operator's ansible.cfg, searched for as Ansible does, or else the one shipped with Trivet."""
     if configured := os.environ.get("ANSIBLE_CONFIG"):
         path = Path(configured).expanduser().absolute()
         if not path.exists():
-            raise InputError(f"$ANSIBLE_CONFIG is {configured!r}, and there is no file {path}", "unset ANSIBLE_CONFIG")
+            raise InputError(f"$ANSIBLE_CONFIG is {configured!r}, but {path} does not exist", "unset ANSIBLE_CONFIG")
         return path / "ansible.cfg" if path.is_dir() else path
-    theirs = [place.expanduser().absolute() for place in OPERATORS_CONFIGURATIONS]
-    return next((path for path in theirs if _counts(path)), Path(__file__).with_name("ansible.cfg"))
+    candidates = [candidate.expanduser().absolute() for candidate in OPERATORS_CONFIGURATIONS]
+    return next((path for path in candidates if _counts(path)), Path(__file__).with_name("ansible.cfg"))
 
 
 def _counts(configuration: Path) -> bool:
-    """Whether a configuration file is there, in a folder that not everybody may write to: Ansible heeds no other."""
+    """Return whether the file exists in a directory that is not world-writable. Ansible ignores it otherwise."""
     return configuration.is_file() and not configuration.parent.stat().st_mode & stat.S_IWOTH
 
 
 def ansible_environment() -> dict[str, str]:
-    """Settings of every Ansible process that Trivet starts."""
+    """Return the environment variables for every Ansible process that Trivet starts."""
     cache = cache_directory()
     configuration = configuration_file()
     vars_plugins = _operators("ANSIBLE_VARS_ENABLED", configuration, "defaults", "vars_plugins_enabled")
     return {
         "ANSIBLE_CONFIG": str(configuration),
-        # ansible-runner looks ansible-playbook up here.
+        # ansible-runner finds ansible-playbook on the PATH.
         "PATH": f"{Path(sys.executable).parent}:{os.environ.get('PATH', '')}",
         "ANSIBLE_COLLECTIONS_PATH": collections_path(),
         "ANSIBLE_VAULT_PASSWORD_FILE": str(vault_password_file()),
@@ -102,7 +92,7 @@ def ansible_environment() -> dict[str, str]:
         "ANSIBLE_VARS_ENABLED": ",".join((vars_plugins or "host_group_vars", *VARS_PLUGINS)),
         "ANSIBLE_RETRY_FILES_ENABLED": "False",
         "ANSIBLE_DEPRECATION_WARNINGS": "False",
-        # Ansible would look for the newest one and remember its version, which an upgrade of the node takes away.
+        # Interpreter discovery would cache a versioned path, which a Debian upgrade removes.
         "ANSIBLE_PYTHON_INTERPRETER": _operators(
             "ANSIBLE_PYTHON_INTERPRETER", configuration, "defaults", "interpreter_python"
         )
@@ -110,10 +100,10 @@ def ansible_environment() -> dict[str, str]:
         "ANSIBLE_LOCALHOST_WARNING": "False",
         "ANSIBLE_NOCOWS": "1",
         "ANSIBLE_SSH_CONTROL_PATH_DIR": str(sockets_directory()),
-        # For the inventory plugin, which looks in another folder when it is relative.
+        # Made absolute for the inventory plugin, which runs in another working directory.
         "TRIVET_LABS": str(labs_directory()),
         "ANSIBLE_REMOTE_USER": _operators("ANSIBLE_REMOTE_USER", configuration, "defaults", "remote_user") or "root",
-        # Of an option that is given twice ssh takes the first.
+        # ssh uses the first value of a repeated option.
         "ANSIBLE_SSH_ARGS": " ".join(
             (SSH_ARGUMENTS, _operators("ANSIBLE_SSH_ARGS", configuration, "ssh_connection", "ssh_args"))
         ).strip(),
@@ -121,26 +111,18 @@ def ansible_environment() -> dict[str, str]:
 
 
 def sockets_directory() -> Path:
-    """Where Ansible keeps the sockets of its SSH connections.
-
-    Raises:
-        TrivetError: it cannot be made, or is another user's.
-    """
-    usual = cache_directory() / "ssh"
-    if len(str(usual)) <= LONGEST_FOLDER:
-        return made(usual, 0o700)
-    short = made(Path("/tmp") / f"trivet-ssh-{os.getuid()}", 0o700)
-    if short.stat().st_uid != os.getuid() or short.is_symlink():
-        raise TrivetError(f"{short} is another user's", f"set XDG_CACHE_HOME to a path shorter than {usual}")
-    return short
+    """Return the directory for Ansible's SSH control sockets, creating it if necessary."""
+    default = cache_directory() / "ssh"
+    if len(str(default)) <= LONGEST_FOLDER:
+        return made(default, 0o700)
+    fallback = made(Path("/tmp") / f"trivet-ssh-{os.getuid()}", 0o700)
+    if fallback.stat().st_uid != os.getuid() or fallback.is_symlink():
+        raise TrivetError(f"{fallback} belongs to another user", f"set XDG_CACHE_HOME to a path shorter than {default}")
+    return fallback
 
 
 def _operators(variable: str, configuration: Path, section: str, key: str) -> str:
-    """What the operator set for Ansible by a variable or in the configuration file; empty when nothing.
-
-    Raises:
-        InputError: the file cannot be read.
-    """
+    """Return an Ansible setting from the operator's environment or configuration file; "" if it is not set."""
     if value := os.environ.get(variable):
         return value
     parser = configparser.ConfigParser(interpolation=None, strict=False, inline_comment_prefixes=(";",))
@@ -152,6 +134,6 @@ def _operators(variable: str, configuration: Path, section: str, key: str) -> st
 
 
 def program(name: str) -> str:
-    """Path of an Ansible program of this Python's environment."""
-    beside = Path(sys.executable).parent / name
-    return str(beside) if beside.exists() else name
+    """Return the path of an Ansible command, preferring the one installed alongside this Python."""
+    path = Path(sys.executable).parent / name
+    return str(path) if path.exists() else name

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The files of an inventory as they were written: tells the mistakes that Ansible passes over in silence.
+"""Check an inventory's source files for mistakes that Ansible silently ignores.
 
-Such are a file that cannot be read beside one that can, a key that is given twice, and an old copy that wins.
+Examples: an unparsable file next to a valid one, a duplicate key, or an old copy that overrides the current file.
 """
 
 from __future__ import annotations
@@ -27,9 +27,9 @@ TAGS = ("!vault", "!unsafe", "!vault-encrypted")
 VAULT = b"$ANSIBLE_VAULT"
 VARIABLES = ("group_vars", "host_vars")
 ADDRESSES = ("ansible_host", "trivet_address", "trivet_node_id")
-"""What says which machine a host is."""
+"""The variables that identify a host's machine."""
 _LEFT_OUT = re.compile(r"\..*|.*(?:~|\.(?:pyc|pyo|swp|bak|rpm|md|txt|rst|orig|cfg|retry))")
-"""Names that Ansible leaves out."""
+"""File names that Ansible ignores."""
 _TEMPLATE = re.compile(r"\{[{%][^}]*")
 _INI_NAME = re.compile(r"\b(\w+)\s*=")
 _INI_HOST = re.compile(r"(?P<name>[^\s#;\[=]+)(?P<values>(?:\s+[\w.]+=\S+)*)\s*(?:#.*)?")
@@ -37,11 +37,10 @@ _INI_HOST = re.compile(r"(?P<name>[^\s#;\[=]+)(?P<values>(?:\s+[\w.]+=\S+)*)\s*(
 
 @dataclass(frozen=True)
 class Source:
-    """A file that could be read.
+    """A readable inventory file.
 
     Attributes:
-        text: without what is encrypted.
-        value: what it says as YAML; None for another format.
+        value: The parsed YAML; None for any other format.
     """
 
     path: Path
@@ -50,28 +49,22 @@ class Source:
 
 
 def check_readable(inventory: Path) -> None:
-    """Refuse what Ansible must not get: it has no limits, and ten lines of aliases take all memory.
+    """Reject files that are unreadable, too large or too deeply nested, before Ansible parses them.
 
-    Raises:
-        InputError: a file cannot be read, is too large or too deep.
+    Ansible has no such limits, and ten lines of YAML aliases can exhaust memory.
     """
     report = Report()
     list(_read(inventory, report))
-    # Such a file can be read, and its other mistakes are told along with that one.
+    # A duplicate key does not prevent parsing, so it is reported later, together with any other mistakes.
     if any(TWICE not in error.message for error in report.errors):
         raise InputError("\n".join(_told(report)))
 
 
 def check(inventory: Path, variables: Iterable[str]) -> None:
-    """Tell what Ansible passes over.
+    """Raise an InputError for unreadable files, duplicate keys, conflicting host addresses and misspelled variables.
 
     Args:
-        inventory: folder or file.
-        variables: names of all variables that its hosts have.
-
-    Raises:
-        InputError: a file cannot be read, a key is given twice, two files give one host different addresses, or a name
-            is a slip of one that Trivet reads.
+        variables: The names of all variables of the inventory's hosts.
     """
     report = Report()
     sources = list(_read(inventory, report))
@@ -83,12 +76,12 @@ def check(inventory: Path, variables: Iterable[str]) -> None:
 
 
 def _told(report: Report) -> list[str]:
-    found = sorted(report.errors)
-    return [f"{_place(item.file, item.line)}: {item.message}" for item in found]
+    errors = sorted(report.errors)
+    return [f"{_place(item.file, item.line)}: {item.message}" for item in errors]
 
 
 def _files(inventory: Path) -> Iterator[Path]:
-    """Those that Ansible reads for it; of a single file also the variables beside it."""
+    """Yield the files that Ansible reads. For a single-file inventory, include adjacent group_vars and host_vars."""
     if inventory.is_dir():
         yield from _below(inventory)
         return
@@ -109,9 +102,9 @@ def _below(folder: Path) -> Iterator[Path]:
 
 def _read(inventory: Path, report: Report) -> Iterator[Source]:
     for path in _files(inventory):
-        # Keys and archives lie beside hosts, too: what is wrong with those as an inventory is no mistake.
-        is_meant = path == inventory or path.suffix in (*YAML_SUFFIXES, ".ini", ".json", "")
-        if (source := _source(path, report if is_meant else Report())) is not None:
+        # The directory may also contain keys and archives. It is not an error if those cannot be parsed.
+        is_inventory_file = path == inventory or path.suffix in (*YAML_SUFFIXES, ".ini", ".json", "")
+        if (source := _source(path, report if is_inventory_file else Report())) is not None:
             yield source
 
 
@@ -122,8 +115,8 @@ def _source(path: Path, report: Report) -> Source | None:
             content = stream.read(LARGEST_BYTES)
         if content.startswith(VAULT) or (not is_yaml and content.startswith(b"#!")):
             return None
-        if why := too_large(path.stat().st_size):
-            report.error(str(path), 0, "", why)
+        if size_error := too_large(path.stat().st_size):
+            report.error(str(path), 0, "", size_error)
         elif not is_yaml and content.startswith(codecs.BOM_UTF8):
             report.error(str(path), 1, "", "begins with a byte order mark, which Ansible cannot read; remove it")
         else:
@@ -136,14 +129,14 @@ def _source(path: Path, report: Report) -> Source | None:
 
 
 def _pairs(value: Value | None) -> Iterator[Pair]:
-    """Every key at every depth."""
+    """Yield the key-value pairs of all nested mappings."""
     for pair in value if isinstance(value, Table) else ():
         yield pair
         yield from _pairs(pair.value)
 
 
 def _hosts(source: Source) -> Iterator[tuple[str, str, str, int]]:
-    """Host, variable, value and line of what says which machines there are."""
+    """Yield (host, variable, value, line) for each variable that identifies a host's machine."""
     for pair in _pairs(source.value):
         if pair.key == "hosts":
             for host in pair.value if isinstance(pair.value, Table) else ():
@@ -159,40 +152,44 @@ def _hosts(source: Source) -> Iterator[tuple[str, str, str, int]]:
 
 def _check_hosts(sources: Iterable[Source], report: Report) -> None:
     first: dict[tuple[str, str], tuple[Path, str]] = {}
-    told: set[tuple[Path, Path]] = set()
+    reported: set[tuple[Path, Path]] = set()
     for source in sources:
         for pair in () if _is_of_variables(source) else _pairs(source.value):
             if pair.key == "hosts" and isinstance(pair.value, Listing):
-                report.error(str(source.path), pair.line, "", "`hosts` takes `NAME:` for each host, not a list")
+                report.error(str(source.path), pair.line, "", "`hosts` must be a mapping of `NAME:` keys, not a list")
         for host, variable, value, line in _hosts(source):
             path, other = first.setdefault((host, variable), (source.path, value))
-            if other != value and path != source.path and (path, source.path) not in told:
-                told.add((path, source.path))
-                what = f"{variable} of {host} is {value} here and {other} in {path.name}, and Ansible reads both files"
-                report.error(str(source.path), line, "", f"{what}; remove one, or let its name end in .bak")
+            if other != value and path != source.path and (path, source.path) not in reported:
+                reported.add((path, source.path))
+                conflict = (
+                    f"{variable} of {host} is {value} here and {other} in {path.name}, and Ansible reads both files"
+                )
+                report.error(str(source.path), line, "", f"{conflict}; remove one, or rename it to end in .bak")
 
 
 def _check_names(sources: Sequence[Source], variables: Set[str], inventory: Path, report: Report) -> None:
-    places: dict[str, tuple[Path, int]] = {}
+    locations: dict[str, tuple[Path, int]] = {}
     for source in sources:
         for name, line in _names(source):
-            places.setdefault(name, (source.path, line))
-    # A template of the operator's own may read one.
+            locations.setdefault(name, (source.path, line))
+    # A variable that one of the operator's templates refers to is not unused.
     templates = (template for source in sources for template in _TEMPLATE.findall(source.text))
-    others = variables - {word for template in templates for word in re.findall(r"\w+", template)}
-    for name in sorted((variables & deprecated.RENAMED.keys()) | (others & deprecated.VARIABLES)):
-        wins = "; that one is set too, and wins" if deprecated.RENAMED.get(name) in places else ""
-        _warn(f"{_place(*places.get(name, (inventory, 0)))}: {deprecated.fate(name)}{wins}")
-    for name, meant in unread(others).items():
-        path, line = places.get(name, (inventory, 0))
-        if meant:
-            report.error(str(path), line, name, f"{name}: nobody reads this variable; did you mean `{meant}`?")
+    unreferenced = variables - {word for template in templates for word in re.findall(r"\w+", template)}
+    for name in sorted((variables & deprecated.RENAMED.keys()) | (unreferenced & deprecated.VARIABLES)):
+        precedence_note = (
+            "; the new name is also set and takes precedence" if deprecated.RENAMED.get(name) in locations else ""
+        )
+        _warn(f"{_place(*locations.get(name, (inventory, 0)))}: {deprecated.fate(name)}{precedence_note}")
+    for name, suggestion in unread(unreferenced).items():
+        path, line = locations.get(name, (inventory, 0))
+        if suggestion:
+            report.error(str(path), line, name, f"{name}: unknown variable; did you mean `{suggestion}`?")
         elif name.startswith("trivet_"):
-            _warn(f"{_place(path, line)}: {name}: nobody reads this variable")
+            _warn(f"{_place(path, line)}: {name}: unknown variable")
 
 
 def _names(source: Source) -> Iterator[tuple[str, int]]:
-    """What may be the name of a variable, with its line."""
+    """Yield each possible variable name with its line number."""
     yield from ((pair.key, pair.line) for pair in _pairs(source.value))
     for number, row in enumerate(source.text.splitlines() if source.value is None else (), 1):
         yield from ((name, number) for name in _INI_NAME.findall(row.partition("#")[0]))
@@ -207,24 +204,24 @@ def _is_of_variables(source: Source) -> bool:
 
 
 def _warn_of_copies(sources: Iterable[Source]) -> None:
-    """Two files of one group that give a variable: the later name wins."""
-    by_folder: dict[Path, list[Source]] = {}
+    """Warn when two files of one group or host set the same variable. The file that sorts last takes precedence."""
+    by_directory: dict[Path, list[Source]] = {}
     for source in sources:
-        # A file that lies in `group_vars` itself is alone in giving the variables of its group.
+        # A file directly in `group_vars` is the only file of its group.
         if source.path.parent.parent.name in VARIABLES:
-            by_folder.setdefault(source.path.parent, []).append(source)
-    for beside in by_folder.values():
-        given: dict[str, list[tuple[Path, Pair]]] = {}
-        for source in beside:
+            by_directory.setdefault(source.path.parent, []).append(source)
+    for siblings in by_directory.values():
+        definitions: dict[str, list[tuple[Path, Pair]]] = {}
+        for source in siblings:
             for pair in source.value if isinstance(source.value, Table) else ():
-                given.setdefault(pair.key, []).append((source.path, pair))
-        for name, places in given.items():
-            for (earlier, _), (later, pair) in pairwise(places):
+                definitions.setdefault(pair.key, []).append((source.path, pair))
+        for name, occurrences in definitions.items():
+            for (earlier, _), (later, pair) in pairwise(occurrences):
                 if name.startswith("trivet_") and earlier.name != "common.yml":
-                    _warn(f"{later}, line {pair.line}: {name} is given in {earlier.name}, too, and this file wins")
+                    _warn(f"{later}, line {pair.line}: {name} overrides the value in {earlier.name}")
 
 
 @cache
 def _warn(message: str) -> None:
-    """Once, however often a command reads the inventory."""
+    """Log a warning only once, however often a command loads the inventory."""
     logging.getLogger(__name__).warning("warning: %s", message)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The tags that select parts of a playbook. Ansible takes any word for one, runs nothing, and reports success."""
+"""List a playbook's tags for validation: given an unknown tag, Ansible runs nothing and reports success."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ IMPORT = "ansible.builtin.import_playbook"
 
 
 def tags_of(playbook: str) -> set[str]:
-    """The tags of the plays and tasks of a playbook below playbooks/, and of those that it imports."""
+    """Return the tags of the plays and tasks in a playbook under playbooks/, including imported playbooks."""
     return _tags(collection_root() / "playbooks" / playbook) - {"always"}
 
 
 def _tags(path: Path) -> set[str]:
-    found: set[str] = set()
+    tags: set[str] = set()
     for play in yaml.safe_load(path.read_bytes()):
         if IMPORT in play:
-            found |= _tags(path.parent / play[IMPORT])
-        found |= {item["tags"] for item in (play, *play.get("tasks", ())) if "tags" in item}
-    return found
+            tags |= _tags(path.parent / play[IMPORT])
+        tags |= {item["tags"] for item in (play, *play.get("tasks", ())) if "tags" in item}
+    return tags

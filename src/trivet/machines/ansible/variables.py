@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The variables that an environment's application gets: plain ones in a file, sensitive ones vaulted."""
+"""Application variables of an environment. Plain ones are stored in a YAML file, sensitive ones in the vault."""
 
 from __future__ import annotations
 
@@ -20,40 +20,32 @@ from trivet.release.project.variables import ENVIRONMENT, NAME
 from trivet.user_input import LARGEST_BYTES, LARGEST_MIB, PROCESS_VARIABLE_NAME
 
 PLAIN = "trivet_variables"
-HEAD = "# Variables of the application, for `trivet variable`; edit them by hand as you like.\n---\n"
+HEAD = "# Application variables, managed by `trivet variable`. You can also edit this file by hand.\n---\n"
 
 
 def variables_file(environment: Environment) -> Path:
-    """The file of the plain ones: ``group_vars/all/variables.yml`` of the inventory."""
+    """Return the file that stores the plain variables."""
     return secrets_file(environment).with_name("variables.yml")
 
 
 def variables_of(environment: Environment) -> dict[str, str]:
-    """The variables of an environment: ``trivet_variables``, and the sensitive ones of the vault.
-
-    Raises:
-        InputError: they are no dictionary of plain values.
-    """
+    """Return both the plain and the sensitive variables."""
     return given(environment, PLAIN) | given(environment, SENSITIVE)
 
 
 def given(environment: Environment, key: str) -> dict[str, str]:
-    """The variables of one of the two kinds, wherever the inventory has them.
-
-    Raises:
-        InputError: they are no dictionary of plain values.
-    """
-    found = environment.variables.get(key) or {}
-    if not isinstance(found, Mapping) or not all(isinstance(value, str | int | float) for value in found.values()):
-        raise InputError(f"{environment.inventory}: {key} takes a dictionary of plain values")
-    if all(isinstance(value, str) for value in found.values()):
-        return {str(name): str(value) for name, value in found.items()}
-    written = _written(variables_file(environment), key)
-    return {str(name): _text(value, written.get(str(name))) for name, value in found.items()}
+    """Return the variables under the inventory key ``key``, with their values as strings."""
+    values = environment.variables.get(key) or {}
+    if not isinstance(values, Mapping) or not all(isinstance(value, str | int | float) for value in values.values()):
+        raise InputError(f"{environment.inventory}: {key} must be a dictionary of scalar values")
+    if all(isinstance(value, str) for value in values.values()):
+        return {str(name): str(value) for name, value in values.items()}
+    spellings = _written(variables_file(environment), key)
+    return {str(name): _text(value, spellings.get(str(name))) for name, value in values.items()}
 
 
 def _written(path: Path, key: str) -> dict[str, str]:
-    """The texts of plain values as they stand in a file, where YAML makes a number or a truth value of them."""
+    """Return the values under ``key`` as spelled in the file, before YAML converts them to numbers or booleans."""
     try:
         top = yaml.compose(path.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader) if path.is_file() else None
     except (OSError, ValueError, yaml.YAMLError):
@@ -65,7 +57,7 @@ def _written(path: Path, key: str) -> dict[str, str]:
 
 
 def _text(value: str | int | float, written: str | None) -> str:
-    """A value as it was written: ``yes`` and not ``True``, ``0612345670`` and not ``103402424``."""
+    """Return a value as it was spelled: ``yes`` rather than ``True``, ``0612345670`` rather than ``103402424``."""
     if isinstance(value, str):
         return value
     if written is not None and yaml.safe_load(written) == value:
@@ -74,58 +66,43 @@ def _text(value: str | int | float, written: str | None) -> str:
 
 
 def check_name(name: str) -> None:
-    """Refuse what cannot name a variable.
-
-    Raises:
-        InputError: it cannot.
-    """
+    """Raise an InputError if ``name`` is not a valid variable name."""
     if not NAME.fullmatch(name):
         raise InputError(
-            f"{name!r} is no name of a variable: NAME, env:NAME, php:NAME or build:NAME of letters, digits and _ . -"
+            f"{name!r} is not a valid variable name: "
+            "use NAME, env:NAME, php:NAME or build:NAME, with letters, digits and _ . -"
         )
-    _, prefix, own = name.partition(ENVIRONMENT)
-    if prefix and not re.fullmatch(PROCESS_VARIABLE_NAME, own):
-        raise InputError(f"{own!r} is not a valid name of an environment variable: use letters, digits and _")
+    _, prefix, process_name = name.partition(ENVIRONMENT)
+    if prefix and not re.fullmatch(PROCESS_VARIABLE_NAME, process_name):
+        raise InputError(f"{process_name!r} is not a valid environment variable name: use letters, digits and _")
 
 
 def check_value(name: str, value: str) -> None:
-    """Refuse what no process can get as a variable.
-
-    Raises:
-        InputError: it is no text, such as a file in another encoding, or is too large.
-    """
+    """Raise an InputError if the value is not UTF-8, is too large, or contains a NUL character."""
     try:
         size = len(value.encode("utf-8"))
     except UnicodeEncodeError as error:
         before = value[: error.start]
-        place = f"line {before.count(chr(10)) + 1}, column {error.start - before.rfind(chr(10))}"
-        raise InputError(f"the value of {name} is not UTF-8 ({place}); save the file as UTF-8") from error
+        position = f"line {before.count(chr(10)) + 1}, column {error.start - before.rfind(chr(10))}"
+        raise InputError(f"the value of {name} is not UTF-8 ({position}); save the file as UTF-8") from error
     if size > LARGEST_BYTES:
-        raise InputError(f"the value of {name} has more than {LARGEST_MIB} MiB")
+        raise InputError(f"the value of {name} is larger than {LARGEST_MIB} MiB")
     if "\0" in value:
-        raise InputError(f"the value of {name} has a character NUL, which no variable can have")
+        raise InputError(f"the value of {name} must not contain a NUL character")
 
 
 def set_variable(environment: Environment, name: str, value: str, *, sensitive: bool) -> bool:
-    """Have a variable, of one kind alone; whether anything changed. The application gets it by its next deploy.
-
-    Raises:
-        InputError: name or value cannot be one, or the inventory has variables in another file.
-    """
+    """Store a variable as either plain or sensitive, effective at the next deploy. Return whether anything changed."""
     check_name(name)
     check_value(name, value)
-    own, other = (SENSITIVE, PLAIN) if sensitive else (PLAIN, SENSITIVE)
-    # In this order a value that is refused leaves the one before it.
-    changed = _store(environment, own, _changed(environment, own, name, value))
-    return _store(environment, other, _changed(environment, other, name, None)) or changed
+    target_key, other_key = (SENSITIVE, PLAIN) if sensitive else (PLAIN, SENSITIVE)
+    # Write before deleting, so that a rejected value leaves the previous one in place.
+    changed = _store(environment, target_key, _changed(environment, target_key, name, value))
+    return _store(environment, other_key, _changed(environment, other_key, name, None)) or changed
 
 
 def delete_variable(environment: Environment, name: str) -> None:
-    """Have a variable no more. The application loses it by its next deploy.
-
-    Raises:
-        InputError: there is none, or the inventory has variables in another file.
-    """
+    """Delete a variable, effective at the next deploy."""
     if name not in variables_of(environment):
         raise InputError(f"{environment.name} has no variable {name}", f"trivet variable list {environment.label}")
     for key in (PLAIN, SENSITIVE):
@@ -133,25 +110,29 @@ def delete_variable(environment: Environment, name: str) -> None:
 
 
 def _changed(environment: Environment, key: str, name: str, value: str | None) -> dict[str, str]:
-    others = {known: old for known, old in given(environment, key).items() if known != name}
+    others = {
+        other_name: other_value for other_name, other_value in given(environment, key).items() if other_name != name
+    }
     return others if value is None else {**others, name: value}
 
 
 def _store(environment: Environment, key: str, values: dict[str, str]) -> bool:
-    """Write one kind, when it is not as it should be; whether it was not.
+    """Write the plain or the sensitive variables if they changed, and return whether they did.
 
     Raises:
-        InputError: another file of the inventory has it, and would win or lose against this one.
+        InputError: Another inventory file defines ``key``, so one definition would override the other.
     """
     before = given(environment, key)
     if values == before:
         return False
     path = secrets_file(environment) if key == SENSITIVE else variables_file(environment)
     content = _content(path, key)
-    written = _written(path, key)
-    if {str(name): _text(value, written.get(str(name))) for name, value in (content.get(key) or {}).items()} != before:
+    spellings = _written(path, key)
+    if {
+        str(name): _text(value, spellings.get(str(name))) for name, value in (content.get(key) or {}).items()
+    } != before:
         raise InputError(
-            f"{key} of {environment.name} stands in another file of {environment.inventory}: move it to {path}"
+            f"{key} of {environment.name} is defined in another file of {environment.inventory}: move it to {path}"
         )
     content[key] = values
     if key == SENSITIVE:
@@ -167,12 +148,12 @@ def _content(path: Path, key: str) -> dict[str, Any]:
     if key == SENSITIVE:
         return read_vault(path)
     try:
-        found = yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader) or {}
+        content = yaml.load(path.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader) or {}
     except yaml.YAMLError as error:
         raise InputError(f"{path} cannot be read: {error}") from error
-    if not isinstance(found, dict):
-        raise InputError(f"{path} takes a dictionary of variables")
-    return found
+    if not isinstance(content, dict):
+        raise InputError(f"{path} must contain a dictionary of variables")
+    return content
 
 
 def _write(path: Path, content: Mapping[str, Any]) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""YAML that Trivet writes into an inventory: read back before it takes an older file's place."""
+"""Serialize YAML for an inventory, and verify that it parses back to the same data."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Literal(str):
 
 
 class Loader(yaml.CSafeLoader):
-    """Reads a file of variables with libyaml, as Ansible does."""
+    """Load a variables file with libyaml, as Ansible does."""
 
 
 class _Dumper(yaml.CSafeDumper):
@@ -42,24 +42,23 @@ _Dumper.add_representer(Literal, _represent)
 
 
 def yaml_of(content: Mapping[str, Any], path: Path, head: str) -> str:
-    """A content as text that Ansible reads as the same content.
+    """Serialize ``content`` so that Ansible reads it back unchanged.
 
     Args:
-        content: keys and plain values.
-        path: of the file that it is for.
-        head: what the text begins with.
+        path: The destination, for error messages.
+        header: Text to prepend.
 
     Raises:
-        InputError: there is no such text, since a value has a character that YAML cannot hold, or it is too large.
+        InputError: A value has a character that YAML cannot represent, or the result is too large.
     """
-    wanted = dict(content)
-    for readable in (True, False):
+    data = dict(content)
+    for allow_unicode in (True, False):
         try:
-            text = head + yaml.dump(wanted, Dumper=_Dumper, sort_keys=True, allow_unicode=readable)
-            if why := too_large(len(text.encode())):
-                raise InputError(f"with this value {path} {why}; nothing was written")
-            if yaml.load(text, Loader=Loader) == wanted:
+            text = head + yaml.dump(data, Dumper=_Dumper, sort_keys=True, allow_unicode=allow_unicode)
+            if size_error := too_large(len(text.encode())):
+                raise InputError(f"with this value {path} {size_error}; nothing was written")
+            if yaml.load(text, Loader=Loader) == data:
                 return text
         except (yaml.YAMLError, UnicodeError):
             continue
-    raise InputError(f"{path}: a value has characters that no file of variables can hold; nothing was written")
+    raise InputError(f"{path}: a value has characters that YAML cannot represent; nothing was written")

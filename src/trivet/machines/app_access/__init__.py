@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Inside of the application that serves: its shell, database, mounts, crons and logs, by a node of the environment."""
+"""Access the active release through a node: its shell, databases, mounts, crons and logs."""

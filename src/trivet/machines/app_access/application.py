@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The application that serves, as one node has it: its shell, databases and mounts."""
+"""Access the shell, databases and mounts of the active release through one node."""
 
 from __future__ import annotations
 
@@ -28,18 +28,18 @@ HOME = "/app"
 SHELL = "bash"
 
 Tell = Callable[[str, str], None]
-"""Takes a line: the node that it comes from, and its words."""
+"""Called with a node's name and a line of its output."""
 
 
 @dataclass(frozen=True, slots=True)
 class DumpChoice:
-    """What of a database a dump has.
+    """The parts of a database to dump.
 
     Attributes:
-        tables: these alone; patterns as of a shell, such as ``sales_*``. None for all.
-        excluded: not these; patterns, too.
-        schema_only: the tables without their rows.
-        options: further ones of ``mariadb-dump``.
+        tables: Shell-style patterns of the tables to dump, such as ``sales_*``; all tables if empty.
+        excluded: Patterns of the tables to skip.
+        schema_only: Dump no rows.
+        options: Extra options for ``mariadb-dump``.
     """
 
     tables: tuple[str, ...] = ()
@@ -48,43 +48,38 @@ class DumpChoice:
     options: tuple[str, ...] = ()
 
     def words(self, inside: ApplicationClient, relationship: str) -> tuple[list[str], list[str]]:
-        """Options of ``mariadb-dump``, and the tables that it is limited to.
-
-        Raises:
-            InputError: a pattern fits no table.
-        """
+        """Return the options for ``mariadb-dump`` and the tables to limit it to. Each pattern must match a table."""
         options = [*self.options, *(["--no-data"] if self.schema_only else [])]
         if not (self.tables or self.excluded):
             return options, []
         known, database = inside.tables(relationship), str(inside.relationships[relationship]["path"])
         excluded = _fitting(self.excluded, known, database)
         if self.tables:
-            left = [name for name in _fitting(self.tables, known, database) if name not in excluded]
-            if not left:
-                raise InputError("no table is left to dump: --exclude-table has all that --table names")
-            return options, left
+            selected = [name for name in _fitting(self.tables, known, database) if name not in excluded]
+            if not selected:
+                raise InputError("no table is left to dump: --exclude-table excludes every table selected by --table")
+            return options, selected
         return [*options, *(f"--ignore-table={database}.{name}" for name in excluded)], []
 
 
 def _fitting(patterns: Sequence[str], known: Sequence[str], database: str) -> list[str]:
-    found: dict[str, None] = {}
+    tables: dict[str, None] = {}
     for pattern in patterns:
-        fitting = fnmatch.filter(known, pattern)
-        if not fitting:
+        matches = fnmatch.filter(known, pattern)
+        if not matches:
             raise InputError(f"the database {database} has no table {pattern}{near(pattern, known)}")
-        found |= dict.fromkeys(fitting)
-    return list(found)
+        tables |= dict.fromkeys(matches)
+    return list(tables)
 
 
 @dataclass(frozen=True, slots=True)
 class ApplicationClient:
-    """The application that serves, as one node has it.
+    """A client for the active release on one node.
 
     Attributes:
-        node: the node that is asked.
-        application: its name, where it is not the one that answers by default.
-        mounts: by their path below the application's root, whether all nodes share them.
-        relationships: endpoints by the relationship's name, without passwords.
+        application: The application's name; empty for the default application.
+        mounts: Whether each mount is shared between nodes, by its path relative to the application root.
+        relationships: Endpoints by relationship name, without passwords.
     """
 
     environment: Environment
@@ -95,7 +90,6 @@ class ApplicationClient:
     application: str = ""
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
         return {
             "node": self.node.name,
             "instance": self.instance,
@@ -104,63 +98,49 @@ class ApplicationClient:
         }
 
     def shell(self, words: Sequence[str], *, terminal: bool) -> NodeCommand:
-        """The command of this machine that becomes a shell of the application, or a command in it."""
+        """Build the command that runs ``argv`` in the application's environment, or opens a shell if it is empty."""
         return node_command(self.node, [*_agent(self.application), "shell", "--", *words], terminal=terminal)
 
     def client(self, relationship: str, words: Sequence[str] = (), *, terminal: bool) -> NodeCommand:
-        """The command of this machine that becomes a client of a database.
-
-        Raises:
-            InputError: the application has no such database.
-        """
+        """Build the command that opens a database client."""
         return self._database("sql", relationship, words, terminal=terminal)
 
     def ask(self, relationship: str, question: str) -> str:
-        """Rows that a statement gives which reads a database: a line each, with tabs between the values.
-
-        Raises:
-            InputError: the application has no such database.
-            RemoteError: it does not answer, or refuses.
-        """
-        words = ["--batch", "--skip-column-names", f"--execute={question}"]
-        command = self._database("sql", self._reader(relationship), words, terminal=False)
+        """Run a read-only SQL statement. Return one line per row, with tab-separated values."""
+        argv = ["--batch", "--skip-column-names", f"--execute={question}"]
+        command = self._database("sql", self._reader(relationship), argv, terminal=False)
         with output_of(command, f"the database {relationship} of {self.node.name}") as stream:
             return stream.read().decode()
 
     def tables(self, relationship: str) -> tuple[str, ...]:
-        """Names of the tables and views of a database."""
+        """Return the names of a database's tables and views."""
         return tuple(self.ask(relationship, "SHOW TABLES").split())
 
     def dump(
         self, relationship: str, target: Sink, tell: Callable[[int], None], choice: DumpChoice | None = None
     ) -> None:
-        """Write a database as SQL, from one snapshot and off the node that takes the writes.
+        """Write a consistent SQL dump to ``target``, reading from a node other than the writer if possible.
 
         Args:
-            tell: takes how many bytes came so far.
-            choice: what of it; by default all.
-
-        Raises:
-            InputError: the application has no such database, or the database no such table.
-            RemoteError: it did not come whole.
+            on_progress: Called with the number of bytes received so far.
+            choice: What to dump; everything by default.
         """
         choice = choice or DumpChoice()
-        words, only = choice.words(self, relationship)
-        command = self._database("dump", self._reader(relationship), words, terminal=False, only=only)
+        argv, tables = choice.words(self, relationship)
+        command = self._database("dump", self._reader(relationship), argv, terminal=False, only=tables)
         with output_of(command, f"the dump of {relationship} on {self.node.name}") as stream:
             copy(stream, target, tell)
 
     def load(self, relationship: str, lines: Iterable[bytes], *, schema: str = "", user: str = "") -> None:
-        """Run SQL such as that of a dump, with the application's own account.
+        """Execute SQL, such as a dump, as the application's database user.
 
         Args:
-            lines: the SQL, in pieces of any size.
-            schema: another database of the same server.
-            user: another account with the same password.
+            lines: The SQL, in chunks of any size.
+            schema: Use another database on the same server.
+            user: Use another account that has the same password.
 
         Raises:
-            InputError: the application has no such database.
-            RemoteError: it was refused; what came before the refused statement is done.
+            RemoteError: A statement failed. The statements before it were executed.
         """
         command = self._database(
             "load", relationship, [f"--user={user}"] if user else [], terminal=False, schema=schema
@@ -168,139 +148,112 @@ class ApplicationClient:
         fed(command, lines, f"the database {relationship} of {self.node.name}")
 
     def _reader(self, relationship: str) -> str:
-        """The twin of a relationship that only reads, where there is one."""
-        twin = f"{relationship}-slave"
-        return twin if twin in self.relationships else relationship
+        """Return the read-only counterpart of a relationship if there is one, else the relationship itself."""
+        read_only = f"{relationship}-slave"
+        return read_only if read_only in self.relationships else relationship
 
     def run(self, command: str, say: Callable[[str], None]) -> None:
-        """Run a command of the application's shell to its end.
-
-        Args:
-            say: takes each line that it says.
-
-        Raises:
-            RemoteError: its exit code is not 0.
-        """
-        words = self.shell([SHELL, "-c", f"{command} 2>&1"], terminal=False)
-        with output_of(words, f"`{command}` on {self.node.name}") as stream:
+        """Run a shell command in the application's environment, passing each line of output to ``on_line``."""
+        argv = self.shell([SHELL, "-c", f"{command} 2>&1"], terminal=False)
+        with output_of(argv, f"`{command}` on {self.node.name}") as stream:
             for line in lines_of(stream):
                 say(line)
 
     def read(self, words: Sequence[str]) -> bytes:
-        """What a command of the application writes.
-
-        Raises:
-            RemoteError: its exit code is not 0.
-        """
+        """Run a command in the application's environment and return its standard output."""
         with output_of(self.shell(words, terminal=False), f"`{' '.join(words)}` on {self.node.name}") as stream:
             return stream.read()
 
     def feed(self, words: Sequence[str], content: bytes, what: str) -> None:
-        """Run a command of the application with an input, which may be a secret.
-
-        Raises:
-            RemoteError: its exit code is not 0; the message begins with ``what``.
-        """
+        """Run a command with ``content``, which may be secret, on stdin. Error messages start with ``description``."""
         fed(self.shell(words, terminal=False), [content], what)
 
     def copy_mount(
         self, path: str, to: ApplicationClient, exclude: Sequence[str], wanted: Callable[[str], bool]
     ) -> int:
-        """Copy the files of a mount into that of another environment; what is there of the same name is replaced.
+        """Copy a mount to another environment, overwriting files of the same name. Return the number of files.
 
         Args:
-            exclude: patterns of names that stay, as ``tar`` has them.
-            wanted: whether a file of a name is copied.
-
-        Returns:
-            How many files were copied.
-
-        Raises:
-            InputError: one of both has no such mount.
-            RemoteError: they did not come whole.
+            exclude: ``tar`` patterns of the files to skip.
+            should_copy: Called with the name of each file and directory.
         """
         source, target = self.need_mount(path), to.need_mount(path)
         patterns = [f"--exclude={pattern}" for pattern in exclude]
-        packing = self.shell(
+        pack_command = self.shell(
             ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", source, "."], terminal=False
         )
-        unpacking = to.shell(_unpacking(target), terminal=False)
-        number = 0
-        with ErrorOutput() as said, output_of(packing, f"{source} of {self.node.name}", ended_well=(0, 1)) as stream:
-            with unpacking.running(stdin=subprocess.PIPE, stderr=said.stream) as process:
+        unpack_command = to.shell(_unpacking(target), terminal=False)
+        file_count = 0
+        with (
+            ErrorOutput() as stderr,
+            output_of(pack_command, f"{source} of {self.node.name}", ended_well=(0, 1)) as stream,
+        ):
+            with unpack_command.running(stdin=subprocess.PIPE, stderr=stderr.stream) as process:
                 assert process.stdin is not None
                 with (
                     suppress(BrokenPipeError),
-                    tarfile.open(fileobj=stream, mode="r|") as given,
-                    tarfile.open(fileobj=process.stdin, mode="w|", format=tarfile.PAX_FORMAT) as taken,
+                    tarfile.open(fileobj=stream, mode="r|") as source_archive,
+                    tarfile.open(fileobj=process.stdin, mode="w|", format=tarfile.PAX_FORMAT) as target_archive,
                 ):
-                    for member in given:
+                    for member in source_archive:
                         if (member.isfile() or member.isdir()) and wanted(member.name):
-                            taken.addfile(member, given.extractfile(member) if member.isfile() else None)
-                            number += member.isfile()
+                            target_archive.addfile(
+                                member, source_archive.extractfile(member) if member.isfile() else None
+                            )
+                            file_count += member.isfile()
                 with suppress(BrokenPipeError):
                     process.stdin.close()
-            said.need(process.returncode, f"{target} of {to.node.name}")
-        return number
+            stderr.need(process.returncode, f"{target} of {to.node.name}")
+        return file_count
 
     def download(self, mount: str, target: Path, exclude: Sequence[str], tell: Callable[[str], None]) -> int:
-        """Bring the files of a mount here; what is here of the same name is replaced. How many came.
+        """Download a mount, overwriting local files of the same name. Return the number of files.
 
         Args:
-            target: a folder; made when it is not there.
-            exclude: patterns of names that stay, as ``tar`` has them.
-            tell: takes the name of each file.
-
-        Raises:
-            InputError: the application has no such mount.
-            RemoteError: they did not come whole.
+            target: A directory, created if it is missing.
+            exclude: ``tar`` patterns of the files to skip.
+            on_file: Called with each file name.
         """
         path = self.need_mount(mount)
         patterns = [f"--exclude={pattern}" for pattern in exclude]
-        # Files that the application changes meanwhile are as whole as a reader of the mount would see them.
-        words = ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", path, "."]
+        # Files that change during the download are accepted: any other reader of the mount would see the same.
+        argv = ["tar", "--create", *patterns, "--warning=no-file-changed", "--directory", path, "."]
         target.mkdir(parents=True, exist_ok=True)
-        with output_of(self.shell(words, terminal=False), f"{path} of {self.node.name}", ended_well=(0, 1)) as stream:
+        with output_of(self.shell(argv, terminal=False), f"{path} of {self.node.name}", ended_well=(0, 1)) as stream:
             return unpacked(stream, target, tell)
 
     def upload(self, mount: str, source: Path, tell: Callable[[str], None]) -> int:
-        """Bring files into a mount, as the application's account; what is there of the same name is replaced.
+        """Upload a directory's contents to a mount as the application's user. Return the number of files.
 
-        Args:
-            source: a folder whose contents go there.
-            tell: takes the name of each file.
-
-        Raises:
-            InputError: the application has no such mount, or the source is no folder.
-            RemoteError: they did not arrive.
+        Files of the same name are overwritten. ``on_file`` is called with each file name.
         """
         path = self.need_mount(mount)
         if not source.is_dir():
-            raise InputError(f"{source} is no folder")
-        words = _unpacking(path)
-        number = 0
+            raise InputError(f"{source} is not a directory")
+        argv = _unpacking(path)
+        file_count = 0
 
         def counted(member: tarfile.TarInfo) -> tarfile.TarInfo:
-            nonlocal number
+            nonlocal file_count
             if member.isfile():
-                number += 1
+                file_count += 1
                 tell(member.name.removeprefix("./"))
             return member
 
-        command = self.shell(words, terminal=False)
-        with ErrorOutput() as said:
-            with command.running(stdin=subprocess.PIPE, stderr=said.stream) as process:
+        command = self.shell(argv, terminal=False)
+        with ErrorOutput() as stderr:
+            with command.running(stdin=subprocess.PIPE, stderr=stderr.stream) as process:
                 assert process.stdin is not None
-                # What the command says is why it does not take more.
+                # If the command exits early, its stderr gives the reason.
                 with (
                     suppress(BrokenPipeError),
-                    tarfile.open(fileobj=process.stdin, mode="w|", format=tarfile.PAX_FORMAT) as members,
+                    tarfile.open(fileobj=process.stdin, mode="w|", format=tarfile.PAX_FORMAT) as archive,
                 ):
-                    members.add(source, arcname=".", filter=counted)
+                    archive.add(source, arcname=".", filter=counted)
                 with suppress(BrokenPipeError):
                     process.stdin.close()
-            said.need(process.returncode, f"{path} of {self.node.name}")
-        return number
+            stderr.need(process.returncode, f"{path} of {self.node.name}")
+        return file_count
 
     def _database(
         self,
@@ -318,15 +271,11 @@ class ApplicationClient:
                 f"{self.environment.name} has no database {relationship}; it has {', '.join(databases) or 'none'}"
             )
         options = [*(f"--table={name}" for name in only), *([f"--schema={schema}"] if schema else [])]
-        asked = [*_agent(self.application), "database", *options, client, relationship, "--", *words]
-        return node_command(self.node, asked, terminal=terminal)
+        agent_argv = [*_agent(self.application), "database", *options, client, relationship, "--", *words]
+        return node_command(self.node, agent_argv, terminal=terminal)
 
     def need_mount(self, name: str) -> str:
-        """Where the application sees a mount.
-
-        Raises:
-            InputError: it has no such mount.
-        """
+        """Return a mount's absolute path inside the application. Raise an InputError if there is no such mount."""
         path = _within(name)
         if path not in self.mounts:
             raise InputError(
@@ -341,31 +290,29 @@ def _agent(application: str) -> list[str]:
 
 
 def enter(environment: Environment, node: str = "", *, mount: str = "", application: str = "") -> ApplicationClient:
-    """The application that serves, by a node that answers.
+    """Connect to the active release.
 
     Args:
-        node: a name; empty for the first that answers.
-        mount: which one it is for: one that each node has for itself needs a node.
-        application: a name; empty for the one that answers by default.
-
-    Raises:
-        InputError: there is no such node, or none is named where it counts.
-        RemoteError: no node answers, or none serves a release.
+        node: A node name; by default the first reachable node.
+        mount: The mount that will be accessed. If it is not shared between nodes, ``node`` is required.
+        application: An application name; empty for the default application.
     """
     with Nodes(environment) as nodes:
         chosen = environment.node(node) if node else first(nodes)
         try:
-            said = nodes.agent(chosen, *_agent(application)[1:], "describe")
+            description = nodes.agent(chosen, *_agent(application)[1:], "describe")
         except RemoteError as error:
             if NO_RELEASE not in error.message:
                 raise
             raise RemoteError(f"{chosen.name}: {NO_RELEASE}", f"trivet deploy {environment.label} DIR") from error
-    mounts = {item["path"].removeprefix(f"{HOME}/"): bool(item["shared"]) for item in said["mounts"]}
-    found = ApplicationClient(environment, chosen, said["instance"], mounts, said["relationships"], application)
+    mounts = {item["path"].removeprefix(f"{HOME}/"): bool(item["shared"]) for item in description["mounts"]}
+    client = ApplicationClient(
+        environment, chosen, description["instance"], mounts, description["relationships"], application
+    )
     if mount and not node and len(environment.machines) > 1 and mounts.get(_within(mount)) is False:
         names = ", ".join(item.name for item in environment.machines)
-        raise InputError(f"each node has a mount {mount} of its own: name one by --node ({names})")
-    return found
+        raise InputError(f"the mount {mount} is local to each node: select one with --node ({names})")
+    return client
 
 
 def _unpacking(folder: str) -> list[str]:
@@ -373,32 +320,24 @@ def _unpacking(folder: str) -> list[str]:
 
 
 def _within(name: str) -> str:
-    """A mount by its path below the application's root: ``app/etc`` is one, and so is ``/app/app/etc``."""
+    """Make a mount path relative to the application root: ``/app/app/etc`` becomes ``app/etc``."""
     return posixpath.normpath(name.strip()).removeprefix(f"{HOME}/").strip("/")
 
 
 def login(environment: Environment, node: str, words: Sequence[str], *, terminal: bool) -> NodeCommand:
-    """The command of this machine that logs in to a node itself.
-
-    Args:
-        node: a name; empty for the first that answers.
-    """
+    """Build the command that logs in to a node's machine; to the first reachable node if ``node`` is empty."""
     with Nodes(environment) as nodes:
         chosen = environment.node(node) if node else first(nodes)
     return node_command(chosen, words, terminal=terminal)
 
 
 def first(nodes: Nodes) -> Node:
-    """The first service node that answers.
-
-    Raises:
-        RemoteError: none does.
-    """
+    """Return the first reachable service node, or raise a RemoteError."""
     environment = nodes.environment
-    answers = nodes.run_on(environment.nodes, ["true"], timeout=15)
-    for node, answer in zip(environment.nodes, answers, strict=True):
-        if answer.reached:
+    results = nodes.run_on(environment.nodes, ["true"], timeout=15)
+    for node, result in zip(environment.nodes, results, strict=True):
+        if result.reached:
             return node
     raise RemoteError(
-        f"no node of {environment.name} can be reached: {answers[0].error}", f"trivet status {environment.label}"
+        f"no node of {environment.name} can be reached: {results[0].error}", f"trivet status {environment.label}"
     )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The crons of the application: listed, paused, or run at once."""
+"""List, pause, resume and run the application's crons."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ from trivet.model import Environment
 from trivet.node.services.application.cron.units import STOP_SECONDS
 
 CRON_SECONDS = 86400.0
-"""At most: the cron's own limit is shorter."""
+"""An upper bound. Each cron has its own, shorter timeout."""
 
 
 def crons(environment: Environment) -> dict[str, Any]:
-    """The crons: each one's name and command, the node that runs them, and whether a change has them wait."""
+    """Return each cron's name and command, the node that runs crons, and whether a change has paused them."""
     with Nodes(environment) as nodes:
         return nodes.agent(first(nodes), "cron", "list")
 
 
 def pause_crons(environment: Environment, owner: str, seconds: float, *, stop: bool = False) -> dict[str, Any]:
-    """Start no cron for a time, also after a deploy.
+    """Prevent crons from starting for ``seconds``, even across a deploy.
 
     Args:
         stop: Also stop the runs in progress, on every node.
@@ -31,8 +31,8 @@ def pause_crons(environment: Environment, owner: str, seconds: float, *, stop: b
         ``until``, in epoch seconds, and the units that were ``stopped``.
     """
     with Nodes(environment) as nodes:
-        words = ("cron", "pause", "--operator", f"--owner={owner}", f"--expires={seconds}")
-        until = nodes.agent(first(nodes), *words)["until"]
+        argv = ("cron", "pause", "--operator", f"--owner={owner}", f"--expires={seconds}")
+        until = nodes.agent(first(nodes), *argv)["until"]
         stopped = [
             unit
             for node in (environment.nodes if stop else ())
@@ -48,25 +48,17 @@ def resume_crons(environment: Environment) -> bool:
 
 
 def run_cron(environment: Environment, name: str, say: Tell) -> int:
-    """Run a cron now, beside its schedule, on the node that runs them. Its exit code.
-
-    Args:
-        say: takes each line that it says.
-
-    Raises:
-        InputError: there is none of that name.
-        RemoteError: the node does not answer.
-    """
+    """Run a cron now, outside its schedule, on the node that runs crons. Return its exit code."""
     with Nodes(environment) as nodes:
-        some = first(nodes)
-        known = nodes.agent(some, "cron", "list")
-        names = [item["name"] for item in known["crons"]]
+        reachable_node = first(nodes)
+        listing = nodes.agent(reachable_node, "cron", "list")
+        names = [item["name"] for item in listing["crons"]]
         if name not in names:
             raise InputError(
                 f"{environment.name} has no cron {name}; it has {', '.join(names) or 'none'}",
                 f"trivet cron list {environment.label}",
             )
-        node = environment.node(known["node"]) if known["node"] else some
-        words = ["cron", "run", name]
-        result = nodes.follow(node, [AGENT, *words], lambda line: say(node.name, line), CRON_SECONDS)
-        return int(nodes.answer(result, words)["code"])
+        node = environment.node(listing["node"]) if listing["node"] else reachable_node
+        argv = ["cron", "run", name]
+        result = nodes.follow(node, [AGENT, *argv], lambda line: say(node.name, line), CRON_SECONDS)
+        return int(nodes.answer(result, argv)["code"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The logs of all nodes, read at once."""
+"""Read logs from all nodes in parallel."""
 
 from __future__ import annotations
 
@@ -14,43 +14,40 @@ from trivet.model import Environment, Node
 
 
 def log_names(environment: Environment) -> tuple[str, ...]:
-    """The logs that `logs` takes, of any node that answers."""
+    """Return the names of the logs available on any reachable node."""
     with Nodes(environment) as nodes:
-        answers = nodes.at_once(lambda node: nodes.asked(node, ("logs",)), environment.machines)
-        reached = [nodes.answer(answer, ("logs",)) for answer in answers if answer.reached]
-    if not reached:
-        raise RemoteError(f"no node of {environment.name} answers", f"trivet status {environment.label}")
-    return tuple(dict.fromkeys(name for answer in reached for name in answer["logs"]))
+        results = nodes.at_once(lambda node: nodes.asked(node, ("logs",)), environment.machines)
+        responses = [nodes.answer(result, ("logs",)) for result in results if result.reached]
+    if not responses:
+        raise RemoteError(f"no node of {environment.name} is reachable", f"trivet status {environment.label}")
+    return tuple(dict.fromkeys(name for result in responses for name in result["logs"]))
 
 
 def read_log(environment: Environment, name: str, node: str, lines: int, *, follow: bool, say: Tell) -> dict[str, str]:
-    """Read a log of all nodes at once, or of one.
+    """Read a log from one node, or from all nodes if ``node`` is empty.
 
     Args:
-        lines: how many of each, the last ones.
-        follow: whether to go on with every new line, until the process is ended.
-        say: takes each line; called from one thread for each node.
+        lines: The number of most recent lines per node.
+        follow: Keep reading new lines until the process is terminated.
+        on_line: Called from one thread per node.
 
     Returns:
-        nodes that gave none, and why.
-
-    Raises:
-        InputError: there is no such log or node.
+        The error message of each node whose log could not be read.
     """
     known = log_names(environment)
     if name not in known:
         raise InputError(f"{environment.name} has no log {name}; it has {', '.join(known)}")
-    chosen = (environment.node(node),) if node else environment.machines
-    words = [AGENT, "logs", name, "--lines", str(lines), *(["--follow"] if follow else [])]
+    targets = (environment.node(node),) if node else environment.machines
+    argv = [AGENT, "logs", name, "--lines", str(lines), *(["--follow"] if follow else [])]
 
     def read(one: Node) -> str:
-        command = node_command(one, words, terminal=False).read
-        with ErrorOutput() as said, command.running(stdout=subprocess.PIPE, stderr=said.stream) as process:
+        command = node_command(one, argv, terminal=False).read
+        with ErrorOutput() as stderr, command.running(stdout=subprocess.PIPE, stderr=stderr.stream) as process:
             assert process.stdout is not None
             for line in process.stdout:
                 say(one.name, line.decode(errors="replace").rstrip("\n"))
-            return said.problem(process.wait())
+            return stderr.problem(process.wait())
 
-    with ThreadPoolExecutor(max_workers=len(chosen)) as pool:
-        problems = dict(zip([one.name for one in chosen], pool.map(read, chosen), strict=True))
+    with ThreadPoolExecutor(max_workers=len(targets)) as pool:
+        problems = dict(zip([target.name for target in targets], pool.map(read, targets), strict=True))
     return {name: problem for name, problem in problems.items() if problem}

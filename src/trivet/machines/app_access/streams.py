@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Input and output of a command on a node, and its own words when it fails."""
+"""Stream the input and output of a remote command, and report its stderr if it fails."""
 
 from __future__ import annotations
 
@@ -19,73 +19,65 @@ TAR_GIVES_UP = ("tar: Error is not recoverable", "tar: Exiting with failure stat
 
 
 class Sink(Protocol):
-    """Takes bytes, as a file does."""
+    """A writable binary stream."""
 
     def write(self, block: bytes, /) -> int:
-        """Take some."""
+        """Write a block and return the number of bytes written."""
 
 
 @contextmanager
 def output_of(command: NodeCommand, what: str, ended_well: Sequence[int] = (0,)) -> Iterator[IO[bytes]]:
-    """What a command writes, as it comes.
-
-    Raises:
-        RemoteError: it ends with another exit code, in its own words.
-    """
-    with ErrorOutput() as said:
-        with command.read.running(stdout=subprocess.PIPE, stderr=said.stream) as process:
+    """Run a command and yield its stdout. Raise a RemoteError unless its exit code is in ``success_codes``."""
+    with ErrorOutput() as stderr:
+        with command.read.running(stdout=subprocess.PIPE, stderr=stderr.stream) as process:
             assert process.stdout is not None
             try:
                 yield process.stdout
                 process.stdout.read()
             except RemoteError as error:
-                # Who takes an output that ends too early complains of that; the command says why it ended.
+                # The consumer may have failed only because the output was truncated. Prefer the command's own error.
                 process.stdout.close()
                 if process.wait() in ended_well:
                     raise
-                raise RemoteError(f"{what}: {said.problem(process.returncode)}") from error
-        said.need(process.returncode, what, ended_well)
+                raise RemoteError(f"{what}: {stderr.problem(process.returncode)}") from error
+        stderr.need(process.returncode, what, ended_well)
 
 
 def unpacked(stream: IO[bytes], target: Path, tell: Callable[[str], None]) -> int:
-    """Unpack an archive as GNU tar does it, which lets nothing lead out of the folder. How many files it has.
+    """Extract an archive with GNU tar, which prevents path traversal. Return the number of files.
 
-    Python's own filter of what leads out came after Debian 12 (3.11.4).
+    The extraction filters of :mod:`tarfile` need Python 3.11.4, which is newer than that of Debian 12.
     """
-    words = ["tar", "--extract", "--verbose", "--no-same-owner", "--no-overwrite-dir", "--directory", str(target)]
-    number = 0
-    with ErrorOutput() as said:
+    argv = ["tar", "--extract", "--verbose", "--no-same-owner", "--no-overwrite-dir", "--directory", str(target)]
+    file_count = 0
+    with ErrorOutput() as stderr:
         with subprocess.Popen(
-            words, stdin=stream, stdout=subprocess.PIPE, stderr=said.stream, text=True, errors="replace"
+            argv, stdin=stream, stdout=subprocess.PIPE, stderr=stderr.stream, text=True, errors="replace"
         ) as process:
             assert process.stdout is not None
             for line in process.stdout:
                 if not line.endswith("/\n"):
-                    number += 1
+                    file_count += 1
                     tell(line.rstrip("\n").removeprefix("./"))
-        said.need(process.returncode, str(target))
-    return number
+        stderr.need(process.returncode, str(target))
+    return file_count
 
 
 def fed(command: NodeCommand, blocks: Iterable[bytes], what: str) -> None:
-    """Run a command that reads these.
-
-    Raises:
-        RemoteError: it ends with another exit code than 0, in its own words.
-    """
-    with ErrorOutput() as said:
-        # Ctrl-C is for this program, which may have to finish first. The command ends with its input.
+    """Run a command with ``blocks`` on stdin. Raise a RemoteError if it fails."""
+    with ErrorOutput() as stderr:
+        # Keep Ctrl-C from the command: this process may need to finish first. The command exits at end of input.
         with command.running(
-            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=said.stream, own_session=True
+            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=stderr.stream, own_session=True
         ) as process:
             assert process.stdin is not None
-            # What the command says is why it does not take more.
+            # If the command exits early, its stderr gives the reason.
             with suppress(BrokenPipeError):
                 for block in blocks:
                     process.stdin.write(block)
             with suppress(BrokenPipeError):
                 process.stdin.close()
-        said.need(process.returncode, what)
+        stderr.need(process.returncode, what)
 
 
 def copy(source: IO[bytes], target: Sink, tell: Callable[[int], None]) -> None:
@@ -97,7 +89,7 @@ def copy(source: IO[bytes], target: Sink, tell: Callable[[int], None]) -> None:
 
 
 class ErrorOutput:
-    """What a command says on standard error: a file, since nobody reads it while its output is read."""
+    """Capture a command's stderr in a temporary file. A pipe could fill up while only stdout is being read."""
 
     def __enter__(self) -> ErrorOutput:
         self.stream = tempfile.TemporaryFile()
@@ -107,22 +99,18 @@ class ErrorOutput:
         self.stream.close()
 
     def problem(self, code: int) -> str:
-        """Why it failed, in its last words; empty when it did not."""
+        """Return the last relevant error line, or "" if the exit code is 0."""
         if code == 0:
             return ""
         self.stream.seek(0)
         lines = [line.strip() for line in self.stream.read().decode(errors="replace").splitlines() if line.strip()]
-        # The database quotes what it refuses, over several lines.
+        # MariaDB quotes the failed statement over several lines.
         lines = [line for line in lines if line.startswith("ERROR ")] or lines
-        # The last words of tar say only that it gives up.
+        # tar's final line does not give the cause.
         lines = [line for line in lines if not line.startswith(TAR_GIVES_UP)] or lines
         return lines[-1] if lines else silent_end(code)
 
     def need(self, code: int, what: str, ended_well: Sequence[int] = (0,)) -> None:
-        """Raise for an exit code.
-
-        Raises:
-            RemoteError: it is none of those that are well.
-        """
+        """Raise a RemoteError unless ``code`` is in ``success_codes``."""
         if code not in ended_well:
             raise RemoteError(f"{what}: {self.problem(code)}")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Unpacks a tar stream into a folder. Unlike tar, it replaces a file only when the new one is complete.
+"""Extract a tar stream into a directory. Unlike tar, replace a file only when the new one is complete.
 
-It is sent to the node as text, and imports nothing of Trivet.
+This module is sent to the node as source code, so it must not import Trivet.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ from typing import IO
 
 
 def unpack(stream: IO[bytes], folder: Path) -> None:
-    """Unpack folders, files and links.
+    """Extract directories, files and links.
 
     Raises:
-        OSError: The folder does not exist, or a file cannot be written.
-        tarfile.TarError: The stream ends within a file, or a name leads out of the folder.
+        OSError: The directory does not exist, or a file cannot be written.
+        tarfile.TarError: The stream is truncated, or a path points outside the directory.
     """
-    # A missing mount is never created: its files would be on this node alone.
+    # Never create a missing mount: its files would exist on this node only.
     folder.stat()
     with tarfile.open(fileobj=stream, mode="r|") as archive:
         for member in archive:
@@ -53,7 +53,7 @@ def _write(archive: tarfile.TarFile, member: tarfile.TarInfo, path: Path, folder
 
 def _below(folder: Path, name: str) -> Path:
     if name.startswith("/") or ".." in name.split("/"):
-        raise tarfile.TarError(f"{name} leads out of {folder}")
+        raise tarfile.TarError(f"{name} is outside {folder}")
     return folder / name
 
 

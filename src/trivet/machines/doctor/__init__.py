@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Knows beforehand what would go wrong on a machine: one look at each, and rules on what was seen."""
+"""Preflight checks: collect facts from each machine, and apply rules that predict what would go wrong."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks at a machine, and prints what it saw as one line of JSON; by the standard library alone, changing nothing.
+"""Collect facts about a machine without changing it, and print them as one line of JSON.
 
-It is sent to a machine that may have nothing of Trivet yet, and run there as root.
+This script runs as root on machines that may not have Trivet yet, so it uses only the standard library.
 """
 
 from __future__ import annotations
@@ -26,20 +26,20 @@ ONLY_RELEASES = (
     "Acquire::IndexTargets::deb-src::Sources::DefaultEnabled=false",
     *("Dir::Cache::pkgcache=", "Dir::Cache::srcpkgcache="),
 )
-"""Options by which apt asks each repository for its signed release alone, and reads no lists of packages."""
+"""Options that make apt fetch only each repository's signed release file, and no package lists."""
 HALF_INSTALLED = ("half-installed", "half-configured", "unpacked")
 HOSTS_TEMPLATE = Path("/etc/cloud/templates/hosts.debian.tmpl")
 COMMAND_SECONDS = 20
 FETCH_SECONDS = 60
 RELAY_SECONDS = 10
 SMTPS_PORT = 465
-"""Here TLS comes before the first word."""
+"""On this port the TLS handshake precedes the SMTP greeting."""
 
 
 def said(*words: str, seconds: int = COMMAND_SECONDS) -> tuple[int, str]:
-    """Exit code and output of a command; 127 when it is not there, 124 when it took too long."""
+    """Return a command's exit code and output. The code is 127 if it is not installed, and 124 on timeout."""
     try:
-        ended = subprocess.run(
+        completed = subprocess.run(
             words,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -51,12 +51,12 @@ def said(*words: str, seconds: int = COMMAND_SECONDS) -> tuple[int, str]:
     except FileNotFoundError:
         return 127, ""
     except subprocess.TimeoutExpired:
-        return 124, f"no answer within {seconds} s"
-    return ended.returncode, ended.stdout.decode(errors="replace").strip()
+        return 124, f"timed out after {seconds} s"
+    return completed.returncode, completed.stdout.decode(errors="replace").strip()
 
 
 def system() -> dict[str, Any]:
-    """Name and version of the distribution, whether systemd runs it, and whether it is a container."""
+    """Return the distribution, the memory size, and whether the machine runs systemd and is a container."""
     release = dict(re.findall(r'(?m)^(\w+)="?([^"\n]*)', Path("/etc/os-release").read_text(encoding="utf-8")))
     return {
         "system": f"{release.get('ID', '')} {release.get('VERSION_ID', '')}".strip(),
@@ -67,114 +67,115 @@ def system() -> dict[str, Any]:
 
 
 def network() -> dict[str, Any]:
-    """Addresses with their prefix by interface, and the interface of the default route."""
+    """Return the addresses (CIDR) by interface, and the interface of the default route."""
     addresses: dict[str, list[str]] = {}
     for line in said("ip", "-oneline", "address", "show")[1].splitlines():
-        words = line.split()
-        addresses.setdefault(words[1], []).append(words[3])
+        fields = line.split()
+        addresses.setdefault(fields[1], []).append(fields[3])
     route = re.search(r" dev (\S+)", said("ip", "-4", "route", "show", "default")[1])
     return {"addresses": addresses, "default_interface": route.group(1) if route else None}
 
 
 def answering(addresses: list[str]) -> list[str]:
-    """Which of these addresses some machine has already."""
+    """Return the addresses that respond to ping."""
     return [address for address in addresses if said("ping", "-c", "1", "-W", "1", address)[0] == 0]
 
 
 def relay_trouble(host: str, port: int) -> str:
-    """Why a mail server cannot be asked from here; empty when it greets."""
+    """Return why the mail relay is unusable from this machine, or "" if it sends an SMTP greeting."""
     try:
         with socket.create_connection((host, port), RELAY_SECONDS) as connection:
-            said = b"220" if port == SMTPS_PORT else connection.recv(512)
+            greeting = b"220" if port == SMTPS_PORT else connection.recv(512)
     except OSError as error:
         return str(error)
-    return "" if said.startswith(b"220") else f"it says {said.decode(errors='replace').strip()!r}"
+    return "" if greeting.startswith(b"220") else f"unexpected greeting {greeting.decode(errors='replace').strip()!r}"
 
 
 def storage(brick: str) -> dict[str, Any]:
-    """Free and used room by folder, whether programs may run in /tmp, and whether a brick is off the root file system.
-
-    Args:
-        brick: where the node's copy of the shared files is, or will be.
-    """
-    place = Path(brick)
-    while not place.exists():
-        place = place.parent
-    rooms = {}
-    for folder in ("/", "/var", "/tmp", "/srv"):
-        usage = shutil.disk_usage(folder)
-        rooms[folder] = {"free_mib": usage.free // 2**20, "used_percent": round(100 * usage.used / usage.total, 1)}
+    """Return disk usage, whether /tmp is noexec, and whether the GlusterFS brick is on a separate file system."""
+    path = Path(brick)
+    while not path.exists():
+        path = path.parent
+    disk_space = {}
+    for directory in ("/", "/var", "/tmp", "/srv"):
+        usage = shutil.disk_usage(directory)
+        disk_space[directory] = {
+            "free_mib": usage.free // 2**20,
+            "used_percent": round(100 * usage.used / usage.total, 1),
+        }
     return {
-        "rooms": rooms,
+        "rooms": disk_space,
         "tmp_noexec": bool(os.statvfs("/tmp").f_flag & os.ST_NOEXEC),
-        "brick_is_mounted": place.stat().st_dev != Path("/").stat().st_dev,
+        "brick_is_mounted": path.stat().st_dev != Path("/").stat().st_dev,
     }
 
 
 def packages(fetch: bool) -> dict[str, Any]:
-    """What keeps apt from working.
+    """Return held and half-installed packages, and apt errors.
 
     Args:
-        fetch: ask apt and the repositories, too, which takes seconds. Their lists go to a folder that is thrown away.
+        fetch: Also check apt and its repositories, which takes seconds. Downloads go to a temporary directory.
     """
-    shown = said("dpkg-query", "--show", "--showformat", "${db:Status-Want} ${db:Status-Status} ${Package}\\n")[1]
-    states = [line.split() for line in shown.splitlines()]
-    found: dict[str, Any] = {
+    dpkg_output = said("dpkg-query", "--show", "--showformat", "${db:Status-Want} ${db:Status-Status} ${Package}\\n")[1]
+    states = [line.split() for line in dpkg_output.splitlines()]
+    facts: dict[str, Any] = {
         "held": [name for want, _status, name in states if want == "hold"],
         "half_installed": [name for _want, status, name in states if status in HALF_INSTALLED],
         "apt_check": "",
         "repositories": "",
     }
     if not fetch:
-        return found
+        return facts
     code, output = said("apt-get", "check", seconds=FETCH_SECONDS)
     if code != 0 and "Could not get lock" not in output:
-        found["apt_check"] = errors_of(output)
-    with tempfile.TemporaryDirectory() as folder:
-        # apt fetches as a user of its own.
-        Path(folder).chmod(0o755)
-        Path(folder, "partial").mkdir()
-        options = (f"Dir::State::Lists={folder}", *ONLY_RELEASES)
-        words = [word for option in options for word in ("-o", option)]
-        code, output = said("apt-get", "--error-on=any", *words, "update", seconds=FETCH_SECONDS)
-        found["repositories"] = errors_of(output) if code != 0 else ""
-    return found
+        facts["apt_check"] = errors_of(output)
+    with tempfile.TemporaryDirectory() as directory:
+        # apt downloads as an unprivileged user.
+        Path(directory).chmod(0o755)
+        Path(directory, "partial").mkdir()
+        options = (f"Dir::State::Lists={directory}", *ONLY_RELEASES)
+        arguments = [word for option in options for word in ("-o", option)]
+        code, output = said("apt-get", "--error-on=any", *arguments, "update", seconds=FETCH_SECONDS)
+        facts["repositories"] = errors_of(output) if code != 0 else ""
+    return facts
 
 
 def errors_of(output: str) -> str:
-    """The first line by which apt means an error; else the last."""
+    """Return the first error line of apt's output, or else its last line."""
     lines = [line for line in output.splitlines() if line.strip()]
-    return next((line for line in lines if line.startswith(("E:", "Err:"))), lines[-1] if lines else "it says nothing")
+    return next((line for line in lines if line.startswith(("E:", "Err:"))), lines[-1] if lines else "no output")
 
 
 def listeners() -> list[dict[str, Any]]:
-    """Who listens on which port, by the unit of systemd that the process belongs to."""
-    found = []
+    """Return the listening TCP ports, each with its process and systemd unit."""
+    sockets = []
     for line in said("ss", "-Hltnp")[1].splitlines():
         port = line.split()[3].rpartition(":")[2]
         process = re.search(r'\(\("([^"]+)",pid=(\d+)', line)
-        name, unit = (process.group(1), unit_of(process.group(2))) if process else ("somebody", "")
-        found.append({"port": int(port), "process": name, "unit": unit})
-    return found
+        name, unit = (process.group(1), unit_of(process.group(2))) if process else ("an unknown process", "")
+        sockets.append({"port": int(port), "process": name, "unit": unit})
+    return sockets
 
 
 def unit_of(pid: str) -> str:
-    """The service that a process belongs to; empty when none."""
+    """Return the systemd service that a process belongs to, or ""."""
     try:
         group = Path("/proc", pid, "cgroup").read_text(encoding="utf-8")
     except OSError:
         return ""
-    found = re.search(r"([^/\n]+\.service)", group)
-    return found.group(1) if found else ""
+    match = re.search(r"([^/\n]+\.service)", group)
+    return match.group(1) if match else ""
 
 
 def old_code() -> dict[str, Any]:
-    """The running kernel, the newest one that is installed, and services that use libraries that were exchanged."""
+    """Return the running kernel, the newest installed kernel, and the services that still use replaced libraries."""
     running = os.uname().release
-    # Of the same flavour: a machine may have the kernel for clouds beside the one for everything.
+    # Compare kernels of the same flavour only: both a cloud and a generic kernel may be installed.
     flavour = re.search(r"-(?:[a-z]+-)*[a-z]\w*$", running)
     kernels = [path.name[len("vmlinuz-") :] for path in Path("/boot").glob("vmlinuz-*")]
-    same = [name for name in kernels if flavour and re.search(rf"(?<![a-z]){re.escape(flavour.group())}$", name)]
+    same_flavour = [
+        name for name in kernels if flavour and re.search(rf"(?<![a-z]){re.escape(flavour.group())}$", name)
+    ]
     services = set()
     for maps in Path("/proc").glob("[0-9]*/maps"):
         try:
@@ -185,17 +186,19 @@ def old_code() -> dict[str, Any]:
             services.add(unit_of(maps.parent.name))
     return {
         "kernel": running,
-        "newest_kernel": max(same, key=lambda name: [int(word) for word in re.findall(r"\d+", name)], default=None),
+        "newest_kernel": max(
+            same_flavour, key=lambda name: [int(word) for word in re.findall(r"\d+", name)], default=None
+        ),
         "reboot_required": Path("/run/reboot-required").exists(),
         "old_libraries_in": sorted(services - {""}),
     }
 
 
 def settings(node_file: str) -> dict[str, Any]:
-    """Proxies for every process, other firewalls, and what SSH allows.
+    """Return system-wide proxies, other firewalls, and SSH, clock and cloud-init settings.
 
     Args:
-        node_file: there where a converge has been.
+        node_file: A file that exists only after a converge.
     """
     try:
         environment = Path("/etc/environment").read_text(encoding="utf-8", errors="replace")
@@ -203,7 +206,7 @@ def settings(node_file: str) -> dict[str, Any]:
         environment = ""
     ssh = dict(re.findall(r"(?m)^(\S+) (.*)$", said("/usr/sbin/sshd", "-T")[1]))
     active = [name for name in OTHER_FIREWALLS if said("systemctl", "is-active", "--quiet", name)[0] == 0]
-    # Its unit is active on machines where it was never enabled.
+    # The ufw unit is active even if the firewall was never enabled.
     if "ufw" in active and "Status: active" not in said("ufw", "status")[1]:
         active.remove("ufw")
     return {
@@ -218,7 +221,7 @@ def settings(node_file: str) -> dict[str, Any]:
 
 
 def client_address() -> str:
-    """Where this login comes from. sudo takes the variable away, so it is read of the processes above."""
+    """Return the SSH client's address. sudo removes SSH_CONNECTION, so read it from an ancestor process."""
     pid = os.getpid()
     while pid > 1:
         try:
@@ -236,14 +239,14 @@ def client_address() -> str:
 def main(
     free_addresses: list[str], brick: str, node_file: str, fetch: bool, relay: tuple[str, int] | None = None
 ) -> None:
-    """Look at everything.
+    """Print all facts.
 
     Args:
-        free_addresses: those that no machine should have.
-        brick: see :func:`storage`.
-        node_file: see :func:`settings`.
-        fetch: ask the package repositories, too.
-        relay: host and port of the mail server that takes the shop's messages.
+        free_addresses: Addresses that should be unused.
+        brick: See :func:`storage_facts`.
+        node_file: See :func:`configuration_facts`.
+        fetch: See :func:`package_facts`.
+        relay: Host and port of the shop's mail relay.
     """
     facts = {"at": time.time(), **system(), **network(), **storage(brick), **settings(node_file)}
     facts["answering"] = answering(free_addresses) if not facts["is_set_up"] else []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks at all machines of an environment at once, and has what was seen judged."""
+"""Collect facts from all machines of an environment in parallel, and apply the doctor's rules."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ SHOWN = 5
 
 @dataclass(frozen=True, slots=True)
 class Examination:
-    """What was found; what stops a converge comes first.
+    """The problems that the doctor found, blocking ones first.
 
     Attributes:
-        gateway: which gateway mode fits; None where that was not asked.
+        gateway: The recommended gateway mode; None if it was not tested.
     """
 
     environment: str
@@ -40,71 +40,71 @@ class Examination:
 
     @property
     def stops(self) -> tuple[Problem, ...]:
-        """What a converge would stumble over."""
+        """The problems that block a converge."""
         return tuple(problem for problem in self.problems if problem.stops)
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return the result as JSON-serializable data."""
         names = ("node", "reason", "next_command", "stops")
-        found = [{name: getattr(problem, name) for name in names} for problem in self.problems]
-        fit = {"mode": self.gateway.mode, "reason": self.gateway.reason} if self.gateway else None
-        return {"environment": self.environment, "problems": found, "gateway": fit}
+        problems = [{name: getattr(problem, name) for name in names} for problem in self.problems]
+        gateway = {"mode": self.gateway.mode, "reason": self.gateway.reason} if self.gateway else None
+        return {"environment": self.environment, "problems": problems, "gateway": gateway}
 
 
 def examine(nodes: Nodes, *, fetch: bool = True, rules: Sequence[Rule] = RULES, gateway: bool = False) -> Examination:
-    """Look at every machine, and change nothing. One that does not answer is part of what was found.
+    """Check every machine without changing it. An unreachable machine is reported as a problem.
 
     Args:
-        fetch: ask the package repositories of each machine too, which takes seconds.
-        rules: what to judge.
-        gateway: find out which gateway mode fits, too. For that a node may have a free address for two seconds.
+        fetch: Also check each machine's package repositories, which takes seconds.
+        gateway: Also test which gateway mode works. This may assign a free address to a node for two seconds.
     """
     environment = nodes.environment
-    looks = nodes.at_once(lambda node: look_at(nodes, node, fetch=fetch), environment.machines)
-    seen = dict(zip([node.name for node in environment.machines], looks, strict=True))
+    results = nodes.at_once(lambda node: look_at(nodes, node, fetch=fetch), environment.machines)
+    results_by_node = dict(zip([node.name for node in environment.machines], results, strict=True))
     site = Site(
         environment,
-        machines={name: found for name, found in seen.items() if isinstance(found, Machine)},
-        silent={name: found for name, found in seen.items() if isinstance(found, str)},
+        machines={name: result for name, result in results_by_node.items() if isinstance(result, Machine)},
+        silent={name: result for name, result in results_by_node.items() if isinstance(result, str)},
     )
     if not gateway:
         return Examination(environment.name, tuple(problems_of(site, rules)))
-    fit = try_gateway(nodes, site)
-    return Examination(environment.name, tuple(problems_of(site, (*rules, lambda _site: iter(fit.problems)))), fit)
+    recommendation = try_gateway(nodes, site)
+    return Examination(
+        environment.name,
+        tuple(problems_of(site, (*rules, lambda _site: iter(recommendation.problems)))),
+        recommendation,
+    )
 
 
 def look_at(nodes: Nodes, node: Node, *, fetch: bool = False) -> Machine | str:
-    """What is to be seen of a machine; a text when it cannot be looked at, which says why.
+    """Return a machine's facts, or an error message if they cannot be collected.
 
     Args:
-        fetch: ask its package repositories too, which takes seconds.
+        fetch: Also check its package repositories, which takes seconds.
     """
-    asked = {
+    arguments = {
         "free_addresses": nodes.environment.gateways,
         "brick": str(nodes.environment.terms[BRICK]),
         "node_file": str(NODE_FILE.default),
         "fetch": fetch,
         "relay": relay_of(nodes.environment.variables),
     }
-    words = ["python3", "-I", "-S", "-", json.dumps(asked)]
-    asked_at = time.time()
-    answer = nodes.send(node, words, LOOK.read_text(encoding="utf-8"), LOOK_SECONDS)
-    if answer.code != 0:
-        return (answer.error or answer.output or silent_end(answer.code)).strip()
-    return Machine.of(json.loads(answer.output), asked_at, time.time())
+    argv = ["python3", "-I", "-S", "-", json.dumps(arguments)]
+    requested_at = time.time()
+    result = nodes.send(node, argv, LOOK.read_text(encoding="utf-8"), LOOK_SECONDS)
+    if result.code != 0:
+        return (result.error or result.output or silent_end(result.code)).strip()
+    return Machine.of(json.loads(result.output), requested_at, time.time())
 
 
 def refuse(found: Examination, label: str) -> None:
-    """Refuse to go on where something was found that stops it.
+    """Raise an InputError that lists the first blocking problems, if there are any.
 
     Args:
-        label: what an operator types for ENV.
-
-    Raises:
-        InputError: names the first problems, and the command that shows all with what to do.
+        label: The environment's name on the command line.
     """
     if not found.stops:
         return
-    told = [f"{problem.node}: {problem.reason}" if problem.node else problem.reason for problem in found.stops]
-    more = f"; and {len(told) - SHOWN} more" if len(told) > SHOWN else ""
-    raise InputError(f"{'; '.join(told[:SHOWN])}{more}; nothing was touched", f"trivet doctor {label}")
+    messages = [f"{problem.node}: {problem.reason}" if problem.node else problem.reason for problem in found.stops]
+    more = f"; and {len(messages) - SHOWN} more" if len(messages) > SHOWN else ""
+    raise InputError(f"{'; '.join(messages[:SHOWN])}{more}; nothing was changed", f"trivet doctor {label}")

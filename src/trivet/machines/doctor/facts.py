@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What was seen of a machine."""
+"""The facts that the doctor collects about a machine."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from trivet.node.specs.debian import DEFAULT
 
 @dataclass(frozen=True, slots=True)
 class Listener:
-    """A process that listens on a TCP port; ``unit`` is its service, empty when it is none."""
+    """A process that listens on a TCP port. ``unit`` is its systemd service, if any."""
 
     port: int
     process: str
@@ -22,7 +22,7 @@ class Listener:
 
 @dataclass(frozen=True, slots=True)
 class DiskSpace:
-    """What a file system has left."""
+    """The free space of a file system."""
 
     free_mib: int
     used_percent: float
@@ -30,20 +30,20 @@ class DiskSpace:
 
 @dataclass(frozen=True, slots=True)
 class Machine:
-    """A machine as :mod:`trivet.machines.doctor.collect` saw it. The defaults are those of one on which nothing is wrong.
+    """The facts from :mod:`trivet.machines.doctor.collect`. The defaults describe a machine without problems.
 
     Attributes:
-        system: distribution and version, as ``debian 12``.
-        clock_ahead_seconds: against the controller's clock.
-        addresses: with their prefix, by interface.
-        answering: gateway addresses that some machine has, though this one is not set up yet.
-        rooms: by folder.
-        repositories: apt's first error when it asked them; empty when it did not ask.
-        old_libraries_in: services that use libraries which were exchanged since.
-        proxies: of ``/etc/environment``, for every process.
-        client: where the login came from.
-        relay: why the mail server cannot be asked from here; empty when it can, or when none is named.
-        is_set_up: whether a converge has been here.
+        system: Distribution and version, such as ``debian 12``.
+        clock_ahead_seconds: The offset from the controller's clock.
+        addresses: Addresses in CIDR notation, by interface.
+        answering: Gateway addresses that respond although this machine is not set up yet.
+        rooms: Disk space by directory.
+        repositories: The first error from ``apt-get update``; empty if it succeeded or was not run.
+        old_libraries_in: Services that still use replaced libraries.
+        proxies: The proxy variables in ``/etc/environment``.
+        client: The address that the SSH login came from.
+        relay: Why the mail relay is unusable; empty if it works or none is configured.
+        is_set_up: Whether the machine has been converged.
     """
 
     system: str = f"debian {DEFAULT.version}"
@@ -76,38 +76,34 @@ class Machine:
 
     @classmethod
     def of(cls, said: Mapping[str, Any], asked_at: float, answered_at: float) -> Machine:
-        """What a look printed.
-
-        Args:
-            asked_at: by the controller's clock, in epoch seconds, as is ``answered_at``.
-        """
+        """Parse the collector's output. Both timestamps are in epoch seconds, by the controller's clock."""
         known = {item.name for item in fields(cls)}
         values: dict[str, Any] = {
             name: tuple(value) if isinstance(value, list) else value for name, value in said.items()
         }
-        # The machine read its clock at some moment between the two: only what lies outside is certain.
+        # The machine read its clock between request and response, so only an offset beyond that interval is certain.
         ahead = said["at"] - min(max(said["at"], asked_at), answered_at)
         return cls(
             **{name: value for name, value in values.items() if name in known - {"addresses", "rooms", "listeners"}},
             clock_ahead_seconds=ahead,
-            addresses={name: tuple(found) for name, found in said["addresses"].items()},
-            rooms={folder: DiskSpace(**room) for folder, room in said["rooms"].items()},
+            addresses={name: tuple(cidrs) for name, cidrs in said["addresses"].items()},
+            rooms={directory: DiskSpace(**space) for directory, space in said["rooms"].items()},
             listeners=tuple(Listener(**item) for item in said["listeners"]),
         )
 
     @property
     def waits_for_reboot(self) -> bool:
-        """Whether a package asked for a reboot, or a newer kernel than the running one is installed.
+        """Whether a package requested a reboot, or a kernel newer than the running one is installed.
 
-        Plain Debian asks for none: nobody writes /run/reboot-required there.
+        The kernel check is needed because a plain Debian never creates /run/reboot-required.
         """
         return self.reboot_required or (not self.container and self.newest_kernel not in (None, self.kernel))
 
     def interface_of(self, address: str) -> tuple[str, ipaddress.IPv4Network] | None:
-        """The interface that holds an IPv4 address, and its network; None when none does."""
-        for name, found in self.addresses.items():
-            for text in found:
-                own = ipaddress.ip_interface(text)
-                if isinstance(own, ipaddress.IPv4Interface) and str(own.ip) == address:
-                    return name, own.network
+        """Return the interface that has an IPv4 address and its network, or None."""
+        for name, cidrs in self.addresses.items():
+            for cidr in cidrs:
+                interface = ipaddress.ip_interface(cidr)
+                if isinstance(interface, ipaddress.IPv4Interface) and str(interface.ip) == address:
+                    return name, interface.network
         return None

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds out whether a gateway address moves here, and which gateway mode fits.
+"""Test whether gateway addresses can move between nodes, and recommend a gateway mode.
 
-Nothing else tells: where ARP moves no address, keepalived says MASTER all the same, and the address answers nobody.
+Only a test shows this: if ARP cannot move an address, keepalived still reports MASTER, but the address is unreachable.
 """
 
 from __future__ import annotations
@@ -28,11 +28,11 @@ CONNECT_SECONDS = 3.0
 
 @dataclass(frozen=True, slots=True)
 class Fit:
-    """Which gateway mode fits.
+    """The result of the gateway test.
 
     Attributes:
-        mode: None where that was not found out.
-        reason: what was seen, or why nothing was.
+        mode: The gateway mode that works; None if the test was inconclusive.
+        reason: What was observed, or why the test could not run.
     """
 
     mode: str | None
@@ -41,84 +41,85 @@ class Fit:
 
 
 def try_gateway(nodes: Nodes, site: Site) -> Fit:
-    """Lend a free gateway address to one node for two seconds, and ask for it from another and from here.
+    """Assign a free gateway address to a node for two seconds, and connect from another node and from this machine.
 
-    Where a converge has been, the addresses are in use: then they are only asked for.
+    After a converge the addresses are in use, so they are only checked for reachability.
     """
     environment = site.environment
     if any(node.name not in site.machines for node in environment.nodes):
-        return Fit(None, "not every node answers")
+        return Fit(None, "some nodes are unreachable")
     if any(machine.is_set_up for machine in site.machines.values()):
         return _of_set_up(site)
     if environment.balancer:
         return Fit(BALANCER, "behind a balancer no address has to move")
-    # Not the node at which it is at home: a provider may have given it to that one for good.
+    # Avoid the address's home node: the provider may have routed the address to that node permanently.
     holder, address = environment.nodes[1 % len(environment.nodes)], environment.gateways[0]
-    found = site.machines[holder.name].interface_of(holder.address)
-    if found is None or ipaddress.ip_address(address) not in found[1]:
-        return Fit(None, f"{address} is not of the network of {holder.name}")
+    interface = site.machines[holder.name].interface_of(holder.address)
+    if interface is None or ipaddress.ip_address(address) not in interface[1]:
+        return Fit(None, f"{address} is not in the network of {holder.name}")
     if any(address in machine.answering or machine.interface_of(address) for machine in site.machines.values()):
         return Fit(None, f"{address} is in use")
-    asker = environment.nodes[-1] if len(environment.nodes) > 1 else None
-    asked = {"address": address, "own": holder.address, "port": PORT, "word": secrets.token_hex(8)}
+    peer = environment.nodes[-1] if len(environment.nodes) > 1 else None
+    token = secrets.token_hex(8)
+    arguments = {"address": address, "own": holder.address, "port": PORT, "word": token}
     with ThreadPoolExecutor(2) as pool:
-        lent = pool.submit(_part, nodes, holder, "lend", {**asked, "interface": found[0]})
-        beside = pool.submit(_part, nodes, asker, "ask", asked) if asker else None
-        here = address_test.ask(address, holder.address, PORT, str(asked["word"]), lent.done)["answer"]
-        there = beside.result().get("answer", address_test.UNKNOWN) if beside else address_test.UNKNOWN
-    if used := lent.result().get("used"):
-        reason = f"the gateway address {address} is not free, or the provider's router speaks for it: {used}"
+        assignment = pool.submit(_part, nodes, holder, "lend", {**arguments, "interface": interface[0]})
+        peer_check = pool.submit(_part, nodes, peer, "ask", arguments) if peer else None
+        local_result = address_test.ask(address, holder.address, PORT, token, assignment.done)["answer"]
+        peer_result = peer_check.result().get("answer", address_test.UNKNOWN) if peer_check else address_test.UNKNOWN
+    if used := assignment.result().get("used"):
+        reason = f"the gateway address {address} is in use, or the provider's router responds for it: {used}"
         command = f"set trivet_gateway_addresses to free addresses; {to_balancer(environment)}"
         return Fit(None, f"{address} is in use", (Problem(None, reason, command),))
-    if failed := lent.result().get("failed"):
-        return Fit(None, f"{holder.name} could not take {address}: {failed}")
-    answers = {asker.name: there} if asker else {}
-    return judged(site, f"{address} on {holder.name}", {**answers, "this machine": here})
+    if failed := assignment.result().get("failed"):
+        return Fit(None, f"cannot assign {address} to {holder.name}: {failed}")
+    results = {peer.name: peer_result} if peer else {}
+    return judged(site, f"{address} on {holder.name}", {**results, "this machine": local_result})
 
 
 def judged(site: Site, what: str, answers: dict[str, str]) -> Fit:
-    """What follows from who heard a lent address. Pure.
+    """Derive the gateway mode from the clients' connection results.
 
     Args:
-        what: the address and the node that had it, in words.
-        answers: by who asked.
+        target: The test address and its node, for messages.
+        results: The result of each client.
     """
-    heard, unheard = (
-        " and ".join(who for who, answer in answers.items() if answer == wanted)
+    succeeded, failed = (
+        " and ".join(client for client, result in answers.items() if result == wanted)
         for wanted in (address_test.HEARD, address_test.UNHEARD)
     )
-    if not heard and not unheard:
-        return Fit(None, f"nobody reached port {PORT} of the node that had the address: a firewall may be between")
-    if not unheard:
-        return Fit(ARP, f"{what} answered {heard}")
-    reason = f"{what} did not answer {unheard}, though the node's own address did"
+    if not succeeded and not failed:
+        return Fit(None, f"port {PORT} of the test node is unreachable: a firewall may block it")
+    if not failed:
+        return Fit(ARP, f"{what} is reachable from {succeeded}")
+    reason = f"{what} is unreachable from {failed}, although the node's own address is reachable"
     command = to_balancer(site.environment)
-    if not heard:
-        return Fit(BALANCER, reason, (Problem(None, f"no gateway address moves here: {reason}", command),))
-    # Customers may come by another way than either of them.
-    note = Problem(None, f"gateway addresses may not reach customers: {reason}", command, stops=False)
-    return Fit(None, f"{what} answered {heard}, and not {unheard}", (note,))
+    if not succeeded:
+        return Fit(BALANCER, reason, (Problem(None, f"gateway addresses cannot move here: {reason}", command),))
+    # Customers may use a different route than either client.
+    warning = Problem(None, f"customers may not reach the gateway addresses: {reason}", command, stops=False)
+    return Fit(None, f"{what} is reachable from {succeeded}, but not from {failed}", (warning,))
 
 
 def _part(nodes: Nodes, node: Node, part: str, asked: dict[str, Any]) -> dict[str, str]:
-    words = ["python3", "-I", "-S", "-", part, json.dumps(asked)]
-    answer = nodes.send(node, words, Path(address_test.__file__).read_text(encoding="utf-8"), PART_SECONDS)
-    return dict(json.loads(answer.output)) if answer.code == 0 else {"failed": answer.error or answer.reason}
+    argv = ["python3", "-I", "-S", "-", part, json.dumps(asked)]
+    result = nodes.send(node, argv, Path(address_test.__file__).read_text(encoding="utf-8"), PART_SECONDS)
+    return dict(json.loads(result.output)) if result.code == 0 else {"failed": result.error or result.reason}
 
 
 def _of_set_up(site: Site) -> Fit:
     environment = site.environment
-    silent = [address for address in environment.public_addresses if not _connects(address)]
-    if not silent:
-        told = f"{', '.join(environment.public_addresses)} answered this machine"
-        return Fit(BALANCER if environment.balancer else ARP, told)
-    reason = f"port {PORT} of {', '.join(silent)} does not answer this machine"
+    unreachable = [address for address in environment.public_addresses if not _connects(address)]
+    if not unreachable:
+        message = f"reachable from this machine: {', '.join(environment.public_addresses)}"
+        return Fit(BALANCER if environment.balancer else ARP, message)
+    reason = f"port {PORT} of {', '.join(unreachable)} is unreachable from this machine"
     if environment.balancer:
-        command = "look at the balancer's services: docs/how-to/balancer.md"
+        command = "check the load balancer's services: docs/how-to/balancer.md"
     elif any(_connects(node.address) for node in environment.nodes):
-        command = f"trivet status {environment.label}; if that finds nothing, ARP moves no address here"
+        command = f"trivet status {environment.label}; if it reports no problem, ARP cannot move addresses here"
     else:
-        return Fit(None, f"{reason}, nor does that of a node")
+        return Fit(None, f"{reason}, as are the nodes themselves")
     return Fit(None, reason, (Problem(None, reason, command, stops=False),))
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The embedded lab: an environment's topology as a small grid on a machine with few cores and no way out."""
+"""Labs: scaled-down copies of an environment's topology, in containers on one machine with limited network access."""
 
 from __future__ import annotations
 

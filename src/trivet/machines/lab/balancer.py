@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A load balancer for a lab: a container with HAProxy that does no more, and is no faster, than a cloud's."""
+"""A lab's load balancer: an HAProxy container limited to the features and failover speed of a cloud balancer."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from trivet.model import Checks, Size
 from trivet.node.specs import debian, gateway
 
 HOST = 5
-"""Last octet of its address."""
+"""The last octet of the balancer's address."""
 SIZE = Size("balancer", 1, 512)
 INSTALL = f"""
 set -e
@@ -32,7 +32,7 @@ systemctl reload-or-restart haproxy
 
 
 def balancer_of(state: GridState) -> GridNode:
-    """Name and address of a lab's balancer, whether it has one or not."""
+    """Return the name and address reserved for a lab's balancer, whether or not it exists."""
     return GridNode(f"{state.name}-balancer", 0, state.address(HOST))
 
 
@@ -45,15 +45,15 @@ def balancer_configuration(
     health_page: str = gateway.BALANCER_HEALTH_PAGE.default,
     header_in_checks: bool = True,
 ) -> str:
-    """What its HAProxy reads.
+    """Render the balancer's HAProxy configuration.
 
-    It passes TCP on with the PROXY protocol, in turn. It tries no other target when one fails, learns of a target by
-    its checks alone, and leaves open connections where they are. Each port has checks of its own.
+    It forwards TCP round-robin with the PROXY protocol. Like a cloud balancer, it never retries on another target,
+    detects failures only through health checks (one per port), and does not close established connections.
 
     Args:
-        targets: addresses of the nodes.
-        ports: where it sends to on a target, by the port that it listens on.
-        header_in_checks: whether its checks begin with the PROXY header, too.
+        targets: The nodes' addresses.
+        ports: The target port for each listening port.
+        header_in_checks: Whether health checks also send the PROXY header.
     """
     lines = [
         "global",
@@ -68,34 +68,30 @@ def balancer_configuration(
         "  timeout client 1h",
         "  timeout server 1h",
     ]
-    pace = f"inter {checks.interval_seconds}s fall {checks.failures} rise {checks.failures}"
-    for listened, port in ports.items():
+    rate = f"inter {checks.interval_seconds}s fall {checks.failures} rise {checks.failures}"
+    for listen_port, port in ports.items():
         lines += [
-            f"listen port_{listened}",
-            f"  bind :{listened}",
+            f"listen port_{listen_port}",
+            f"  bind :{listen_port}",
             f"  option httpchk GET {health_page}",
-            f"  default-server send-proxy-v2 check port {health_port} {pace}{' check-send-proxy' * header_in_checks}",
+            f"  default-server send-proxy-v2 check port {health_port} {rate}{' check-send-proxy' * header_in_checks}",
             *(f"  server {address} {address}:{port}" for address in targets),
         ]
     return "\n".join(lines) + "\n"
 
 
 def ensure_balancer(state: GridState, configuration: str, progress: Callable[[str], None] = lambda text: None) -> str:
-    """Have the balancer run with a configuration; its address. It goes with the lab.
+    """Create or reconfigure the balancer and return its address. It is removed with the lab.
 
-    Args:
-        state: a lab whose network, key and package cache are there.
-
-    Raises:
-        GridError: another lab has an instance of its name, or a step fails.
+    The lab's network, SSH key and package cache must already exist.
     """
     machine = balancer_of(state)
-    present = instances.listed().get(machine.name)
-    if present is not None and present.grid != state.name:
-        raise GridError(f"an instance {machine.name} exists that belongs to lab {present.grid}")
-    if present is None or not present.made:
+    instance = instances.listed().get(machine.name)
+    if instance is not None and instance.grid != state.name:
+        raise GridError(f"the instance {machine.name} already belongs to lab {instance.grid}")
+    if instance is None or not instance.made:
         instances.delete(machine.name)
-        progress(f"making {machine.name} at {machine.address}")
+        progress(f"creating {machine.name} at {machine.address}")
         alias = image.ensure_image(progress, image.node_image(debian.DEFAULT.name))
         instances.create(state, machine, alias, SIZE, package_cache.files(state.host_address))
     instances.start(machine.name)

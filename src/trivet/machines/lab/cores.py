@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a runner and the nodes of a lab share this machine's cores.
+"""Divide this machine's CPU between a lab's nodes and the runner, the process that performs a change.
 
-On real machines neither a runner nor another node takes a core of a node. Here they do, and a playbook alone wants a
-whole one: while a node is changed the others would serve slower than they do in life, and the figures of customers
-would be those of the runner.
+Real nodes do not compete for CPU with each other or with the runner. In a lab they do, and a playbook alone uses a
+whole core. Without priorities, client latency during a change would mostly measure the runner's load.
+
+All functions here do nothing if the cgroup files are not writable. That affects only measurements.
 """
 
 from __future__ import annotations
@@ -20,21 +21,21 @@ CGROUPS = Path("/sys/fs/cgroup")
 OWN_CGROUPS = Path("/proc/self/cgroup")
 GROUP = "trivet-runner"
 PER_CENT = 3
-"""Of a node's share, when the nodes want the cores too and the kernel cannot have a group give way."""
+"""The runner's CPU weight as a percentage of a node's, on kernels without ``cpu.idle``."""
 CPU_IDLE = "cpu.idle"
-"""Linux has it since 5.15: "1" has a group run where no other wants the core, and leave it at once to one that does.
+"""Since Linux 5.15, "1" makes a cgroup run only on idle cores, and be preempted immediately.
 
-By a small share alone it would go on to the end of its time slice: some milliseconds at each of the twenty programs
-that a page of the shop goes through.
+With only a low weight it would finish its time slice, delaying each of the twenty processes that serve a page by
+several milliseconds.
 """
 
 NAP_SECONDS = 0.1
 LATE_SECONDS = 1.0
-"""How late a nap may end where a runner gives way. Later than that, other programs of this machine leave it nothing."""
+"""The runner counts as starved of CPU if a sleep overruns by more than this."""
 
 
 class _Controller(NamedTuple):
-    """The kernel's controller of the cores; its two versions count shares in different units (cgroups(7))."""
+    """The cgroup CPU controller. Versions 1 and 2 use different units for weights (cgroups(7))."""
 
     root: Path
     share: str
@@ -44,20 +45,19 @@ class _Controller(NamedTuple):
 
 @contextmanager
 def lower_runner_priority(cgroups: Path = CGROUPS, own: Path = OWN_CGROUPS) -> Iterator[None]:
-    """Have this process, and what it starts meanwhile, run after the nodes.
+    """Give this process and its new children a lower CPU priority than the nodes.
 
-    What it started before keeps its share: a probe measures like the customers do. Where the controller of the cores
-    may not be written to, nothing is done, and only figures suffer.
+    Children that are already running keep their priority, so that a probe measures what customers would see.
     """
     controller = _controller(cgroups, own)
     moved = controller is not None and _moved_into_group(controller)
-    over = threading.Event()
+    stopped = threading.Event()
     if moved:
-        threading.Thread(target=_take_part_when_starved, args=(over, cgroups), daemon=True).start()
+        threading.Thread(target=_take_part_when_starved, args=(stopped, cgroups), daemon=True).start()
     try:
         yield
     finally:
-        over.set()
+        stopped.set()
         if controller is not None and moved:
             _move(controller.origin)
             _remove(controller.root / GROUP)
@@ -65,11 +65,8 @@ def lower_runner_priority(cgroups: Path = CGROUPS, own: Path = OWN_CGROUPS) -> I
 
 @contextmanager
 def normal_runner_priority(cgroups: Path = CGROUPS) -> Iterator[None]:
-    """Have the runners that let the nodes go first take part like a node meanwhile: somebody waits for what they do.
-
-    Where none does, or the kernel cannot have a group give way, nothing is done.
-    """
-    files = [file for place in (cgroups / "cpu", cgroups) if (file := place / GROUP / CPU_IDLE).exists()]
+    """Temporarily give low-priority runners a node's priority, for time-critical work. Requires ``cpu.idle``."""
+    files = [file for path in (cgroups / "cpu", cgroups) if (file := path / GROUP / CPU_IDLE).exists()]
     _write(files, "0")
     try:
         yield
@@ -78,58 +75,47 @@ def normal_runner_priority(cgroups: Path = CGROUPS) -> Iterator[None]:
 
 
 def pin_one_core_each(instances: Sequence[str], cgroups: Path = CGROUPS) -> None:
-    """Give those of these running containers that have one core a core each, as far as there are enough.
+    """Pin each running single-core container to a separate core, as far as there are enough cores.
 
-    Of three containers of one core on two cores two share one, and Incus decides anew with every start which: it may be
-    the two that serve, while the third, which nobody uses yet, has the other core for itself. This holds until Incus
-    decides again. Where it may not be written to, nothing is done, and only figures suffer.
-
-    Args:
-        instances: Names, as Incus knows them.
-        cgroups: The tree of control groups.
+    Incus reassigns cores whenever a container starts. With three containers on two cores, the two that serve traffic
+    might share one, while the unused third has a core to itself. The pinning lasts until the next reassignment.
     """
-    own = sorted(os.sched_getaffinity(0))
-    given = 0
+    cores = sorted(os.sched_getaffinity(0))
+    pinned = 0
     for name in instances:
-        for place in (cgroups / "cpuset", cgroups):
-            file = place / f"lxc.payload.{name}" / "cpuset.cpus"
+        for path in (cgroups / "cpuset", cgroups):
+            file = path / f"lxc.payload.{name}" / "cpuset.cpus"
             with suppress(OSError):
                 if file.read_text(encoding="utf-8").strip().isdigit():
-                    file.write_text(str(own[given % len(own)]), encoding="utf-8")
-                    given += 1
+                    file.write_text(str(cores[pinned % len(cores)]), encoding="utf-8")
+                    pinned += 1
 
 
 def set_idle(instance: str, idle: bool, cgroups: Path = CGROUPS) -> None:
-    """Have a running container leave the cores to whoever else wants them, or take part again.
+    """Set or clear ``cpu.idle`` for a running container.
 
-    This holds until it stops; while it does, the kernel lets nobody set its share. Where it may not be written to,
-    nothing is done, and only figures suffer.
-
-    Args:
-        instance: Its name, as Incus knows it.
-        idle: It leaves them.
-        cgroups: The tree of control groups.
+    The setting lasts until the container stops. While it is set, the kernel rejects changes to the CPU weight.
     """
-    for place in (cgroups / "cpu", cgroups):
-        file = place / f"lxc.payload.{instance}" / CPU_IDLE
+    for path in (cgroups / "cpu", cgroups):
+        file = path / f"lxc.payload.{instance}" / CPU_IDLE
         with suppress(OSError):
             if file.exists():
                 file.write_text("1" if idle else "0", encoding="utf-8")
 
 
 def _take_part_when_starved(over: threading.Event, cgroups: Path) -> None:
-    """Have all that gives way take part again when it gets nothing, until it is told to give way anew.
+    """Clear ``cpu.idle`` on the runner and the containers whenever this process is starved of CPU.
 
-    Any other program of this machine, of however low a priority, comes before it. A runner then hears no node, and the
-    peers of a node that starts give it up.
+    Any other process on this machine, even at the lowest priority, preempts an idle cgroup. A starved runner loses
+    contact with the nodes, and a starting node is timed out by its peers.
     """
     while True:
-        began = time.monotonic()
+        started_at = time.monotonic()
         if over.wait(NAP_SECONDS):
             return
-        if time.monotonic() - began > NAP_SECONDS + LATE_SECONDS:
-            places = (cgroups / "cpu", cgroups)
-            _write([file for place in places for file in place.glob(f"*/{CPU_IDLE}") if _is_of_lab(file.parent)], "0")
+        if time.monotonic() - started_at > NAP_SECONDS + LATE_SECONDS:
+            roots = (cgroups / "cpu", cgroups)
+            _write([file for path in roots for file in path.glob(f"*/{CPU_IDLE}") if _is_of_lab(file.parent)], "0")
 
 
 def _is_of_lab(group: Path) -> bool:
@@ -138,29 +124,29 @@ def _is_of_lab(group: Path) -> bool:
 
 def _write(files: Sequence[Path], word: str) -> None:
     for file in files:
-        # Another runner may have removed the group, being the last in it.
+        # The last runner to leave the cgroup removes it.
         with suppress(OSError):
             file.write_text(word, encoding="utf-8")
 
 
 def _controller(cgroups: Path, own: Path) -> _Controller | None:
-    """The controller of the cores, and where this process is now; None where there is none."""
-    places = {
+    """Return the CPU controller with this process's current cgroup, or None if there is no controller."""
+    paths = {
         names: path.lstrip("/")
         for _, names, path in (line.split(":", 2) for line in own.read_text(encoding="utf-8").splitlines())
     }
-    for names, path in places.items():
+    for names, path in paths.items():
         if "cpu" in names.split(","):
             root = cgroups / "cpu"
             return _Controller(root, "cpu.shares", 1024, _existing(root / path, root))
     enabled = cgroups / "cgroup.subtree_control"
     if enabled.exists() and "cpu" in enabled.read_text(encoding="utf-8").split():
-        return _Controller(cgroups, "cpu.weight", 100, _existing(cgroups / places.get("", ""), cgroups))
+        return _Controller(cgroups, "cpu.weight", 100, _existing(cgroups / paths.get("", ""), cgroups))
     return None
 
 
 def _existing(place: Path, root: Path) -> Path:
-    """The place, or the root where it is not mounted: a container may see only a part of the tree."""
+    """Return ``path`` if it exists, else ``root``: a container may see only part of the cgroup tree."""
     return place if place.is_dir() else root
 
 
@@ -186,7 +172,7 @@ def _move(group: Path) -> bool:
 
 
 def _remove(group: Path) -> None:
-    """Remove the group unless another runner is in it, or a process that this one left behind."""
+    """Remove the cgroup, unless it still contains another runner or a leftover child process."""
     try:
         group.rmdir()
     except OSError:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings a lab up, tells its state, takes it down."""
+"""Create, inspect and remove labs."""
 
 from __future__ import annotations
 
@@ -43,9 +43,9 @@ from trivet.paths import inventories_directory, labs_directory
 Progress = Callable[[str], None]
 
 LAB_PACKAGES = (*package_cache.PACKAGES, *packet_rules.PACKAGES)
-"""Debian packages that a lab needs beside those of a grid."""
+"""The Debian packages that a lab host needs in addition to those of a grid machine."""
 
-# Variables of the copied inventory that the lab sets itself.
+# Variables that are not copied from the source inventory, because the lab sets them.
 OWN_VARIABLES = (
     ADDRESSES,
     DEBIAN_RELEASE.name,
@@ -67,15 +67,15 @@ OWN_VARIABLES = (
 
 
 GRID_MEMORY_MIB = 4096
-"""Of the grid machine of a lab: a build of a small application, and the cache of files that it writes."""
+"""Enough for a lab's grid machine to build a small application, including the page cache."""
 EDGE_SIZE = Size("edge", 1, 512)
 PROJECT, PUSHER = "shop", "lab"
-"""Of a lab with a grid machine: the project whose branch ``production`` goes to the lab, and whose key may push."""
+"""In a lab with a grid machine: the project whose ``production`` branch deploys to the lab, and its Git user."""
 
 
 @dataclass(frozen=True, slots=True)
 class NodeStatus:
-    """A node as Incus has it; ``state`` is running, stopped, missing …"""
+    """A node's container in Incus. ``state`` is, for example, running, stopped or missing."""
 
     name: str
     address: str
@@ -86,7 +86,7 @@ class NodeStatus:
 
 @dataclass(frozen=True, slots=True)
 class LabStatus:
-    """A lab as it is now."""
+    """The current state of a lab."""
 
     nodes: tuple[NodeStatus, ...]
     gateways: tuple[str, ...]
@@ -94,13 +94,13 @@ class LabStatus:
 
 
 def fitting_scale(*, for_magento: bool = False) -> float:
-    """The largest scale at which three nodes of size 12 fit this machine, in steps of 0.05.
+    """Return the largest scale, in steps of 0.05, at which three nodes of size 12 fit on this machine.
 
-    Size 12 is what the first upscale goes to; memory limits are limits and not reservations, so three quarters
-    of the machine's memory may be promised.
+    Size 12 is the target of the first upscale. Memory limits are not reservations, so they may add up to three
+    quarters of the machine's memory.
 
     Args:
-        for_magento: Only the memory of size 6 must fit. Magento starts its cron groups in parallel, which takes
+        for_magento: Only the memory of size 6 must fit. Magento starts its cron groups in parallel, which uses
             1 GiB: a node with half the memory of size 6 then stops responding.
     """
     cpus = os.cpu_count() or 1
@@ -111,7 +111,7 @@ def fitting_scale(*, for_magento: bool = False) -> float:
 
 
 def grid_of(state: LabState) -> Grid:
-    """The grid of a lab, whose containers take their packages from the lab's cache."""
+    """Return a lab's grid, configured to install packages through the lab's cache."""
     return Grid(state, package_cache.files(state.host_address))
 
 
@@ -134,31 +134,29 @@ class Lab:
         edges: int = 0,
         progress: Progress = lambda text: None,
     ) -> LabState:
-        """Have the lab: made when missing, repaired when half-made, untouched when whole.
+        """Create the lab, or complete a partly created one. Existing machines are never removed.
 
         Args:
-            like: The environment whose topology the lab gets.
-            scale: Factor on the table's sizes; by default what fits this machine.
-            release: Debian of the nodes; by default that of the environment.
-            grid: How many grid machines it gets, too. Those that it has it keeps.
-            integration: Whether every branch that is pushed to a new grid machine is an environment of its own.
-            balancer: Whether a new lab gets a load balancer instead of gateway addresses, as it does where ``like``
-                has one. One that it has it keeps.
-            edges: How many edges it gets, too. Those that it has it keeps.
-            progress: Takes a line of progress.
+            like: The environment whose topology is copied.
+            scale: The factor applied to node sizes; by default the largest that fits this machine.
+            release: The nodes' Debian release; by default that of ``like``.
+            grid: The number of grid machines.
+            integration: Whether each branch pushed to a new grid machine gets its own environment.
+            balancer: Give a new lab a load balancer instead of gateway addresses. Implied if ``like`` has one.
+            edges: The number of edges.
 
         Raises:
-            GridError: When the lab exists with another topology or release, or a step fails.
-            InputError: There is no such release, or a lab cannot have so many grid machines or edges.
+            GridError: The lab exists with a different topology or release, or a step failed.
+            InputError: The release is unknown, or there are too many grid machines or edges.
         """
         if release is not None and release not in debian.RELEASES:
-            raise InputError(f"nodes run Debian {' or '.join(debian.RELEASES)}, not {release!r}")
+            raise InputError(f"the Debian release must be {' or '.join(debian.RELEASES)}, not {release!r}")
         if release is not None and (missing := missing_series(like.variables, debian.RELEASES[release])):
             raise InputError(f"{like.inventory}: {missing.problem}", f"trivet lab up {self.name} --like {like.label}")
         if not 0 <= grid <= MOST_MEMBERS:
-            raise InputError(f"a lab has up to {MOST_MEMBERS} grid machines, not {grid}")
+            raise InputError(f"a lab can have up to {MOST_MEMBERS} grid machines, not {grid}")
         if not 0 <= edges <= MOST_EDGES:
-            raise InputError(f"a lab has up to {MOST_EDGES} edges, not {edges}")
+            raise InputError(f"a lab can have up to {MOST_EDGES} edges, not {edges}")
         balancer = balancer or like.balancer is not None
         checks = Checks.from_variables(like.variables, str(like.inventory))
         machine.prepare(progress, LAB_PACKAGES)
@@ -185,7 +183,7 @@ class Lab:
         return state
 
     def down(self, progress: Progress = lambda text: None) -> None:
-        """Remove everything the lab made: instances, bridge, route, proxy, files. Harmless when there is nothing."""
+        """Remove the lab's instances, bridge, route, package proxy and files. Do nothing if there is no such lab."""
         directory = labs_directory() / self.name
         if not (directory / FILE).exists():
             shutil.rmtree(directory, ignore_errors=True)
@@ -199,18 +197,14 @@ class Lab:
         shutil.rmtree(directory)
 
     def status(self) -> LabStatus:
-        """The lab as it is now.
-
-        Raises:
-            GridError: When there is no such lab, or Incus does not answer.
-        """
+        """Return the lab's current state. Raise a GridError if it does not exist or Incus is not responding."""
         state = LabState.load(self.name)
         if not machine.daemon_answers():
-            raise GridError("the Incus daemon does not answer", f"trivet lab up {self.name}")
-        known = instances.listed()
+            raise GridError("the Incus daemon is not responding", f"trivet lab up {self.name}")
+        containers = instances.listed()
         nodes = []
         for node in (*state.machines, *([balancer_of(state)] if state.balancer else [])):
-            instance = known.get(node.name)
+            instance = containers.get(node.name)
             if instance is None:
                 nodes.append(NodeStatus(node.name, node.address, 0, 0, "missing"))
             else:
@@ -225,21 +219,23 @@ class Lab:
             state = LabState.load(self.name)
             if state.like != like.name or len(state.nodes) != len(like.nodes):
                 raise GridError(
-                    f"lab {self.name} is up like {state.like}, not like {like.name}", f"trivet lab down {self.name}"
+                    f"lab {self.name} was created like {state.like}, not like {like.name}",
+                    f"trivet lab down {self.name}",
                 )
             if scale is not None and scale != state.scale:
                 raise GridError(
-                    f"lab {self.name} has scale {state.scale:g}; it cannot become {scale:g}",
+                    f"lab {self.name} has scale {state.scale:g}, which cannot be changed to {scale:g}",
                     f"trivet lab down {self.name}",
                 )
             if release is not None and release != state.release:
                 raise GridError(
-                    f"the nodes of lab {self.name} run Debian {state.release}; they cannot become {release}",
+                    f"lab {self.name} runs Debian {state.release}, which cannot be changed to {release}",
                     f"trivet lab down {self.name}",
                 )
             if balancer and not state.balancer:
                 raise GridError(
-                    f"lab {self.name} has gateway addresses; it cannot get a balancer", f"trivet lab down {self.name}"
+                    f"cannot add a balancer to lab {self.name}: it uses gateway addresses",
+                    f"trivet lab down {self.name}",
                 )
             return state
         state = LabState(
@@ -264,17 +260,17 @@ class Lab:
         if size.memory_mib < SMALLEST_NODE_MIB:
             raise GridError(
                 f"at scale {state.scale:g} a node of size {state.size} has {size.memory_mib} MiB; "
-                f"every service together needs at least {SMALLEST_NODE_MIB} MiB",
+                f"the services need at least {SMALLEST_NODE_MIB} MiB",
                 f"trivet lab up {self.name} --scale {SMALLEST_NODE_MIB / size_named(state.size).memory_mib:.1f}",
             )
         return state
 
     @staticmethod
     def _restore_priorities(state: LabState) -> None:
-        """A change that was never ended may have left a node with a low priority."""
-        known = instances.listed()
+        """Reset the nodes' CPU priorities, which an interrupted change may have left lowered."""
+        containers = instances.listed()
         for node in state.nodes:
-            if node.name in known and known[node.name].grid == state.name and known[node.name].made:
+            if node.name in containers and containers[node.name].grid == state.name and containers[node.name].made:
                 LabPriorities().restore_node_priority(node.name)
 
     def _write_inventory(self, state: LabState, *, integration: bool) -> None:
@@ -289,7 +285,7 @@ class Lab:
         if state.builder is not None and not projects.exists():
             key = self._push_key(state)
             projects.write_text(
-                "---\n# Written once by `trivet lab up`, and yours from then on: docs/how-to/push.md\n"
+                "---\n# Created by `trivet lab up` and never overwritten. See docs/how-to/push.md\n"
                 f"trivet_projects:\n  {PROJECT}:\n    branches: {{production: {state.name}}}\n"
                 f"    integration: {str(integration).lower()}\n"
                 f"    keys: [{{name: {PUSHER}, key: {key}}}]\n",
@@ -298,16 +294,16 @@ class Lab:
 
     @staticmethod
     def _push_key(state: LabState) -> str:
-        """Public half of the key that may push to a lab; made when there is none."""
+        """Return the public key that may push to the lab, generating the key pair if necessary."""
         key = state.ssh_key.with_name("push_ed25519")
         if not key.exists():
             run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"push to lab {state.name}", "-f", str(key)])
-        words = key.with_suffix(".pub").read_text(encoding="utf-8").split()
-        return " ".join(words[:2])
+        fields = key.with_suffix(".pub").read_text(encoding="utf-8").split()
+        return " ".join(fields[:2])
 
 
 def add_grid_machines(state: LabState, wanted: int) -> None:
-    """Have a state name so many machines beside the nodes. None goes."""
+    """Add grid machines to the state until it has ``count`` of them. None is removed."""
     name = f"{state.name}-grid"
     if wanted and state.builder is None:
         state.builder = GridNode(name, GRID_HOST - FIRST_GATEWAY_HOST + 1, state.address(GRID_HOST))
@@ -317,9 +313,9 @@ def add_grid_machines(state: LabState, wanted: int) -> None:
 
 
 def _search_versions(state: LabState) -> list[str]:
-    """Of OpenSearch: that of the nodes, and those of the releases that they may be upgraded to.
+    """Return the OpenSearch versions of the nodes and of the Debian releases that they can be upgraded to.
 
-    On a grid machine the application of a branch chooses among all releases.
+    With a grid machine, include every release, because a branch's application can choose any of them.
     """
     releases = list(debian.RELEASES)
     first = 0 if state.builder else releases.index(state.release)
@@ -329,8 +325,8 @@ def _search_versions(state: LabState) -> list[str]:
 
 
 def _shared_variables(like: Environment) -> dict[str, Any]:
-    """The variables of an inventory that its copy in the lab keeps: all but the host's, Ansible's and the lab's own."""
-    # A lab must not write into the real shop's store. One whose address is computed from the node's is not that.
+    """Return the variables to copy to the lab: all except host-specific, Ansible and lab-managed ones."""
+    # A lab must not write to the real shop's backup repository. One derived from the node's address is safe.
     keeps_backups = "trivet_address" in str(like.variables.get("backup_repository"))
     return {
         key: value

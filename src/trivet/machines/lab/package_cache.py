@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A caching proxy of the package mirrors on the lab's bridge: nodes need no way out, and a second lab no download."""
+"""A caching apt proxy on the lab's bridge. Nodes need no internet access, and labs share their downloads."""
 
 from __future__ import annotations
 
@@ -16,20 +16,16 @@ from trivet.errors import GridError
 
 PORT = 3142
 PACKAGES = ("nginx-light",)
-"""nginx, since apt-cacher-ng fails on resolvers that answer no AAAA. Nothing of it listens by default."""
+"""apt-cacher-ng is not used because it fails with resolvers that do not answer AAAA queries."""
 
 
 def _files(address: str) -> tuple[Path, Path]:
-    """Configuration and pid file of the package cache that listens on ``address``."""
+    """Return the configuration file and pid file of the cache that listens on ``address``."""
     return RUN_DIRECTORY / f"packages-{address}.conf", RUN_DIRECTORY / f"packages-{address}.pid"
 
 
 def start(address: str) -> None:
-    """Serve a caching proxy of the package mirrors on the lab's bridge, so that nodes need no way out.
-
-    Args:
-        address: This machine's address on the bridge.
-    """
+    """Start or restart the cache on ``address``, this machine's address on the lab's bridge."""
     stop(address)
     RUN_DIRECTORY.mkdir(parents=True, exist_ok=True)
     (CACHE_DIRECTORY / "packages").mkdir(parents=True, exist_ok=True)
@@ -40,39 +36,35 @@ def start(address: str) -> None:
 
 
 def _nameservers(resolv_conf: str) -> str:
-    """The nameservers of this machine, as nginx takes them: none that needs an interface, such as fe80::1%eth0.
-
-    Raises:
-        GridError: there is no other.
-    """
-    found = re.findall(r"^nameserver\s+(\S+)", resolv_conf, re.MULTILINE)
-    usable = [f"[{server}]" if ":" in server else server for server in found if "%" not in server]
+    """Format the nameservers for nginx, skipping scoped addresses such as fe80::1%eth0, which it cannot use."""
+    servers = re.findall(r"^nameserver\s+(\S+)", resolv_conf, re.MULTILINE)
+    usable = [f"[{server}]" if ":" in server else server for server in servers if "%" not in server]
     if not usable:
         raise GridError(
-            f"/etc/resolv.conf names {', '.join(found) or 'no nameserver'}, which the package cache cannot ask",
+            f"/etc/resolv.conf has no nameserver usable by the package cache (found: {', '.join(servers) or 'none'})",
             "add a nameserver without an interface to /etc/resolv.conf",
         )
     return " ".join(usable)
 
 
 def stop(address: str) -> None:
-    """Stop the package cache of a lab, if it runs."""
-    configuration, pid = _files(address)
-    number = pid.read_text().strip() if pid.exists() else ""
-    if number.isdigit():
-        _end_nginx(int(number))
-    # Only now: an nginx that is still ending would remove the pid file of its successor.
-    pid.unlink(missing_ok=True)
+    """Stop the cache if it is running."""
+    configuration, pid_file = _files(address)
+    pid = pid_file.read_text().strip() if pid_file.exists() else ""
+    if pid.isdigit():
+        _end_nginx(int(pid))
+    # Clean up only after nginx has exited: while exiting, it would delete its successor's pid file.
+    pid_file.unlink(missing_ok=True)
     configuration.unlink(missing_ok=True)
 
 
 def _end_nginx(number: int) -> None:
-    """End a package cache: gracefully, else by force."""
-    for sent in (signal.SIGQUIT, signal.SIGTERM, signal.SIGKILL):
+    """Stop nginx gracefully, or else by force."""
+    for signal_number in (signal.SIGQUIT, signal.SIGTERM, signal.SIGKILL):
         if not _is_nginx(number):
             return
         with contextlib.suppress(ProcessLookupError):
-            os.kill(number, sent)
+            os.kill(number, signal_number)
         deadline = time.monotonic() + 5
         while _is_nginx(number) and time.monotonic() < deadline:
             time.sleep(0.05)
@@ -116,10 +108,9 @@ http {{
 
 
 def files(host_address: str) -> dict[str, str]:
-    """What a container needs to take its packages from the cache: the text by the path."""
+    """Return the files, as content by path, that make a container use the cache."""
     return {"/etc/apt/apt.conf.d/01trivet-lab": apt_configuration(host_address)}
 
 
 def apt_configuration(address: str) -> str:
-    """What a node's apt is told so that it asks the cache at an address."""
     return f'Acquire::http::Proxy "http://{address}:{PORT}";\n'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Names of what the failure suite puts into this machine's network, and how a lab that goes down removes it."""
+"""Names and cleanup of the network objects that chaos tests create on the lab host."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ PACKAGES = ("nftables",)
 
 
 def chaos_table(lab: str) -> str:
-    """Name of the nftables tables in which the failure suite drops or delays what a lab's nodes send each other."""
+    """Return the name of the nftables tables that drop or delay packets between a lab's nodes."""
     return f"trivet_chaos_{lab.replace('-', '_')}"
 
 
 def chaos_device(bridge: str) -> str:
-    """Name of the device through which the failure suite delays packets; the kernel takes at most 15 characters."""
+    """Return the name of the device that delays packets. The kernel allows at most 15 characters."""
     return f"late-{bridge}"
 
 
 def remove_chaos(lab: str, bridge: str) -> None:
-    """Remove what a failure suite that was killed left on this machine."""
+    """Remove the network objects left behind by a chaos test that was killed."""
     attempt(["ip", "link", "delete", chaos_device(bridge)])
     for family in ("bridge", "netdev"):
         if attempt(["nft", "list", "table", family, chaos_table(lab)]).returncode == 0:

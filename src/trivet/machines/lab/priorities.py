@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who comes first where a lab's nodes and the runner share this machine's cores, during a change."""
+"""CPU priorities of a lab's nodes and of the runner during a change."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ from trivet.containers import instances
 from trivet.machines.lab import cores
 
 LOW_PERCENT = 10
-"""Of a container's share of the machine's cores when others want them; an idle core is its own all the same."""
+"""The CPU share of a low-priority container under contention. It can still use idle cores fully."""
 
 
 class LabPriorities:
-    """The priorities of the runner and of a lab's nodes: on real machines neither takes a core of a node."""
+    """Adjust CPU priorities to approximate real machines, where nodes and runner do not compete for cores."""
 
     def lower_runner_priority(self) -> AbstractContextManager[None]:
-        """Let the containers run before the runner."""
+        """Give the containers priority over the runner."""
         return cores.lower_runner_priority()
 
     def normal_runner_priority(self) -> AbstractContextManager[None]:
-        """Let the runner take part like a container: on real machines it waits for no node's cores."""
+        """Give the runner the same priority as a container."""
         return cores.normal_runner_priority()
 
     def lower_node_priority(self, node: str) -> None:
-        """Let the other containers run first: on real machines a node that boots takes no core of another one."""
+        """Give the other containers priority, so that a booting node does not slow them down."""
         cores.set_idle(node, False)
         instances.set_cpu_allowance(node, LOW_PERCENT)
         cores.set_idle(node, True)
@@ -36,7 +36,7 @@ class LabPriorities:
 
 
 def after_start(node: str, others: list[str]) -> None:
-    """Set again what does not outlive a container's stop: a core each for the others, and a low priority of its own."""
+    """Reapply the settings lost when a container restarts: the others' core pinning and its own low priority."""
     cores.pin_one_core_each(others)
     if instances.listed()[node].cpu_allowance == f"{LOW_PERCENT}%":
         cores.set_idle(node, True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The search engine's package for the lab, which cannot reach the vendor's repository: built from Maven Central."""
+"""Build the search engine's package from Maven Central, because a lab cannot reach the vendor's repository."""
 
 from __future__ import annotations
 
@@ -13,17 +13,13 @@ from trivet.containers.machine import CACHE_DIRECTORY, with_services_off
 from trivet.containers.shell import run
 from trivet.paths import collection_root
 
-# Program -> Debian package that brings it.
+# The Debian package that provides each build tool.
 BUILD_TOOLS = {"mvn": "maven", "javac": "default-jdk-headless", "dpkg-scanpackages": "dpkg-dev"}
 SEARCH_DIRECTORY = CACHE_DIRECTORY / "search"
 
 
 def ensure_search_package(progress: Callable[[str], None], version: str) -> Path:
-    """The package of a version of OpenSearch in the local repository directory: built unless it is there.
-
-    Raises:
-        GridError: When it cannot be built.
-    """
+    """Return the path of an OpenSearch package in the local repository, building it if it is missing."""
     script = collection_root() / "packaging" / "search" / "build"
     missing = [package for tool, package in BUILD_TOOLS.items() if shutil.which(tool) is None]
     if missing:
@@ -32,6 +28,6 @@ def ensure_search_package(progress: Callable[[str], None], version: str) -> Path
         command = ["apt-get", "install", "-y", "-q", "--no-install-recommends", *missing]
         run(["apt-get", "update", "-q"], timeout=300, environment=environment)
         with_services_off(lambda: run(command, timeout=900, environment=environment))
-    progress(f"building the package of OpenSearch {version} from Maven Central, unless it is there")
+    progress(f"building the OpenSearch {version} package from Maven Central, unless it is cached")
     command = [sys.executable, str(script), "--output", str(SEARCH_DIRECTORY), "--engine", "opensearch"]
     return Path(run([*command, "--version", version], timeout=1500).strip())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a lab remembers beside its grid: which environment it is like, and how much smaller."""
+"""The stored state of a lab."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from trivet.model.size import Size, scaled, size_named
 
 @dataclass(slots=True, kw_only=True)
 class LabState(GridState):
-    """A lab as it was asked for.
+    """A lab's grid state, plus the settings that it was created with.
 
     Attributes:
-        like: The inventory whose topology it has, as a path.
-        scale: Factor on every size of the table.
-        variables: The inventory variables of ``like`` that hold for all of its nodes.
-        balancer: Address of the balancer in front of its nodes; empty where they have gateway addresses.
+        like: The environment whose topology it copies.
+        scale: The factor applied to every node size.
+        variables: The inventory variables of ``like`` that apply to all nodes.
+        balancer: The load balancer's address; empty if the nodes use gateway addresses.
     """
 
     like: str
@@ -28,5 +28,5 @@ class LabState(GridState):
     balancer: str = ""
 
     def node_size(self, name: str) -> Size:
-        """What a node of the lab has at a size of the table."""
+        """Return the scaled resources of a lab node for a size name."""
         return scaled(size_named(name), self.scale, os.cpu_count())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Providers make, stop, resize, start and remove machines. They know machines, not services."""
+"""Providers create, stop, resize, start and delete machines. They know nothing about the services on them."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an inventory says to provider aws, checked before anything is asked of the cloud."""
+"""Inventory settings of the aws provider, validated before any API call."""
 
 from __future__ import annotations
 
@@ -10,9 +10,8 @@ from trivet.errors import InputError
 from trivet.model.environment import Environment
 from trivet.model.size import SIZES, size_named
 
-# One family for all sizes, so that a resize changes neither architecture nor drivers; disks on EBS only, since a stop
-# loses what is on an instance's own disks; 2 GiB for each CPU, close enough to the
-# table for the rotation, which compares.
+# One family for all sizes, so that a resize changes neither architecture nor drivers. EBS only, because a stop erases
+# instance storage. 2 GiB per CPU is within the tolerance with which a rollout compares a node to the standard size.
 DEFAULT_INSTANCE_TYPES = {
     "6": "c6i.large",
     "12": "c6i.xlarge",
@@ -21,19 +20,19 @@ DEFAULT_INSTANCE_TYPES = {
     "96": "c6i.8xlarge",
 }
 DEFAULT_DISK_GB = 40
-"""Of a web node, which keeps six releases. Debian's image has 8."""
+"""Enough for a web node, which keeps six releases. Debian's image has only 8 GB."""
 ENVIRONMENT_TAG = "trivet-environment"
 
 
 @dataclass(frozen=True, slots=True)
 class AwsSettings:
-    """The variables ``trivet_aws_*`` of an inventory.
+    """The ``trivet_aws_*`` variables of an inventory.
 
     Attributes:
-        endpoint: URL of another EC2 API than Amazon's, empty for Amazon's.
-        profile: of ~/.aws/config, empty for what the AWS SDK finds by itself.
-        instance_types: EC2 instance type of a node by size.
-        image, subnet, security_groups, key_name: of machines to be made; may be empty until one is.
+        endpoint: The URL of an alternative EC2 API; empty for Amazon's.
+        profile: A profile in ~/.aws/config; empty for the AWS SDK's default.
+        instance_types: The EC2 instance type for each size.
+        image, subnet, security_groups, key_name: Required only to create a machine.
     """
 
     environment: str
@@ -49,11 +48,7 @@ class AwsSettings:
 
     @classmethod
     def of(cls, environment: Environment) -> AwsSettings:
-        """Read and check an environment's variables.
-
-        Raises:
-            InputError: naming the inventory and the variable.
-        """
+        """Read and validate the settings of an environment."""
         texts = {
             key: _text(environment, f"trivet_aws_{key}")
             for key in ("region", "endpoint", "profile", "image", "subnet", "key_name")
@@ -72,11 +67,7 @@ class AwsSettings:
         )
 
     def instance_type(self, size: str) -> str:
-        """EC2's name for a node of a size.
-
-        Raises:
-            InputError: when the table of sizes or the inventory has none.
-        """
+        """Return the EC2 instance type for a size, or raise an InputError."""
         size_named(size)
         if size not in self.instance_types:
             known = ", ".join(self.instance_types)
@@ -84,7 +75,7 @@ class AwsSettings:
         return self.instance_types[size]
 
     def connection(self) -> dict[str, Any]:
-        """Variables of every playbook: where the cloud is. Credentials are the AWS SDK's business, never Trivet's."""
+        """Return the connection variables for every playbook. Credentials are left to the AWS SDK."""
         return {
             "trivet_aws_region": self.region,
             "trivet_aws_endpoint": self.endpoint,
@@ -92,11 +83,7 @@ class AwsSettings:
         }
 
     def machine(self, size: str) -> dict[str, Any]:
-        """Variables of the playbook that makes a machine.
-
-        Raises:
-            InputError: naming the variable that is missing.
-        """
+        """Return the variables for the playbook that creates a machine. Raise an InputError if one is not set."""
         needed = {
             "trivet_aws_image": self.image,
             "trivet_aws_subnet": self.subnet,
@@ -106,7 +93,7 @@ class AwsSettings:
         for key, value in needed.items():
             if not value:
                 raise InputError(
-                    f"{key} is not set; provider aws needs it to make a machine", "see docs/how-to/providers.md"
+                    f"{key} is not set; provider aws needs it to create a machine", "see docs/how-to/providers.md"
                 )
         return {**needed, "trivet_aws_instance_type": self.instance_type(size), "trivet_aws_disk_gb": self.disk_gb}
 
@@ -123,10 +110,10 @@ def _text(environment: Environment, key: str) -> str:
     if value in (None, ""):
         return ""
     if not isinstance(value, str):
-        raise InputError(f"{environment.inventory}: {key} is {value!r}; it takes text")
+        raise InputError(f"{environment.inventory}: {key} is {value!r}; it must be a string")
     if "{{" in value:
         raise InputError(
-            f"{environment.inventory}: {key} is a template; write its value out, it is read by no playbook"
+            f"{environment.inventory}: {key} is a template, which is not rendered here; use a literal value"
         )
     return value
 
@@ -137,7 +124,7 @@ def _instance_types(environment: Environment) -> dict[str, str]:
     if value is None:
         return dict(DEFAULT_INSTANCE_TYPES)
     if not isinstance(value, dict) or not value:
-        raise InputError(f'{environment.inventory}: {key} is {value!r}; it takes a map such as {{"6": c6i.large}}')
+        raise InputError(f'{environment.inventory}: {key} is {value!r}; it must be a map such as {{"6": c6i.large}}')
     types = {str(size): str(name) for size, name in value.items()}
     for size in types:
         if size not in SIZES:
@@ -149,5 +136,5 @@ def _security_groups(environment: Environment) -> tuple[str, ...]:
     key = "trivet_aws_security_groups"
     value = environment.variables.get(key) or []
     if not isinstance(value, list) or not all(isinstance(group, str) for group in value):
-        raise InputError(f"{environment.inventory}: {key} is {value!r}; it takes a list of security group ids")
+        raise InputError(f"{environment.inventory}: {key} is {value!r}; it must be a list of security group ids")
     return tuple(value)

@@ -1,19 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Any machines: the operator's own program stops, resizes, starts, makes and removes them.
+"""A provider for any kind of machine, which delegates every action to the operator's own program.
 
-The contract, which docs/how-to/providers.md ("Your own program") tells with an example that the tests run:
+The protocol (docs/how-to/providers.md, "Your own program", has a tested example):
 
-- ``trivet_provider_command`` of the inventory is a program. It is called as
+- The inventory's ``trivet_provider_command`` is called as
   ``PROGRAM check|stop|resize|start|create|check-create|delete NODE``.
 - Standard input is one line of JSON: ``{"verb", "node", "address", "size": {"name", "cpus", "memory_mib"},
-  "environment"}``; address and size are null where there is none (a new machine that may have any address). The same
-  is in the environment variables TRIVET_NODE, TRIVET_ADDRESS, TRIVET_SIZE, TRIVET_CPUS, TRIVET_MEMORY_MIB and
-  TRIVET_ENVIRONMENT.
-- A line of standard output that begins with ``{`` is an answer: a JSON object with ``progress`` (words for the
-  operator) or ``address``, which ``create`` must tell. Every other line is the program's own.
-- Exit 0 means that the verb is done. Anything else fails it, with the program's last words as the reason.
-- Every verb must be harmless when repeated, also while an earlier call still runs: the program has a session of its
-  own, and goes on to its end when Trivet is interrupted or dies.
+  "environment"}``. Address and size are null if they do not apply. The same values are in the environment variables
+  TRIVET_NODE, TRIVET_ADDRESS, TRIVET_SIZE, TRIVET_CPUS, TRIVET_MEMORY_MIB and TRIVET_ENVIRONMENT.
+- An output line that starts with ``{`` is a response: a JSON object with ``progress`` (a message for the operator)
+  or ``address`` (required for ``create``). Other lines are ignored.
+- Exit code 0 means success. Otherwise the program's last lines of output are reported as the error.
+- Every action must be idempotent, even while an earlier call is still running: the program runs in its own session,
+  and continues if Trivet is interrupted or dies.
 """
 
 from __future__ import annotations
@@ -41,91 +40,73 @@ POLL_SECONDS = 0.05
 
 
 class CommandProvider:
-    """Calls ``trivet_provider_command``.
-
-    Raises:
-        InputError: when the inventory does not name an executable program.
-    """
+    """A provider that calls ``trivet_provider_command``."""
 
     def __init__(self, environment: Environment, tell: Tell = silent) -> None:
         program = str(environment.variables.get("trivet_provider_command") or "")
         if not program or shutil.which(program) is None:
             raise InputError(
                 f"{environment.inventory}: trivet_provider_command is {program!r}; "
-                "provider command needs an executable program (docs/how-to/providers.md says how it is called)"
+                "provider command needs an executable program (see docs/how-to/providers.md)"
             )
         self._program = program
         self._environment = environment
         self._tell = tell
 
     def check(self, node: Node, size: str = "") -> None:
-        """Ask the program whether it knows the machine."""
         self._call("check", node.name, node.address)
 
     def target(self, size: str) -> Size:
-        """The table's size."""
         return size_named(size)
 
     def stop(self, node: Node) -> None:
-        """Shut the machine down."""
         self._call("stop", node.name, node.address)
 
     def resize(self, node: Node, size: str) -> None:
-        """Give the machine its new size."""
         self._call("resize", node.name, node.address, self.target(size))
 
     def start(self, node: Node) -> None:
-        """Start the machine."""
         self._call("start", node.name, node.address)
 
     def record(self, variable: str, value: str) -> bool:
-        """Nothing: the inventory is the operator's file."""
+        """Return False: the operator maintains the inventory."""
         return False
 
     def create(self, name: str, size: str, address: str | None = None) -> str:
-        """Make a machine; its address is what the program answers.
-
-        Raises:
-            TrivetError: also when the answer has no IPv4 address, or that of another node.
-        """
-        answer = self._call("create", name, address, self.target(size))
-        return self._new_address(name, answer.get("address"))
+        """Create a machine and return the address that the program reports. It must be an unused IPv4 address."""
+        response = self._call("create", name, address, self.target(size))
+        return self._new_address(name, response.get("address"))
 
     def admit(self, node: Node) -> None:
-        """It has no balancer of its own."""
+        """Do nothing: this provider manages no load balancer."""
 
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
-        """Ask the program whether it could make the machine; one that does not know the verb is taken to say no."""
+        """Check that the program could create the machine. A program that lacks this action fails the check."""
         self._call("check-create", name, address, self.target(size))
 
     def delete(self, node: Node) -> None:
-        """Remove the machine for good."""
         self._call("delete", node.name, node.address)
 
     def _new_address(self, name: str, said: Any) -> str:
         call = f"{self._program} create {name}"
         try:
-            # Text only: ipaddress takes the number 17 for 0.0.0.17.
+            # Accept strings only: ipaddress would read the number 17 as 0.0.0.17.
             address = str(ipaddress.IPv4Address(said if isinstance(said, str) else ""))
         except ValueError as error:
-            what = "no address" if said is None else f"address {said!r}, which is no IPv4 address"
+            description = "no address" if said is None else f"{said!r}, which is not an IPv4 address"
             raise TrivetError(
-                f"{call} ended well but answered {what}; expected is a line such as "
+                f"{call} succeeded but returned {description}; expected a line such as "
                 '{"address": "192.0.2.14"} on its standard output',
-                "mend the program; create may be repeated",
+                "fix the program; create can safely be repeated",
             ) from error
         taken = {node.address: node.name for node in self._environment.machines if node.name != name}
         taken |= dict.fromkeys(self._environment.gateways, "a gateway")
         if address in taken:
-            raise TrivetError(f"{call} answered {address}, which is the address of {taken[address]}")
+            raise TrivetError(f"{call} returned {address}, which is the address of {taken[address]}")
         return address
 
     def _call(self, verb: str, name: str, address: str | None, size: Size | None = None) -> dict[str, Any]:
-        """Run the program for one verb.
-
-        Returns:
-            what its answers say, the last one of each key.
-        """
+        """Run the program for one action and return its merged responses. Later values override earlier ones."""
         call = f"{self._program} {verb} {name}"
         request = {
             "verb": verb,
@@ -134,17 +115,17 @@ class CommandProvider:
             "size": asdict(size) if size else None,
             "environment": self._environment.name,
         }
-        # Files instead of pipes: a program that outlives Trivet is neither blocked nor ended by what it prints.
-        with tempfile.TemporaryFile() as asked, tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
-            asked.write(json.dumps(request).encode() + b"\n")
-            asked.seek(0)
-            process = self._start([self._program, verb, name], _variables(request, size), asked, output, errors)
-            answers = _Answers(output, call, self._tell)
-            _wait(process, call, answers)
+        # Use files, not pipes: a program that outlives Trivet must not block or be killed when it prints.
+        with tempfile.TemporaryFile() as stdin, tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
+            stdin.write(json.dumps(request).encode() + b"\n")
+            stdin.seek(0)
+            process = self._start([self._program, verb, name], _variables(request, size), stdin, output, errors)
+            responses = _Answers(output, call, self._tell)
+            _wait(process, call, responses)
             if process.returncode != 0:
-                words = _last_words(errors) or _last_words(output) or "it said nothing"
-                raise TrivetError(f"{call} failed with exit code {process.returncode}: {words}")
-            return answers.rest()
+                reason = _last_words(errors) or _last_words(output) or "no output"
+                raise TrivetError(f"{call} failed with exit code {process.returncode}: {reason}")
+            return responses.rest()
 
     def _start(
         self, words: list[str], variables: dict[str, str], asked: IO[bytes], output: IO[bytes], errors: IO[bytes]
@@ -156,7 +137,7 @@ class CommandProvider:
                 stdin=asked,
                 stdout=output,
                 stderr=errors,
-                # A session of its own: the operator's Ctrl-C stops Trivet, not a machine that is half-way down.
+                # In its own session, Ctrl-C does not reach the program and cannot leave a machine half stopped.
                 start_new_session=True,
             )
         except OSError as error:
@@ -164,7 +145,7 @@ class CommandProvider:
 
 
 class _Answers:
-    """Reads what the program prints while it runs, and passes its progress on."""
+    """Parse the program's output while it runs, and forward its progress messages."""
 
     def __init__(self, output: IO[bytes], call: str, tell: Tell) -> None:
         self._output = output
@@ -176,29 +157,28 @@ class _Answers:
         self._malformed = ""
 
     def read(self) -> None:
-        """Take in the lines that are complete by now."""
-        # Not by seeking: the program shares the file's offset.
-        while fresh := os.pread(self._output.fileno(), 65536, self._position):
-            self._position += len(fresh)
-            *lines, self._begun = (self._begun + fresh).split(b"\n")
+        """Process the complete lines written so far."""
+        # Do not seek: the file offset is shared with the program.
+        while chunk := os.pread(self._output.fileno(), 65536, self._position):
+            self._position += len(chunk)
+            *lines, self._begun = (self._begun + chunk).split(b"\n")
             for line in lines:
                 self._take(line)
 
     def rest(self) -> dict[str, Any]:
-        """What was said in all, the last line included.
+        """Process the remaining output and return the merged responses.
 
         Raises:
-            TrivetError: when a line was malformed. Not sooner: a machine that is half-way down is worse than an answer
-                that is half-way right.
+            TrivetError: A line was malformed. This is raised only now, so that the action is not interrupted.
         """
         self.read()
         self._take(self._begun)
         self._begun = b""
         if self._malformed:
             raise TrivetError(
-                f"{self._call} answered {self._malformed}, which is not JSON; a line that begins with {{ is expected "
-                'to be an object such as {"progress": "waiting for the disk"} or {"address": "192.0.2.14"}',
-                "mend the program; the verb may be repeated",
+                f"{self._call} printed {self._malformed}, which is not JSON; a line that starts with {{ must "
+                'be an object such as {"progress": "waiting for the disk"} or {"address": "192.0.2.14"}',
+                "fix the program; the action can safely be repeated",
             )
         return self._said
 
@@ -207,13 +187,13 @@ class _Answers:
         if not text.startswith("{"):
             return
         try:
-            answer = json.loads(text)
+            response = json.loads(text)
         except ValueError:
             self._malformed = self._malformed or text[:200]
             return
-        if answer.get("progress"):
-            self._tell(str(answer["progress"]))
-        self._said |= answer
+        if response.get("progress"):
+            self._tell(str(response["progress"]))
+        self._said |= response
 
 
 def _variables(request: dict[str, Any], size: Size | None) -> dict[str, str]:
@@ -229,28 +209,24 @@ def _variables(request: dict[str, Any], size: Size | None) -> dict[str, str]:
 
 
 def _wait(process: subprocess.Popen[bytes], call: str, answers: _Answers) -> None:
-    """Wait for the program's end; end it with all that it started when its time is up.
-
-    Raises:
-        TrivetError: when its time was up.
-    """
+    """Wait for the program to exit. On timeout, terminate its process group and raise a TrivetError."""
     deadline = time.monotonic() + TIMEOUT_SECONDS
     while process.poll() is None:
         answers.read()
         if time.monotonic() > deadline:
             _end(process)
             raise TrivetError(
-                f"{call} did not end within {TIMEOUT_SECONDS} s, and was ended with all that it had started",
-                "look at the machine where the provider lives; the verb may be repeated",
+                f"{call} timed out after {TIMEOUT_SECONDS} s, and was terminated with its child processes",
+                "check the machine at your provider; the action can safely be repeated",
             )
         time.sleep(POLL_SECONDS)
 
 
 def _end(process: subprocess.Popen[bytes]) -> None:
-    """End the program's process group: politely first, then all that is left of it."""
+    """Terminate the program's process group with SIGTERM, then with SIGKILL."""
     for number in (signal.SIGTERM, signal.SIGKILL):
         with contextlib.suppress(ProcessLookupError):
-            # The leader of a session has its own process id as the group's.
+            # A session leader's pid is also its process group id.
             os.killpg(process.pid, number)
         with contextlib.suppress(subprocess.TimeoutExpired):
             process.wait(GRACE_SECONDS)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The machines of a grid: system containers of Incus on this machine. Every grid is a lab so far."""
+"""The provider for labs, whose machines are Incus system containers on this host."""
 
 from __future__ import annotations
 
@@ -11,15 +11,11 @@ from trivet.model.size import Size
 from trivet.node.specs.host import DEBIAN_RELEASE
 
 RECORDED = {"trivet_size": "size", DEBIAN_RELEASE.name: "release"}
-"""Variables of the inventory, and what a lab's state calls them."""
+"""The lab state's attribute for each inventory variable."""
 
 
 class IncusProvider:
-    """Makes, removes, and by their limits resizes the machines of a lab.
-
-    Raises:
-        InputError: when the environment is no lab of this machine.
-    """
+    """Create and delete a lab's containers, and resize them by changing their limits."""
 
     def __init__(self, environment: Environment) -> None:
         name = environment.variables.get("trivet_lab")
@@ -30,7 +26,7 @@ class IncusProvider:
         self._state = LabState.load(str(name))
 
     def check(self, node: Node, size: str = "") -> None:
-        """Refuse a node that is no instance of the lab."""
+        """Check that the node is an instance of the lab."""
         instance = instances.listed().get(node.name)
         if instance is None or instance.grid != self._state.name:
             raise InputError(
@@ -38,47 +34,43 @@ class IncusProvider:
             )
 
     def target(self, size: str) -> Size:
-        """The table's size, scaled as the lab is."""
+        """Return the standard size, multiplied by the lab's scale."""
         return self._state.node_size(size)
 
     def stop(self, node: Node) -> None:
-        """Shut the container down by its init."""
         instances.stop(node.name)
 
     def resize(self, node: Node, size: str) -> None:
-        """Set the limits of the container."""
         instances.resize(node.name, self.target(size))
 
     def start(self, node: Node) -> None:
-        """Start the container; its addresses and keys stay. The others keep a core each, as far as there are enough."""
+        """Start the container, and pin the other nodes to separate cores again."""
         instances.start(node.name)
         priorities.after_start(node.name, [other.name for other in self._state.nodes if other.name != node.name])
 
     def record(self, variable: str, value: str) -> bool:
-        """Write it into the lab's state, from which its inventory comes."""
+        """Save the value in the lab's state, from which the inventory is generated."""
         setattr(self._state, RECORDED[variable], value)
         self._state.save()
         return True
 
     def create(self, name: str, size: str, address: str | None = None) -> str:
-        """Make a container of the lab, or start the one that is there; its address on the lab's bridge.
+        """Create a container, or start the existing one, and return its address.
 
-        Args:
-            address: of no effect: a node of the lab keeps its address by its name.
+        ``address`` is ignored, because a lab node's address is determined by its name.
         """
         self._state = LabState.load(self._state.name)
         return grid_of(self._state).add_machine(name, self.target(size))
 
     def admit(self, node: Node) -> None:
-        """It has no balancer of its own."""
+        """Do nothing: this provider manages no load balancer."""
 
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
-        """Refuse a name that an instance of another lab has, and an Incus that does not answer."""
-        present = instances.listed().get(name)
-        if present is not None and present.grid != self._state.name:
-            raise InputError(f"an instance {name} exists that belongs to lab {present.grid}")
+        """Check that Incus responds and that no other lab has an instance of this name."""
+        instance = instances.listed().get(name)
+        if instance is not None and instance.grid != self._state.name:
+            raise InputError(f"the instance {name} already belongs to lab {instance.grid}")
 
     def delete(self, node: Node) -> None:
-        """Remove the container with its disk."""
         self._state = LabState.load(self._state.name)
         grid_of(self._state).remove_machine(node.name)

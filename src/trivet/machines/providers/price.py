@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What rented machines cost."""
+"""Prices of cloud resources."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from decimal import Decimal
 
 @dataclass(frozen=True, slots=True)
 class Item:
-    """A line of a price: so many of a thing, and what they cost in a month together, without and with VAT."""
+    """A line item. ``net`` and ``gross`` are the monthly totals for ``count`` units, without and with VAT."""
 
     count: int
     what: str
@@ -19,17 +19,17 @@ class Item:
 
 @dataclass(frozen=True, slots=True)
 class Price:
-    """What an environment costs in a month, without traffic beyond what is included."""
+    """The monthly price of an environment, excluding traffic beyond the included allowance."""
 
     currency: str
     items: tuple[Item, ...]
 
     @property
     def net(self) -> Decimal:
-        """In all, without VAT."""
+        """The total without VAT."""
         return sum((item.net for item in self.items), Decimal())
 
     @property
     def gross(self) -> Decimal:
-        """In all, with VAT."""
+        """The total with VAT."""
         return sum((item.gross for item in self.items), Decimal())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a provider tells what it is doing while a verb takes its minutes."""
+"""The callback through which a provider reports the progress of a long action."""
 
 from __future__ import annotations
 
@@ -9,4 +9,4 @@ Tell = Callable[[str], None]
 
 
 def silent(_words: str) -> None:
-    """For whom progress is of no interest."""
+    """Discard a progress message."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What every provider can do, and which one an environment uses."""
+"""The provider interface, and the selection of an environment's provider."""
 
 from __future__ import annotations
 
@@ -16,21 +16,17 @@ from trivet.model.size import Size
 
 
 class Provider(Protocol):
-    """Makes, stops, resizes, starts and removes machines.
+    """Create, stop, resize, start and delete machines.
 
-    Every verb waits until it is done, is harmless when repeated, and raises a TrivetError that says which machine,
-    which verb, what the provider said, and what to run next.
+    Every action is synchronous and idempotent. On failure it raises a TrivetError that names the machine, the action,
+    the provider's error and the next command to run.
     """
 
     def check(self, node: Node, size: str = "") -> None:
-        """Raise a TrivetError when the machine could not be resized. Touches nothing.
-
-        Args:
-            size: that it is to get, where the change has one.
-        """
+        """Raise a TrivetError if the machine could not be resized (to ``size``, if given). Change nothing."""
 
     def target(self, size: str) -> Size:
-        """What a node of this provider gets at a size of the table."""
+        """Return the CPUs and memory that this provider gives a node of a size."""
 
     def stop(self, node: Node) -> None:
         """Shut the machine down cleanly."""
@@ -39,43 +35,36 @@ class Provider(Protocol):
         """Give the stopped machine the CPUs and memory of a size."""
 
     def start(self, node: Node) -> None:
-        """Start the machine and wait until SSH answers."""
+        """Start the machine and wait for SSH."""
 
     def record(self, variable: str, value: str) -> bool:
-        """Write a variable of the inventory down, where the provider keeps that; False where it does not."""
+        """Save an inventory variable. Return False if the provider does not manage the inventory."""
 
     def create(self, name: str, size: str, address: str | None = None) -> str:
-        """Make a machine that is reached over SSH with the environment's key; the same name is the same machine.
+        """Create a machine that accepts the environment's SSH key, or reuse the one of this name.
 
         Args:
-            address: the one that it is to get, when others know the machine by it.
+            address: The address to request, if other nodes already know the machine by it.
 
         Returns:
-            its IPv4 address; the caller sees whether it is the one that was asked for.
+            Its IPv4 address. The caller must check that it is the requested one.
         """
 
     def admit(self, node: Node) -> None:
-        """Put the new machine of a service node, whose HAProxy runs by now, behind the provider's own balancer."""
+        """Add a service node's new machine to the provider's load balancer. Its HAProxy is already running."""
 
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
-        """Raise a TrivetError when :meth:`create` could not make this machine. Touches nothing.
+        """Raise a TrivetError if :meth:`create` could not create this machine. Change nothing.
 
-        A machine of the name may be there, or be gone already: it is removed before.
+        A machine of this name may still exist. It is deleted before the new one is created.
         """
 
     def delete(self, node: Node) -> None:
-        """Remove the machine for good, with its disks. Harmless when there is none."""
+        """Delete the machine and its disks permanently, if it exists."""
 
 
 def provider_for(environment: Environment, tell: Tell = silent) -> Provider:
-    """The provider that the inventory names in ``trivet_provider``.
-
-    Args:
-        tell: gets what the provider says about its progress, a sentence at a time.
-
-    Raises:
-        InputError: when it names none or an unknown one.
-    """
+    """Return the provider named by the inventory's ``trivet_provider``."""
     name = environment.provider
     if name == "incus":
         return IncusProvider(environment)
@@ -88,4 +77,4 @@ def provider_for(environment: Environment, tell: Tell = silent) -> Provider:
         from trivet.machines.providers.hetzner.provider import HetznerProvider
 
         return HetznerProvider(environment, tell)
-    raise InputError(f"{environment.inventory}: trivet_provider is {name!r}; it takes incus, command, aws or hetzner")
+    raise InputError(f"{environment.inventory}: trivet_provider is {name!r}; it must be incus, command, aws or hetzner")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Waits until a machine that was started takes a command over SSH."""
+"""Wait for a started machine to accept SSH logins."""
 
 from __future__ import annotations
 
@@ -19,12 +19,7 @@ WaitForSsh = Callable[[Environment, Node], None]
 
 
 def wait_for_ssh(environment: Environment, node: Node) -> None:
-    """Return when a login with the environment's key runs a command.
-
-    Raises:
-        TrivetError: when the machine's host key is not the one that is known for its address, or none is known; after
-            600 s.
-    """
+    """Wait until a command can be run over SSH. Raise a TrivetError on timeout or on a host key error."""
     deadline = time.monotonic() + WAIT_SECONDS
     with Nodes(environment) as nodes:
         while True:
@@ -33,36 +28,35 @@ def wait_for_ssh(environment: Environment, node: Node) -> None:
                 return
             if "Host key verification failed" in result.error:
                 raise TrivetError(
-                    f"{node.name} runs, but SSH to {node.ssh_host} is refused for its host key: "
+                    f"{node.name} is running, but the SSH host key of {node.ssh_host} was rejected: "
                     f"{_why_refused(result.error)}",
-                    f"ssh-keygen -R {node.ssh_host}; {login_by_hand(node)} true, which asks for the new key, once you "
-                    "know that the machine was made anew",
+                    f"if the machine was recreated: ssh-keygen -R {node.ssh_host}; then {login_by_hand(node)} true "
+                    "to accept the new key",
                 )
             if time.monotonic() > deadline:
                 raise TrivetError(
-                    f"{node.name} runs, but takes no command over SSH after {WAIT_SECONDS} s: {result.error}",
+                    f"{node.name} is running, but SSH still fails after {WAIT_SECONDS} s: {result.error}",
                     f"{login_by_hand(node)} true",
                 )
             time.sleep(PAUSE_SECONDS)
 
 
 def _why_refused(error: str) -> str:
-    """What OpenSSH says of the host key: the line before its last. A warning of many lines comes before that."""
+    """Return the line of OpenSSH's error that gives the cause, without the long warning before it."""
     before, _, _ = error.partition("Host key verification failed")
     return before.strip().rpartition("\n")[2] or error
 
 
 def given_node(environment: Environment, name: str, address: str) -> Node:
-    """A machine of the operator's that no inventory has yet: it is reached as the environment's first node is."""
-    pattern = environment.nodes[0]
-    return replace(pattern, name=name, address=address, variables={**pattern.variables, "ansible_host": address})
+    """Return a Node for an existing machine outside the inventory, with the SSH settings of the first node."""
+    template = environment.nodes[0]
+    return replace(template, name=name, address=address, variables={**template.variables, "ansible_host": address})
 
 
 def new_node(environment: Environment, name: str, address: str) -> Node:
-    """A machine that was just made, which no inventory has yet.
+    """Return a Node for a newly created machine, whose host key is accepted on first use.
 
-    Its host key is accepted on this first contact, unless the inventory sets StrictHostKeyChecking itself: OpenSSH
-    takes the first value that it is given.
+    A StrictHostKeyChecking option in the inventory takes precedence, because OpenSSH uses the first value.
     """
     node = given_node(environment, name, address)
     options = f"{node.variables.get('ansible_ssh_common_args', '')} -o StrictHostKeyChecking=accept-new"

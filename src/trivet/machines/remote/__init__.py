@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs ``trivet-agent`` on nodes over multiplexed OpenSSH.
+"""Run ``trivet-agent`` on nodes over multiplexed OpenSSH connections.
 
-Ansible costs about a second per task and node; collecting facts in a gate and the hand-over of a role need
-answers within tens of milliseconds, on all nodes at once.
+Ansible takes about a second per task and node. Readiness checks and switchovers need responses from all nodes
+within tens of milliseconds.
 """
 
 from __future__ import annotations

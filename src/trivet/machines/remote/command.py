@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A command on a node whose input and output are streams: of a person, a file, or another program."""
+"""Run a command on a node with its input and output connected to a terminal, a file or another process."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from trivet.model.environment import Node
 
 @dataclass(frozen=True, slots=True)
 class NodeCommand:
-    """A command of this machine that runs one on a node.
+    """A local command line that runs a command on a node.
 
     Attributes:
-        words: what is run here.
-        preface: what its input must begin with: the password that sudo may ask for.
-        is_read: whether a program reads its output, which must have nothing of what a login says unasked.
+        words: The local argv.
+        preface: Bytes to send before the input: the password that sudo may ask for.
+        is_read: Whether the output is parsed, so that login banners must be stripped from it.
     """
 
     words: tuple[str, ...]
@@ -33,7 +33,7 @@ class NodeCommand:
 
     @property
     def read(self) -> NodeCommand:
-        """The same, for a program that reads its output."""
+        """A copy of the command whose output is stripped of login banners."""
         return replace(self, words=tuple(marked_command(self.words)), is_read=True)
 
     @contextmanager
@@ -45,26 +45,26 @@ class NodeCommand:
         stderr: IO[bytes] | None = None,
         own_session: bool = False,
     ) -> Iterator[subprocess.Popen[bytes]]:
-        """The command while it runs; its end is waited for at the end of the context.
+        """Start the command, and wait for it to exit when the context ends.
 
         Args:
-            stdin: ``DEVNULL``, or ``PIPE`` for what the caller writes.
-            own_session: Ctrl-C reaches this program alone, and not the command.
+            stdin: ``DEVNULL`` or ``PIPE``.
+            own_session: Start it in a new session, so that Ctrl-C does not reach it.
         """
-        with tempfile.TemporaryFile() as first:
-            first.write(self.preface)
-            first.seek(0)
+        with tempfile.TemporaryFile() as preface_file:
+            preface_file.write(self.preface)
+            preface_file.seek(0)
             with subprocess.Popen(
                 self.words,
-                stdin=first if stdin == subprocess.DEVNULL else stdin,
+                stdin=preface_file if stdin == subprocess.DEVNULL else stdin,
                 stdout=stdout,
                 stderr=stderr,
                 start_new_session=own_session,
-                # What is read ahead would be missed by a program that takes the output over.
+                # Unbuffered: a process that inherits the pipe would miss any data that was read ahead.
                 bufsize=0 if self.is_read else -1,
             ) as process:
                 if process.stdin is not None:
-                    # What the command says is why it does not take it.
+                    # If the command exits early, its stderr gives the reason.
                     with suppress(BrokenPipeError):
                         process.stdin.write(self.preface)
                 if isinstance(process.stdout, io.RawIOBase):
@@ -73,7 +73,7 @@ class NodeCommand:
                 yield process
 
     def take_over(self) -> NoReturn:
-        """Have it in the place of this program: its terminal, its signals, its exit code."""
+        """Replace this process with the command, which inherits the terminal, signals and exit code."""
         sys.stdout.flush()
         if self.preface:
             _begin_input(self.preface)
@@ -81,16 +81,16 @@ class NodeCommand:
 
 
 def node_command(node: Node, words: Sequence[str], *, terminal: bool) -> NodeCommand:
-    """The command that runs something on a node as root.
+    """Build the command that runs ``argv`` on a node as root.
 
     Args:
-        words: the command; none for the login's shell.
-        terminal: whether it gets a terminal there, on which sudo may ask a person.
+        argv: Empty for a login shell.
+        terminal: Allocate a terminal, on which sudo can prompt for a password.
     """
     if node.door is not None:
-        inside = node.door.command(words or LOGIN_SHELL, terminal=terminal)
+        exec_argv = node.door.command(words or LOGIN_SHELL, terminal=terminal)
         machine = node.door.machine
-        return node_command(machine, inside, terminal=terminal) if machine else NodeCommand(tuple(inside))
+        return node_command(machine, exec_argv, terminal=terminal) if machine else NodeCommand(tuple(exec_argv))
     connection = (*ssh_command(node), *(["-t"] if terminal else []), node.login)
     if not words:
         return NodeCommand(connection)
@@ -99,7 +99,7 @@ def node_command(node: Node, words: Sequence[str], *, terminal: bool) -> NodeCom
 
 
 def _begin_input(first: bytes) -> None:
-    """Have this program's input begin with something, and go on as it was given. A terminal's is left to the shell."""
+    """Prepend bytes to this process's stdin. If stdin is a terminal, do not read from it."""
     read, write = os.pipe()
     os.write(write, first)
     if not sys.stdin.isatty():
@@ -109,7 +109,7 @@ def _begin_input(first: bytes) -> None:
 
 
 def _skip_to_answer(stream: io.RawIOBase) -> None:
-    """Read a stream up to where a marked command's answer begins, or to its end."""
+    """Discard everything up to and including the output marker."""
     mark = f"{MARK}\n".encode()
     while (line := stream.readline()) and not line.endswith(mark):
         pass

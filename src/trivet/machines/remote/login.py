@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a node is logged in to: the words of OpenSSH, becoming root there, and the answer in what SSH says.
+"""Build the SSH and sudo command lines for a node, and separate a command's output from login banners.
 
-Its variables are those of Ansible, with what its settings add (:mod:`trivet.machines.ansible.listing`).
+The settings come from Ansible's connection variables, as resolved by :mod:`trivet.machines.ansible.listing`.
 """
 
 from __future__ import annotations
@@ -14,19 +14,19 @@ from trivet.model.environment import UNATTENDED_SSH, Node
 
 CONNECT_SECONDS = 5
 LOGIN_SHELL = ("bash", "--login")
-"""Of a node without SSH, which has no other."""
+"""The shell for nodes that are not reached over SSH."""
 MARK = "--- trivet: the answer begins ---"
-"""Printed before a command: what a `.bashrc` or a banner says on standard output comes before it."""
+"""Printed before a command's output, to separate it from the output of a `.bashrc` or a banner."""
 PASSWORD_FOLLOWS = ("-n", "--non-interactive")
-"""Flags of sudo that forbid it to take a password."""
+"""sudo flags that prevent it from reading a password."""
 SUDO = ("sudo", "ansible.builtin.sudo")
 
 
 def ssh_command(node: Node, *own: str) -> list[str]:
-    """The OpenSSH command for a node, without its login: options that the inventory asks for, and bounded waiting.
+    """Return the ssh argv for a node, with timeouts and the inventory's options, but without the destination.
 
     Args:
-        own: options that hold before the inventory's: of one that is given twice, ssh takes the first.
+        overrides: Options that take precedence over the inventory's.
     """
     command = [
         "ssh", "-T", *own, *UNATTENDED_SSH,
@@ -42,16 +42,12 @@ def ssh_command(node: Node, *own: str) -> list[str]:
 
 
 def login_by_hand(node: Node) -> str:
-    """What an operator types to log in to a node."""
+    """Return the ssh command that an operator can type to log in to a node."""
     return shlex.join(["ssh", *_options(node), node.login])
 
 
 def _options(node: Node, *more: str) -> list[str]:
-    """Options of ssh that the inventory has for a node.
-
-    Args:
-        more: names of variables with further ones, which come first.
-    """
+    """Return a node's ssh options from the inventory. The options in ``extra_variables`` take precedence."""
     variables = node.variables
     options = []
     if variables.get("ansible_ssh_private_key_file"):
@@ -64,17 +60,15 @@ def _options(node: Node, *more: str) -> list[str]:
 
 
 def escalation(node: Node) -> list[str]:
-    """The words before a command that make it root's; none where the login is root's.
-
-    Raises:
-        InputError: the inventory wants another way than sudo, or another user than root.
-    """
+    """Return the sudo argv that runs a command as root; an empty list if the login user is root."""
     variables = node.variables
     if variables.get("ansible_user", "root") == "root":
         return []
     method, user = variables.get("ansible_become_method") or "sudo", variables.get("ansible_become_user") or "root"
     if method not in SUDO or user != "root":
-        raise InputError(f"{node.name}: Trivet becomes root by sudo, and the inventory says {method} and {user}")
+        raise InputError(
+            f"{node.name}: Trivet can only become root with sudo, but the inventory has {method} and {user}"
+        )
     flags = shlex.split(str(variables.get("ansible_become_flags") or "-H -S -n"))
     if password_of(node):
         flags = [*(flag for flag in flags if flag not in PASSWORD_FOLLOWS), "-k", "-S", "-p", ""]
@@ -82,21 +76,21 @@ def escalation(node: Node) -> list[str]:
 
 
 def password_of(node: Node) -> str:
-    """What sudo asks for; empty where it asks for nothing."""
+    """Return the sudo password, or "" if the inventory has none."""
     return str(node.variables.get("ansible_become_password") or "")
 
 
 def as_root(node: Node, command: Sequence[str]) -> str:
-    """The line for the login's shell that runs a command as root, after the mark: see :func:`as_root_line`."""
+    """Return a shell line that prints the output marker and then runs a command as root."""
     return marked(as_root_line(node, command, terminal=False))
 
 
 def as_root_line(node: Node, command: Sequence[str], *, terminal: bool) -> str:
-    """The line for the login's shell that runs a command as root.
+    """Return a shell line that runs a command as root.
 
     Args:
-        terminal: whether it runs on a terminal, where sudo asks a person. Else the command's input must begin with
-            :func:`preface`: nobody knows beforehand whether sudo takes the password.
+        terminal: Whether sudo can prompt on a terminal. Otherwise stdin must start with :func:`stdin_preamble`,
+            which is skipped whether or not sudo consumes the password.
     """
     become = escalation(node)
     if become and terminal:
@@ -108,7 +102,7 @@ def as_root_line(node: Node, command: Sequence[str], *, terminal: bool) -> str:
 
 
 def preface(node: Node) -> bytes:
-    """What the input of a command begins with: the password for sudo, and a mark where the command's own begins."""
+    """Return the bytes to send before a command's input: the sudo password, if any, followed by the marker."""
     if node.door is not None:
         return preface(node.door.machine) if node.door.machine else b""
     password = password_of(node) if escalation(node) else ""
@@ -116,16 +110,16 @@ def preface(node: Node) -> bytes:
 
 
 def marked(line: str) -> str:
-    """A line for a shell that says first where its answer begins."""
+    """Prefix a shell line with a command that prints the output marker."""
     return f"echo {shlex.quote(MARK)}; exec {line}"
 
 
 def answer_in(said: str) -> str:
-    """What a command printed, of all that came over SSH."""
-    before, mark, answer = said.partition(f"{MARK}\n")
-    return answer if mark else before
+    """Return the output after the marker, or all of it if there is no marker."""
+    before, mark, after = said.partition(f"{MARK}\n")
+    return after if mark else before
 
 
 def marked_command(command: Sequence[str]) -> list[str]:
-    """A command of this machine whose last word is a line for a shell, which then says where its answer begins."""
+    """Add the output marker to an argv whose last argument is a shell line."""
     return [*command[:-1], marked(command[-1])]

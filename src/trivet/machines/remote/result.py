@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a command on a node answered."""
+"""The result of a command on a node."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ UNREACHABLE_EXIT_CODE = 255
 
 @dataclass(frozen=True, slots=True)
 class RemoteResult:
-    """What a command on a node answered. ``code`` 255 means that the node was not reached."""
+    """The exit code and output of a command on a node. Code 255 means that the node was unreachable."""
 
     node: str
     code: int
@@ -26,10 +26,10 @@ class RemoteResult:
 
     @property
     def reason(self) -> str:
-        """Why it failed; never empty. SSH says nothing when a connection that it shares is lost."""
+        """The reason for a failure; never empty, although SSH prints nothing if a shared connection is lost."""
         return self.error or (silent_end(self.code) if self.reached else "the connection was lost")
 
     @classmethod
     def unreached(cls, node: str, why: str) -> RemoteResult:
-        """The answer of a node that did not answer."""
+        """Return the result for an unreachable node."""
         return cls(node, UNREACHABLE_EXIT_CODE, "", why)

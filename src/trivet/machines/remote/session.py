@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A ``trivet-agent session`` on a node: questions are answered without a program being started for each."""
+"""Persistent ``trivet-agent session`` processes, which avoid starting the agent for every request."""
 
 from __future__ import annotations
 
@@ -22,17 +22,17 @@ READY = "ready"
 
 
 class AgentSession:
-    """One agent that listens, through one SSH connection.
+    """One agent process that serves requests over an SSH connection.
 
     Args:
-        command: opens it: the words of ssh with the agent's.
-        preface: what is read before the agent begins to listen.
+        command: The ssh argv that starts the agent.
+        preface: Bytes to send first, for sudo.
     """
 
     def __init__(self, node: str, command: Sequence[str], preface: bytes = b"") -> None:
         self._node = node
         self._unread = b""
-        # A session of its own: the operator's Ctrl-C must reach this program and not cut a step off half-way.
+        # In its own session, Ctrl-C does not reach ssh and cannot interrupt a step halfway.
         self._process = subprocess.Popen(
             list(command),
             stdin=subprocess.PIPE,
@@ -47,14 +47,13 @@ class AgentSession:
 
     @property
     def listens(self) -> bool:
-        """Whether it can be asked: an agent that does not know sessions, or was lost, cannot."""
+        """Whether the session accepts requests. False if it was lost, or if the agent does not support sessions."""
         return self._listens and self._process.poll() is None
 
     def ask(self, arguments: Sequence[str], timeout: float) -> RemoteResult | None:
-        """The answer to one command, as if it had been run by itself; None when it could not be put any more.
+        """Run an agent command. Return None if the request could not be sent.
 
-        Args:
-            timeout: seconds; when it runs out, the node counts as not reached and the session is over.
+        On timeout, close the session and report the node as unreachable.
         """
         try:
             if not self._send(arguments):
@@ -62,23 +61,23 @@ class AgentSession:
                 return None
             line = self._line(timeout)
         except BaseException:
-            # After Ctrl-C the next question would wait for this one, and get its answer.
+            # After Ctrl-C, the next request would otherwise receive the response to this one.
             self.cut()
             self.close()
             raise
         if line is None or "code" not in line:
-            # Customers may be held meanwhile: what hangs is not waited for.
+            # Kill it instead of waiting: client requests may be on hold.
             self.cut()
             self.close()
-            return RemoteResult.unreached(self._node, f"no answer within {timeout:.0f} s, or the session broke off")
+            return RemoteResult.unreached(self._node, f"no response within {timeout:.0f} s, or the session was lost")
         return RemoteResult(self._node, int(line["code"]), json.dumps(line["answer"]), "")
 
     def cut(self) -> None:
-        """End the connection, also from another thread: whoever waits for an answer gets none."""
+        """Kill the connection, which fails any pending request. Safe to call from another thread."""
         self._process.kill()
 
     def close(self) -> None:
-        """End it. Harmless when it has ended."""
+        """Close the session. Safe to call more than once."""
         self._listens = False
         for stream in (self._process.stdin, self._process.stdout):
             if stream is not None:
@@ -90,14 +89,14 @@ class AgentSession:
             self._process.wait()
 
     def _opened(self, preface: bytes) -> bool:
-        """Whether the agent says that it is ready; what the login's shell says before it is no answer."""
+        """Wait for the agent's ready message, skipping any output of the login shell. Return whether it arrived."""
         if self._process.stdin is not None and preface:
             with suppress(OSError):
                 self._process.stdin.write(preface)
-        end = time.monotonic() + OPEN_SECONDS
-        while (said := self._text(end - time.monotonic())) is not None:
-            if (line := _object(said)) is not None:
-                return line.get("session") == READY
+        deadline = time.monotonic() + OPEN_SECONDS
+        while (raw_line := self._text(deadline - time.monotonic())) is not None:
+            if (message := _object(raw_line)) is not None:
+                return message.get("session") == READY
         return False
 
     def _send(self, arguments: Sequence[str]) -> bool:
@@ -110,18 +109,18 @@ class AgentSession:
         return True
 
     def _line(self, timeout: float) -> dict[str, Any] | None:
-        """The next line of JSON; None when there is none in time, or what comes is none."""
-        said = self._text(timeout)
-        return None if said is None else _object(said)
+        """Read the next line as a JSON object. Return None on timeout or if it is not one."""
+        raw_line = self._text(timeout)
+        return None if raw_line is None else _object(raw_line)
 
     def _text(self, timeout: float) -> bytes | None:
-        """The next line; None when there is none in time."""
-        end = time.monotonic() + timeout
+        """Read the next line. Return None on timeout or end of output."""
+        deadline = time.monotonic() + timeout
         while b"\n" not in self._unread:
-            left = end - time.monotonic()
-            if self._process.stdout is None or left <= 0:
+            remaining = deadline - time.monotonic()
+            if self._process.stdout is None or remaining <= 0:
                 return None
-            if select.select([self._process.stdout], [], [], left)[0]:
+            if select.select([self._process.stdout], [], [], remaining)[0]:
                 data = os.read(self._process.stdout.fileno(), 65536)
                 if not data:
                     return None
@@ -131,20 +130,16 @@ class AgentSession:
 
 
 def _object(line: bytes) -> dict[str, Any] | None:
-    """What a line says in JSON; None when it is no object."""
+    """Parse a JSON object. Return None for anything else."""
     try:
-        said = json.loads(line)
+        parsed = json.loads(line)
     except ValueError:
         return None
-    return said if isinstance(said, dict) else None
+    return parsed if isinstance(parsed, dict) else None
 
 
 class KeptSession:
-    """The session of a node that is kept: after one that broke off at a question, one is opened REOPEN_SECONDS later.
-
-    Args:
-        open_session: opens one.
-    """
+    """A node's session, reopened on demand at least REOPEN_SECONDS after it fails."""
 
     def __init__(self, open_session: Callable[[], AgentSession]) -> None:
         self._open_session = open_session
@@ -154,13 +149,11 @@ class KeptSession:
         self._wanted = True
 
     def ask(self, arguments: Sequence[str], timeout: float) -> RemoteResult | None:
-        """The answer to one command; None, and nothing was asked, when it must be asked in another way.
+        """Run an agent command through the session.
 
-        That is while another thread asks, so that nobody waits for an answer that is not his, and while there is no
-        session.
-
-        Args:
-            timeout: seconds; when it runs out, the node counts as not reached and the session is over.
+        Returns:
+            None if nothing was sent, because there is no session or another thread is using it. The caller must
+            then run the command separately.
         """
         if not self._lock.acquire(blocking=False):
             return None
@@ -168,24 +161,24 @@ class KeptSession:
             session = self._listening()
             if session is None:
                 return None
-            answer = None
+            result = None
             try:
-                answer = session.ask(arguments, timeout)
+                result = session.ask(arguments, timeout)
             finally:
-                if answer is None or not answer.reached:
+                if result is None or not result.reached:
                     self._not_before = time.monotonic() + REOPEN_SECONDS
-            return answer
+            return result
         finally:
             self._lock.release()
 
     def open(self) -> None:
-        """Open it now, so that the next question does not wait for that."""
+        """Open the session now, so that the next request does not wait for it."""
         with self._lock:
             self._not_before = 0.0
             self._listening()
 
     def want(self, wanted: bool) -> None:
-        """Have no session while it is not wanted: an agent may be exchanged, or the machine with it."""
+        """Enable or disable the session. Disable it while the agent or the machine may be replaced."""
         with self._lock:
             self._wanted = wanted
             self._not_before = 0.0
@@ -194,7 +187,7 @@ class KeptSession:
                 self._session = None
 
     def abandon(self) -> None:
-        """Have no session any more, without waiting for an answer that another thread waits for."""
+        """Disable and kill the session without waiting for another thread's pending request."""
         self._wanted = False
         if (session := self._session) is not None:
             session.cut()
@@ -209,6 +202,6 @@ class KeptSession:
         self._session = self._open_session()
         if self._session.listens:
             return self._session
-        # A node that does not answer costs seconds each time.
+        # Each attempt on an unreachable node takes seconds.
         self._not_before = time.monotonic() + REOPEN_SECONDS
         return None

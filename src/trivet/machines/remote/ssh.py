@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""OpenSSH connections to the nodes of an environment, each kept open for the life of the object."""
+"""Persistent OpenSSH connections to the nodes of an environment."""
 
 from __future__ import annotations
 
@@ -29,12 +29,15 @@ Answer = TypeVar("Answer")
 
 
 class Nodes:
-    """A context that holds one multiplexed SSH connection per node and closes them at its end."""
+    """A context manager that keeps one multiplexed SSH connection per node.
+
+    Commands run as root. A command that times out is reported as an unreachable node.
+    """
 
     def __init__(self, environment: Environment, _shared: Nodes | None = None) -> None:
         self.environment = environment
         self._own = _shared is None
-        # Short on purpose: a control path has at most about 100 characters.
+        # Keep it short: a control path is limited to about 100 characters.
         self._folder: tempfile.TemporaryDirectory[str] = (
             _shared._folder if _shared else tempfile.TemporaryDirectory(prefix="trivet-ssh-", dir="/tmp")
         )
@@ -43,7 +46,7 @@ class Nodes:
         self._sessions: dict[str, KeptSession] = _shared._sessions if _shared else {}
 
     def of(self, environment: Environment) -> Nodes:
-        """The nodes of the environment as the inventory has it by now, over these connections; they end with these."""
+        """Return a Nodes for a reloaded environment. It shares these connections and does not close them."""
         return Nodes(environment, self)
 
     def __enter__(self) -> Nodes:
@@ -55,7 +58,7 @@ class Nodes:
         if not self._own:
             return
         if isinstance(error, RemoteError | ChangeHalted) and not error.next_command:
-            # Only here: whoever knew a better one has given it by now.
+            # Set the default last, after inner handlers had the chance to suggest a more specific command.
             error.next_command = f"trivet status {self.environment.label}"
         self._pool.shutdown(wait=False, cancel_futures=True)
         for socket in Path(self._folder.name).iterdir():
@@ -63,33 +66,24 @@ class Nodes:
         self._folder.cleanup()
 
     def hang_up(self, node: Node) -> None:
-        """End the connection to a node whose machine has stopped: the next question opens a new one.
+        """Close the connection to a stopped machine, so that the next command opens a new one.
 
-        By itself it outlives the machine for some seconds, and a question in the moment in which it notices, though the
-        machine is back by then, is not answered.
+        Otherwise it lingers for several seconds, and can fail a command even though the machine is back.
         """
         _end(self._socket(node))
 
     def run(self, node: Node, command: Sequence[str], timeout: float = 30.0) -> RemoteResult:
-        """Run a command on one node, as root; never raises for its exit code.
-
-        Args:
-            timeout: seconds; when it runs out, the node counts as not reached.
-        """
+        """Run a command on a node. A non-zero exit code is returned, not raised."""
         return self.send(node, command, "", timeout)
 
     def send(self, node: Node, command: Sequence[str], source: Path | str, timeout: float = 60.0) -> RemoteResult:
-        """Run a command on one node, as root, that reads a file of this machine, or a text, from standard input.
-
-        Args:
-            timeout: seconds; when it runs out, the node counts as not reached.
-        """
-        words = self._words(node, command)
+        """Run a command on a node, with a local file or a string as its stdin."""
+        argv = self._words(node, command)
         with _input(node, source) as stream:
             try:
-                # A session of its own: the operator's Ctrl-C must reach this program and not cut a step off half-way.
+                # In its own session, Ctrl-C does not reach ssh and cannot interrupt a step halfway.
                 completed = subprocess.run(
-                    words,
+                    argv,
                     capture_output=True,
                     text=True,
                     errors="replace",
@@ -99,24 +93,19 @@ class Nodes:
                     start_new_session=True,
                 )
             except subprocess.TimeoutExpired:
-                return RemoteResult.unreached(node.name, f"no answer within {timeout:.0f} s")
+                return RemoteResult.unreached(node.name, f"no response within {timeout:.0f} s")
         return RemoteResult(node.name, completed.returncode, answer_in(completed.stdout), completed.stderr.strip())
 
     def follow(
         self, node: Node, command: Sequence[str], line: Callable[[str], None], timeout: float = 3600.0
     ) -> RemoteResult:
-        """Run a command on one node, as root, and give each line of its standard error on as it comes.
-
-        Args:
-            line: takes a line.
-            timeout: seconds; when it runs out, the node counts as not reached.
-        """
-        words = self._words(node, command)
+        """Run a command on a node, passing each line of its stderr to ``on_line`` as it arrives."""
+        argv = self._words(node, command)
         with (
             tempfile.TemporaryFile("w+") as output,
             _input(node, "") as stream,
             subprocess.Popen(
-                words,
+                argv,
                 stdin=stream,
                 stdout=output,
                 stderr=subprocess.PIPE,
@@ -134,63 +123,55 @@ class Nodes:
                 timer.cancel()
             output.seek(0)
             if code < 0:
-                return RemoteResult.unreached(node.name, f"no answer within {timeout:.0f} s")
+                return RemoteResult.unreached(node.name, f"no response within {timeout:.0f} s")
             return RemoteResult(node.name, code, answer_in(output.read()), "")
 
     def run_on(self, nodes: Iterable[Node], command: Sequence[str], timeout: float = 30.0) -> list[RemoteResult]:
-        """Run the same command on several nodes at once."""
+        """Run the same command on several nodes in parallel."""
         return self.at_once(lambda node: self.run(node, command, timeout), nodes)
 
     def at_once(self, question: Callable[[Node], Answer], nodes: Iterable[Node]) -> list[Answer]:
-        """Ask several nodes at the same time; answers in their order."""
+        """Call a function for each node in parallel, and return the results in the nodes' order."""
         return list(self._pool.map(question, list(nodes)))
 
     def agent(self, node: Node, *arguments: str, timeout: float = 30.0) -> dict[str, Any]:
-        """The JSON answer of ``trivet-agent`` on a node.
-
-        Raises:
-            RemoteError: when the node is not reached or the agent says that it failed.
-        """
+        """Run ``trivet-agent`` on a node and return its JSON response. Raise a RemoteError on failure."""
         return self.answer(self.asked(node, arguments, timeout), arguments)
 
     def agents(self, nodes: Iterable[Node], *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:
-        """The JSON answers of ``trivet-agent`` on several nodes at once, by node name.
-
-        Raises:
-            RemoteError: when one of them fails.
-        """
+        """Like :meth:`agent`, on several nodes in parallel. Return the responses by node name."""
         results = self.at_once(lambda node: self.asked(node, arguments, timeout), nodes)
         return {result.node: self.answer(result, arguments) for result in results}
 
     @contextmanager
     def sessions(self, nodes: Iterable[Node], *commands: str, pause_seconds: float = 0.0) -> Iterator[None]:
-        """While it lasts, the agents of these nodes answer at once: none is started for a question.
+        """Keep an agent session open on each node, so that requests do not pay the agent's startup time.
 
-        A node whose agent opens no session is asked as ever; one that was lost is opened anew. Within another such
-        context, that one's sessions are used, and go on.
+        A node without a session falls back to one process per request, and a lost session is reopened. A nested context
+        reuses the outer context's sessions and leaves them open.
 
         Args:
-            commands: what will be asked, such as ``proxy``.
-            pause_seconds: seconds between the begin of one and of the next: each is some tenths of a second of a core.
+            commands: The agent commands that will be used, such as ``proxy``.
+            pause_seconds: The delay between session starts, each of which costs a few tenths of a CPU second.
         """
         command = ["trivet-agent", "session", *commands]
-        asked = list(nodes)
-        added = [node for node in asked if node.name not in self._sessions]
+        targets = list(nodes)
+        added = [node for node in targets if node.name not in self._sessions]
         for node in added:
-            words = self._words(node, command)
-            opened = partial(AgentSession, node.name, words, preface(node))
-            self._sessions[node.name] = KeptSession(opened)
-        places = {node.name: number for number, node in enumerate(asked)}
+            argv = self._words(node, command)
+            open_session = partial(AgentSession, node.name, argv, preface(node))
+            self._sessions[node.name] = KeptSession(open_session)
+        positions = {node.name: number for number, node in enumerate(targets)}
 
         def open_one(node: Node) -> None:
-            time.sleep(pause_seconds * places[node.name])
+            time.sleep(pause_seconds * positions[node.name])
             self._sessions[node.name].open()
 
-        self.at_once(open_one, asked)
+        self.at_once(open_one, targets)
         try:
             yield
         except KeyboardInterrupt:
-            # A thread may wait for an answer that takes minutes.
+            # Another thread may be waiting for a response that takes minutes.
             for node in added:
                 self._sessions.pop(node.name).abandon()
             raise
@@ -200,48 +181,40 @@ class Nodes:
                     session.want(False)
 
     def want_session(self, node: Node, wanted: bool) -> None:
-        """Have no session with a node while its agent or its machine may be exchanged. Nothing where none is kept."""
+        """Enable or disable a node's session, if it has one. Disable it while its agent or machine is replaced."""
         if node.name in self._sessions:
             self._sessions[node.name].want(wanted)
 
     def asked(self, node: Node, arguments: Sequence[str], timeout: float = 30.0) -> RemoteResult:
-        """What ``trivet-agent`` on a node says to a command, by a session where there is one; never raises for it.
-
-        Args:
-            timeout: seconds; when it runs out, the node counts as not reached.
-        """
+        """Run ``trivet-agent`` on a node, through its session if there is one. A failure is returned, not raised."""
         session = self._sessions.get(node.name)
-        answer = session.ask(arguments, timeout) if session else None
-        return answer or self.run(node, ["trivet-agent", *arguments], timeout)
+        result = session.ask(arguments, timeout) if session else None
+        return result or self.run(node, ["trivet-agent", *arguments], timeout)
 
     @staticmethod
     def answer(result: RemoteResult, arguments: Sequence[str]) -> dict[str, Any]:
-        """What ``trivet-agent`` said.
-
-        Raises:
-            RemoteError: when the node was not reached or the agent says that it failed.
-        """
+        """Parse the agent's JSON response. Raise a RemoteError if the node was unreachable or the command failed."""
         if not result.reached:
-            raise RemoteError(f"{result.node} was not reached: {result.reason}")
+            raise RemoteError(f"{result.node} is unreachable: {result.reason}")
         command = f"{result.node}: trivet-agent {' '.join(arguments)}"
         try:
-            said = json.loads(result.output)
+            parsed = json.loads(result.output)
         except ValueError:
-            said = None
-        answer = said if isinstance(said, dict) else {}
+            parsed = None
+        response = parsed if isinstance(parsed, dict) else {}
         if result.code != 0:
-            reason = answer.get("error") or result.error or result.output.strip() or result.reason
+            reason = response.get("error") or result.error or result.output.strip() or result.reason
             raise RemoteError(f"{command}: {reason}")
-        if not isinstance(said, dict):
-            raise RemoteError(f"{command}: the answer is no JSON object: {result.output.strip()[:200]!r}")
-        return answer
+        if not isinstance(parsed, dict):
+            raise RemoteError(f"{command}: the response is not a JSON object: {result.output.strip()[:200]!r}")
+        return response
 
     def _words(self, node: Node, command: Sequence[str]) -> list[str]:
-        """The command of this machine that runs one on a node, as root, and says first where its answer begins."""
+        """Return the local argv that prints the output marker and runs a command on a node as root."""
         if node.door is None:
             return [*self._connection(node), as_root(node, command)]
-        inside = node.door.command(command, terminal=False)
-        return self._words(node.door.machine, inside) if node.door.machine else marked_command(inside)
+        exec_argv = node.door.command(command, terminal=False)
+        return self._words(node.door.machine, exec_argv) if node.door.machine else marked_command(exec_argv)
 
     def _connection(self, node: Node) -> list[str]:
         path = f"ControlPath={self._socket(node)}"
@@ -251,21 +224,21 @@ class Nodes:
         ]
 
     def _socket(self, node: Node) -> Path:
-        # A web node's id is given anew when the node is gone: by its address it is not taken for another machine.
+        # Include the address: the id of a removed web node is reused for another machine.
         return Path(self._folder.name, f"{node.node_id}-{node.address}")
 
 
 @contextmanager
 def _input(node: Node, source: Path | str) -> Iterator[IO[bytes]]:
-    """What a command reads: a file or a text, after what sudo reads."""
-    first = preface(node)
-    if not first and (not source or isinstance(source, Path)):
+    """Open a command's stdin: the sudo preamble, followed by a file or a string."""
+    preamble = preface(node)
+    if not preamble and (not source or isinstance(source, Path)):
         with Path(source or os.devnull).open("rb") as stream:
             yield stream
         return
-    # A file and no pipe: the command may end before it has read everything.
+    # Use a file, not a pipe: the command may exit before it has read everything.
     with tempfile.TemporaryFile() as stream:
-        stream.write(first)
+        stream.write(preamble)
         if isinstance(source, str):
             stream.write(source.encode())
         else:
@@ -276,7 +249,7 @@ def _input(node: Node, source: Path | str) -> Iterator[IO[bytes]]:
 
 
 def _end(socket: Path) -> None:
-    """End the connection that is kept under this control path; nothing where there is none."""
-    words = ["ssh", "-o", f"ControlPath={socket}", "-O", "exit", "none"]
+    """Close the master connection at a control path, if there is one."""
+    argv = ["ssh", "-o", f"ControlPath={socket}", "-O", "exit", "none"]
     with suppress(subprocess.TimeoutExpired):
-        subprocess.run(words, capture_output=True, timeout=10, check=False)
+        subprocess.run(argv, capture_output=True, timeout=10, check=False)

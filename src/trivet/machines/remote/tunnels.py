@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""SSH tunnels to the nodes' own web servers, which the firewall keeps from everybody else."""
+"""SSH tunnels to each node's web server, which the firewall blocks from outside."""
 
 from __future__ import annotations
 
@@ -18,12 +18,9 @@ OPEN_SECONDS = 15
 
 
 class WebTunnels:
-    """Local ports that lead to each node's web server. They are chosen at once, the tunnels opened by the context.
+    """Local ports forwarded to each node's web server. Entering the context opens the tunnels or raises a RemoteError.
 
-    A node's tunnel would die with its reboot, so that the context is entered only when the answers are wanted.
-
-    Raises (by entering the context):
-        RemoteError: a web server is not reached so.
+    The ports are chosen on construction. A reboot would break a tunnel, so enter the context only when it is needed.
     """
 
     def __init__(self, environment: Environment) -> None:
@@ -33,15 +30,11 @@ class WebTunnels:
 
     @property
     def urls(self) -> tuple[str, ...]:
-        """Base URL of every node's own web server, by way of the tunnels."""
+        """The base URL of each node's web server through its tunnel."""
         return tuple(f"http://127.0.0.1:{port}" for port in self._ports.values())
 
     def check(self) -> None:
-        """Know that the answers will come. One node of three may be away now: a change may be about to bring it back.
-
-        Raises:
-            RemoteError: more are not reached.
-        """
+        """Check that the tunnels can be opened. One node of three may be down, since a change may bring it back."""
         self._open(missing=len(self._ports) // 2)
         self.close()
 
@@ -84,7 +77,6 @@ class WebTunnels:
         self.close()
 
     def close(self) -> None:
-        """End the tunnels that are open."""
         for process in self._processes:
             process.terminate()
         for process in self._processes:
@@ -99,7 +91,7 @@ def _free_port() -> int:
 
 
 def _wait_open(name: str, port: int) -> None:
-    """Wait until a web server answers: the port itself is open though the node's SSH may forward nothing."""
+    """Wait for an HTTP response. The local port accepts connections even if the node's sshd forbids forwarding."""
     deadline = time.monotonic() + OPEN_SECONDS
     while True:
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=OPEN_SECONDS)
@@ -109,9 +101,9 @@ def _wait_open(name: str, port: int) -> None:
         except (OSError, http.client.HTTPException) as error:
             if time.monotonic() >= deadline:
                 raise RemoteError(
-                    f"the web server of {name} is not reached by its SSH within {OPEN_SECONDS} s: {error}",
-                    "allow AllowTcpForwarding in /etc/ssh/sshd_config there; "
-                    "probe from the controller, since a grid machine's key forwards nothing",
+                    f"cannot reach the web server of {name} through an SSH tunnel within {OPEN_SECONDS} s: {error}",
+                    "enable AllowTcpForwarding in /etc/ssh/sshd_config there; "
+                    "run the probe from the controller, because a grid machine's key cannot forward ports",
                 ) from error
             time.sleep(0.1)
         else:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A scratch database: a MariaDB server in a throw-away, unprivileged container of this machine.
+"""Scratch databases: MariaDB servers in ephemeral, unprivileged containers on this machine.
 
-Data are looked into, proven or cleaned there. Nothing of them is left afterwards.
+They are used to inspect, verify and sanitize data, and leave no data behind.
 """
 
 from __future__ import annotations

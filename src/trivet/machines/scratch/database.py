@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The server: its container, the daemon in it, and commands beside it."""
+"""Start a scratch database, and run commands in its container."""
 
 from __future__ import annotations
 
@@ -26,22 +26,22 @@ PACKAGES = (
     *("restic", *ephemeral.TOOLS),
 )
 EXCHANGE = "/exchange"
-"""Where the container sees the folder :attr:`ScratchDatabase.path`."""
+"""The container's mount point for :attr:`ScratchDatabase.path`."""
 LOG = "/var/log/mysql/scratch.log"
 COMMAND_SECONDS = 120.0
 START_SECONDS = 600.0
-"""At most: a backup that was not prepared replays its redo log first."""
+"""Long, because an unprepared backup must replay its redo log first."""
 LEAST_MEMORY_MIB = 512
 POLL_SECONDS = 0.2
 SAID_LINES = 6
 
 
 class ScratchDatabase:
-    """A server whose data nobody keeps.
+    """A MariaDB server whose data is discarded afterwards. Failed commands raise a GridError.
 
     Attributes:
-        data_directory: Of the server, as the container sees it.
-        path: A folder of this machine, root's alone, that the container sees at :data:`EXCHANGE`.
+        data_directory: The server's data directory in the container.
+        path: A root-only local directory, mounted in the container at :data:`EXCHANGE`.
     """
 
     def __init__(self, name: str, path: Path, memory_mib: int) -> None:
@@ -58,17 +58,7 @@ class ScratchDatabase:
         stdout: IO[bytes] | None = None,
         timeout: float = COMMAND_SECONDS,
     ) -> str:
-        """What a command of the container's root says.
-
-        Args:
-            words: Program and arguments.
-            stdin: What it reads: text, or a file of this machine.
-            stdout: A file that takes what it says instead.
-            timeout: Seconds.
-
-        Raises:
-            GridError: It failed, or took too long.
-        """
+        """Run a command as root in the container. Return its output, unless ``stdout`` redirects it to a file."""
         try:
             completed = subprocess.run(
                 self._command(words),
@@ -81,7 +71,7 @@ class ScratchDatabase:
                 check=False,
             )
         except subprocess.TimeoutExpired as error:
-            raise GridError(f"`{shlex.join(words)}` did not end within {timeout:.0f} s") from error
+            raise GridError(f"`{shlex.join(words)}` timed out after {timeout:.0f} s") from error
         _need(completed.returncode, words, completed.stderr or completed.stdout or b"")
         return (completed.stdout or b"").decode(errors="replace")
 
@@ -93,63 +83,43 @@ class ScratchDatabase:
         stdin: int | IO[bytes] = subprocess.DEVNULL,
         stdout: int | IO[bytes] = subprocess.PIPE,
     ) -> Iterator[subprocess.Popen[bytes]]:
-        """A command of the container's root whose streams are used while it runs.
-
-        Its end is waited for at the end of the context, where a ``stdin`` that is a pipe is closed.
-
-        Raises:
-            GridError: It failed.
-        """
-        with tempfile.TemporaryFile() as said:
-            with started(self._command(words), stdin=stdin, stdout=stdout, stderr=said) as process:
+        """Start a command as root in the container. When the context ends, close its stdin and wait for it."""
+        with tempfile.TemporaryFile() as stderr:
+            with started(self._command(words), stdin=stdin, stdout=stdout, stderr=stderr) as process:
                 try:
                     yield process
                     if process.stdin is not None:
                         process.stdin.close()
                 except BrokenPipeError:
-                    # It ended before it had read all: its own words say why.
+                    # The command exited early; its stderr gives the reason.
                     process.wait()
                 code = process.wait()
-            said.seek(0)
-            _need(code, words, said.read())
+            stderr.seek(0)
+            _need(code, words, stderr.read())
 
     def sql(self, statement: str, database: str = "", *, timeout: float = COMMAND_SECONDS) -> str:
-        """Rows that statements give: a line each, columns separated by tabs, escaped as ``mariadb --batch`` does.
+        """Run SQL statements and return the rows in the tab-separated, escaped format of ``mariadb --batch``.
 
-        Args:
-            statement: One or more, separated by semicolons.
-            database: In which they run.
-            timeout: Seconds.
-
-        Raises:
-            GridError: One of them failed; those before it are done.
+        If a statement fails, those before it remain applied.
         """
-        words = ["mariadb", "--batch", "--skip-column-names", "--default-character-set=utf8mb4"]
-        return self.run([*words, *([database] if database else [])], stdin=statement, timeout=timeout)
+        argv = ["mariadb", "--batch", "--skip-column-names", "--default-character-set=utf8mb4"]
+        return self.run([*argv, *([database] if database else [])], stdin=statement, timeout=timeout)
 
     def start(self, timeout: float = START_SECONDS) -> None:
-        """Start the server on what is in its data directory, whoever put it there.
-
-        Raises:
-            GridError: It did not answer in time; with the last words of its log.
-        """
+        """Start the server on the current contents of its data directory, and wait until it responds."""
         self.run(["chown", "-R", "mysql:mysql", self.data_directory], timeout=timeout)
         self.run(["install", "-d", "-o", "mysql", "-g", "mysql", str(Path(LOG).parent), str(SOCKET.default.parent)])
         daemon = shlex.join(["mariadbd", *self._options()])
-        process = self.run(["sh", "-c", f"setsid {daemon} </dev/null >{LOG} 2>&1 & echo $!"]).strip()
+        pid = self.run(["sh", "-c", f"setsid {daemon} </dev/null >{LOG} 2>&1 & echo $!"]).strip()
         deadline = time.monotonic() + timeout
         while not self._succeeds("mariadb-admin", "ping"):
-            if time.monotonic() > deadline or not self._succeeds("kill", "-0", process):
-                said = self.run(["tail", "-n", str(SAID_LINES), LOG])
-                raise GridError("the scratch database did not start: " + " / ".join(said.strip().splitlines()))
+            if time.monotonic() > deadline or not self._succeeds("kill", "-0", pid):
+                log_tail = self.run(["tail", "-n", str(SAID_LINES), LOG])
+                raise GridError("the scratch database did not start: " + " / ".join(log_tail.strip().splitlines()))
             time.sleep(POLL_SECONDS)
 
     def stop(self, timeout: float = START_SECONDS) -> None:
-        """Stop the server, so that its data directory can be replaced; harmless when it does not run.
-
-        Raises:
-            GridError: It did not end in time.
-        """
+        """Stop the server if it is running, so that its data directory can be replaced."""
         script = "pkill -x mariadbd; while pgrep -x mariadbd >/dev/null; do sleep 0.1; done"
         self.run(["sh", "-c", script], timeout=timeout)
 
@@ -162,7 +132,7 @@ class ScratchDatabase:
             "--skip-networking",
             "--character-set-server=utf8mb4",
             "--collation-server=utf8mb4_general_ci",
-            # MariaDB 11 has another default for it, and 10.11 does not know it.
+            # MariaDB 11 changed the default of this option, and 10.11 does not have it.
             "--loose-character-set-collations=",
             "--max-allowed-packet=1G",
             f"--innodb-buffer-pool-size={self._memory_mib // 2}M",
@@ -170,7 +140,7 @@ class ScratchDatabase:
             "--skip-log-bin",
             "--innodb-flush-log-at-trx-commit=0",
             "--skip-innodb-doublewrite",
-            # What production does by the clock is not for a copy to do.
+            # A copy must not run production's scheduled events.
             "--event-scheduler=OFF",
         ]
 
@@ -186,22 +156,17 @@ class ScratchDatabase:
 
 
 def _need(code: int, words: Sequence[str], said: bytes) -> None:
-    """Raise for a command that failed.
-
-    Raises:
-        GridError: The exit code is not 0.
-    """
     if code != 0:
         lines = said.decode(errors="replace").strip().splitlines()[-SAID_LINES:]
         raise GridError(f"`{shlex.join(words)}` failed with exit code {code}: " + " / ".join(lines))
 
 
 def image_of(release: str, source: PackageSource | None = None) -> Recipe:
-    """The recipe of a server's image.
+    """Return the image recipe for a scratch database.
 
     Args:
-        release: Name of its Debian release.
-        source: Where its MariaDB comes from, if not from Debian.
+        release: The Debian release name.
+        source: The repository for MariaDB, if not Debian's.
     """
     commands, sources = (": > $1/etc/machine-id",), (source,) if source else ()
     return Recipe(f"scratch-{release}", tuple(sorted(PACKAGES)), commands, release=release, package_sources=sources)
@@ -219,17 +184,13 @@ def scratch_database(
     label: str = "scratch",
     image: Recipe = IMAGE,
 ) -> Iterator[ScratchDatabase]:
-    """A running server with no data. It ends with the context, however that ends.
+    """Yield a running, empty server, which is always removed when the context ends.
 
     Args:
-        progress: Takes a line of progress.
-        memory_mib: What the container may use; half of it is the buffer pool.
-        network: Whether the container reaches what this machine reaches.
-        label: Says in Incus whose it is.
-        image: What the container has, with all that :data:`IMAGE` has.
-
-    Raises:
-        GridError: This machine cannot make containers, or the server does not start.
+        memory_mib: The container's memory limit. Half of it is the buffer pool.
+        network: Give the container the same network access as this machine.
+        label: Identifies the container's purpose in Incus.
+        image: Must include everything in :data:`IMAGE`.
     """
     memory_mib = max(memory_mib, LEAST_MEMORY_MIB)
     with ephemeral.container(

@@ -27,17 +27,13 @@ from trivet.node.specs.gateway import BALANCER, BALANCER_HEALTH_PAGE, BALANCER_H
 
 
 class LoadBalancer:
-    """The one of an environment.
-
-    Raises:
-        InputError: the environment has gateway addresses.
-    """
+    """The load balancer of an environment, which must use the gateway mode ``balancer``."""
 
     def __init__(self, things: Resources, environment: Environment) -> None:
         if environment.balancer is None:
             raise InputError(
                 f"{environment.inventory}: provider hetzner needs {MODE.name}: {BALANCER}; "
-                "no address moves by ARP in Hetzner's networks"
+                "ARP cannot move addresses in Hetzner's networks"
             )
         self._things = things
         self._environment = environment
@@ -45,18 +41,18 @@ class LoadBalancer:
         self._name = things.settings.environment
 
     def have(self, network: BoundNetwork) -> str:
-        """Have it made, in the network, and checking as the inventory says; its public address."""
+        """Create the balancer if needed, attach it to the network and configure it. Return its public address."""
         settings = self._things.settings
 
         def make() -> list[BoundAction]:
-            made = self._things.cloud.client.load_balancers.create(
+            response = self._things.cloud.client.load_balancers.create(
                 self._name,
                 LoadBalancerType(name=settings.balancer_type),
                 services=[self._service(port) for port in BALANCER_PORTS],
                 labels=settings.labels,
                 location=Location(name=settings.location),
             )
-            return [made.action]
+            return [response.action]
 
         def attach(balancer: BoundLoadBalancer) -> BoundAction | None:
             if any(net.network.id == network.id for net in balancer.private_net or ()):
@@ -66,8 +62,8 @@ class LoadBalancer:
         self._things.have(Kind.BALANCER, self._name, make)
         self._things.change(f"attaching the load balancer {self._name}", Kind.BALANCER, self._name, attach)
         for port in BALANCER_PORTS:
-            what = f"setting port {port} of the load balancer {self._name}"
-            self._things.change(what, Kind.BALANCER, self._name, partial(self._serve, port))
+            description = f"configuring port {port} of the load balancer {self._name}"
+            self._things.change(description, Kind.BALANCER, self._name, partial(self._serve, port))
         return str(self._things.need(Kind.BALANCER).public_net.ipv4.ip)
 
     def _service(self, port: int) -> LoadBalancerService:
@@ -81,13 +77,13 @@ class LoadBalancer:
         return LoadBalancerService("tcp", port, BALANCER_PORTS[port], proxyprotocol=True, health_check=check)
 
     def _serve(self, port: int, balancer: BoundLoadBalancer) -> BoundAction | None:
-        present = next((service for service in balancer.services or () if service.listen_port == port), None)
-        if present is None:
+        existing = next((service for service in balancer.services or () if service.listen_port == port), None)
+        if existing is None:
             return balancer.add_service(self._service(port))
-        return None if _checks_of(present) == self._checks else balancer.update_service(self._service(port))
+        return None if _checks_of(existing) == self._checks else balancer.update_service(self._service(port))
 
     def add(self, server: BoundServer) -> None:
-        """Have it send customers to a server. A server that is removed leaves it."""
+        """Add a server as a target. Hetzner removes the target when the server is deleted."""
 
         def add(balancer: BoundLoadBalancer) -> BoundAction | None:
             if any(target.server and target.server.id == server.id for target in balancer.targets or ()):
@@ -97,37 +93,32 @@ class LoadBalancer:
         self._things.change(f"adding {server.name} to the load balancer", Kind.BALANCER, self._name, add)
 
     def check(self) -> None:
-        """Refuse a balancer that is slower than the inventory says: a node would stop while it still gets customers.
+        """Check that the balancer detects a drained node as fast as the inventory says.
 
-        Raises:
-            InputError: it is, or there is none.
+        Otherwise a node would be stopped while it still receives traffic.
         """
         for service in self._things.need(Kind.BALANCER).services or ():
-            found = _checks_of(service)
-            if service.listen_port in BALANCER_PORTS and found.notice_seconds > self._checks.notice_seconds:
+            actual = _checks_of(service)
+            if service.listen_port in BALANCER_PORTS and actual.notice_seconds > self._checks.notice_seconds:
                 raise InputError(
-                    f"the load balancer {self._name} needs {found.notice_seconds} s to notice that a node leaves, "
-                    f"and {self._environment.inventory} says {self._checks.notice_seconds} s",
-                    f"set {INTERVAL}: {found.interval_seconds}, {FAILURES}: {found.failures} and {TIMEOUT}: "
-                    f"{found.timeout_seconds}; or trivet init {self._environment.label} --provider hetzner, "
-                    "which sets the balancer",
+                    f"the load balancer {self._name} needs {actual.notice_seconds} s to detect a drained node, "
+                    f"but {self._environment.inventory} specifies {self._checks.notice_seconds} s",
+                    f"set {INTERVAL}: {actual.interval_seconds}, {FAILURES}: {actual.failures} and {TIMEOUT}: "
+                    f"{actual.timeout_seconds}; or trivet init {self._environment.label} --provider hetzner, "
+                    "which reconfigures the balancer",
                 )
 
     def await_nodes(self) -> None:
-        """Wait until it sends customers to every node.
-
-        Raises:
-            TrivetError: it does not in time.
-        """
+        """Wait until the balancer considers every node healthy. Raise a TrivetError on timeout."""
 
         def uses_all() -> bool:
             states = [target.health_status or () for target in self._things.need(Kind.BALANCER).targets or ()]
             healthy = [ports for ports in states if ports and all(port.status == "healthy" for port in ports)]
             return len(healthy) >= len(self._environment.nodes)
 
-        what = f"the first check of every node by the load balancer {self._name}"
-        self._things.cloud.tell(f"waiting for {what}")
-        self._things.cloud.until(what, uses_all, 300 + self._checks.notice_seconds)
+        description = f"the first health check of every node by the load balancer {self._name}"
+        self._things.cloud.tell(f"waiting for {description}")
+        self._things.cloud.until(description, uses_all, 300 + self._checks.notice_seconds)
 
 
 def _checks_of(service: LoadBalancerService) -> Checks:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Hetzner offers where, and at which price. No name of a server type is built in: they change every year."""
+"""Hetzner's locations, server types and prices. No server type is hard-coded, because they change every year."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ ARCHITECTURE = "x86"
 
 @dataclass(frozen=True, slots=True)
 class ServerType:
-    """A type of server.
+    """A Hetzner server type.
 
     Attributes:
         cpu_type: ``shared`` or ``dedicated``.
-        available: the locations that have one to give now.
-        lasting: those where its end is not announced.
-        prices: as the API has them, one for each location.
+        available: The locations where it can be ordered now.
+        lasting: The locations where it is not deprecated.
+        prices: One entry per location, in the API's format.
     """
 
     name: str
@@ -44,8 +44,8 @@ class ServerType:
 
     @classmethod
     def of(cls, told: BoundServerType) -> ServerType:
-        """From what the library tells."""
-        places = told.locations or []
+        """Convert an ``hcloud`` server type."""
+        locations = told.locations or []
         return cls(
             name=str(told.name),
             architecture=str(told.architecture),
@@ -53,137 +53,131 @@ class ServerType:
             cpu_type=str(told.cpu_type),
             memory_mib=int((told.memory or 0) * 1024),
             disk_gb=int(told.disk or 0),
-            available=frozenset(str(place.location.name) for place in places if place.available is not False),
-            lasting=frozenset(str(place.location.name) for place in places if place.deprecation is None),
+            available=frozenset(str(entry.location.name) for entry in locations if entry.available is not False),
+            lasting=frozenset(str(entry.location.name) for entry in locations if entry.deprecation is None),
             prices=told.prices or [],
         )
 
     def fits(self, size: Size) -> bool:
-        """Whether it has the CPUs of a size, and at least its memory."""
+        """Return whether it has exactly the CPUs of a size, and at least its memory."""
         return self.cores == size.cpus and self.memory_mib >= size.memory_mib
 
 
 class Catalogue:
-    """The offer of Hetzner as it is now."""
+    """Hetzner's current offerings."""
 
     def __init__(self, cloud: Cloud) -> None:
         self._cloud = cloud
 
     @cached_property
     def locations(self) -> list[BoundLocation]:
-        """All of them."""
-        return self._cloud.ask("looking for locations", self._cloud.client.locations.get_all)
+        return self._cloud.ask("listing locations", self._cloud.client.locations.get_all)
 
     @cached_property
     def _types(self) -> list[ServerType]:
-        told = self._cloud.ask("looking for server types", self._cloud.client.server_types.get_all)
-        return [ServerType.of(kind) for kind in told]
+        server_types = self._cloud.ask("listing server types", self._cloud.client.server_types.get_all)
+        return [ServerType.of(server_type) for server_type in server_types]
 
     def location(self, name: str) -> BoundLocation:
-        """The location of a name.
-
-        Raises:
-            InputError: there is none.
-        """
-        found = next((location for location in self.locations if location.name == name), None)
-        if found is None:
+        """Return a location by name, or raise an InputError."""
+        match = next((location for location in self.locations if location.name == name), None)
+        if match is None:
             known = ", ".join(f"{location.name} ({location.city})" for location in self.locations)
             raise InputError(f"Hetzner has no location {name!r}; it has {known}")
-        return found
+        return match
 
     def server_type(self, name: str) -> ServerType:
-        """The server type of a name.
-
-        Raises:
-            InputError: there is none.
-        """
-        found = next((kind for kind in self._types if kind.name == name), None)
-        if found is None:
-            raise InputError(f"Hetzner has no server type {name}", f"name another one in {PREFIX}server_types")
-        return found
+        """Return a server type by name, or raise an InputError."""
+        match = next((server_type for server_type in self._types if server_type.name == name), None)
+        if match is None:
+            raise InputError(f"Hetzner has no server type {name}", f"set another one in {PREFIX}server_types")
+        return match
 
     def on_sale(self, name: str, location: str) -> ServerType:
-        """The same, where a server can get it now.
-
-        Raises:
-            InputError: it cannot.
-        """
-        kind = self.server_type(name)
-        if location not in kind.available:
+        """Return a server type by name. Raise an InputError if it cannot be ordered in the location now."""
+        server_type = self.server_type(name)
+        if location not in server_type.available:
             raise InputError(
-                f"Hetzner has no server of type {name} to give in {location} now",
-                f"try again later, or name another type in {PREFIX}server_types",
+                f"the Hetzner server type {name} is currently unavailable in {location}",
+                f"try again later, or set another type in {PREFIX}server_types",
             )
-        return kind
+        return server_type
 
     def image(self, debian_version: str, kind: ServerType) -> BoundImage:
-        """Debian for a server type.
-
-        Raises:
-            InputError: Hetzner has none.
-        """
+        """Return the Debian image for a server type, or raise an InputError."""
         name, images = f"debian-{debian_version}", self._cloud.client.images
-        found = self._cloud.ask(
-            f"looking for the image {name}", lambda: images.get_by_name_and_architecture(name, kind.architecture)
+        image = self._cloud.ask(
+            f"looking up the image {name}", lambda: images.get_by_name_and_architecture(name, kind.architecture)
         )
-        if found is None:
+        if image is None:
             raise InputError(f"Hetzner has no image {name} for a server of type {kind.name}")
-        return found
+        return image
 
     def choose(self, location: str, first: str, *, dedicated: bool) -> dict[str, str]:
-        """The cheapest server type for each size that the nodes can get later, since it takes their disks.
+        """Choose the cheapest server type for each size. Skip types whose disk is smaller than the initial one.
 
         Args:
-            first: the size that they begin with.
-            dedicated: only types whose cores no other customer has.
-
-        Raises:
-            InputError: there is none for the first size.
+            initial_size: The size that the nodes start with. A server type must be available for it.
+            dedicated: Consider only types with dedicated CPUs.
         """
         offered = [
-            kind
-            for kind in self._types
-            if kind.architecture == ARCHITECTURE
-            and location in kind.lasting
-            and (kind.cpu_type == "dedicated" or not dedicated)
+            server_type
+            for server_type in self._types
+            if server_type.architecture == ARCHITECTURE
+            and location in server_type.lasting
+            and (server_type.cpu_type == "dedicated" or not dedicated)
         ]
-        offered.sort(key=lambda kind: (location not in kind.available, _monthly(kind.prices, location)["net"]))
-        begun = next((kind for kind in offered if kind.fits(size_named(first))), None)
-        if begun is None or location not in begun.available:
-            raise InputError(
-                f"Hetzner has no server for size {first} to give in {location} now", "take another --location or --size"
+        offered.sort(
+            key=lambda server_type: (
+                location not in server_type.available,
+                _monthly(server_type.prices, location)["net"],
             )
-        later = [kind for kind in offered if kind.disk_gb >= begun.disk_gb]
-        chosen = {name: next((kind for kind in later if kind.fits(size)), None) for name, size in SIZES.items()}
-        return {name: kind.name for name, kind in chosen.items() if kind is not None}
+        )
+        initial_type = next((server_type for server_type in offered if server_type.fits(size_named(first))), None)
+        if initial_type is None or location not in initial_type.available:
+            raise InputError(
+                f"Hetzner currently has no server of size {first} in {location}", "use another --location or --size"
+            )
+        candidates = [server_type for server_type in offered if server_type.disk_gb >= initial_type.disk_gb]
+        chosen = {
+            name: next((server_type for server_type in candidates if server_type.fits(size)), None)
+            for name, size in SIZES.items()
+        }
+        return {name: server_type.name for name, server_type in chosen.items() if server_type is not None}
 
     def price(self, settings: Settings, size: str, nodes: int) -> Price:
-        """Of the service nodes, and all that they need.
-
-        Raises:
-            InputError: the location does not have the server type or the balancer.
-        """
-        pricing = self._cloud.ask("looking for prices", lambda: self._cloud.client.request("GET", "/pricing"))
-        lists, where = pricing["pricing"], settings.location
-        kind = self.server_type(settings.server_type(size))
-        memory = f"{kind.memory_mib / 1024:g} GB"
-        server = f"server {kind.name}: {kind.cores} {kind.cpu_type} CPUs, {memory}, disk of {kind.disk_gb} GB"
-        volume = {tax: Decimal(one) * settings.volume_gb for tax, one in lists["volume"]["price_per_gb_month"].items()}
-        addresses = [price for one in lists["primary_ips"] if one["type"] == "ipv4" for price in one["prices"]]
+        """Return the monthly price of the service nodes, their volumes and addresses, and the load balancer."""
+        pricing = self._cloud.ask("fetching prices", lambda: self._cloud.client.request("GET", "/pricing"))
+        price_lists, location = pricing["pricing"], settings.location
+        server_type = self.server_type(settings.server_type(size))
+        memory = f"{server_type.memory_mib / 1024:g} GB"
+        cpus = f"{server_type.cores} {server_type.cpu_type} CPUs"
+        server = f"server {server_type.name}: {cpus}, {memory}, disk of {server_type.disk_gb} GB"
+        volume = {
+            tax: Decimal(entry) * settings.volume_gb
+            for tax, entry in price_lists["volume"]["price_per_gb_month"].items()
+        }
+        addresses = [
+            price for entry in price_lists["primary_ips"] if entry["type"] == "ipv4" for price in entry["prices"]
+        ]
         balancer = settings.balancer_type
         balancers = [
-            price for one in lists["load_balancer_types"] if one["name"] == balancer for price in one["prices"]
+            price
+            for entry in price_lists["load_balancer_types"]
+            if entry["name"] == balancer
+            for price in entry["prices"]
         ]
         lines = (
-            (nodes, server, _monthly(kind.prices, where, f"server type {kind.name}")),
+            (nodes, server, _monthly(server_type.prices, location, f"server type {server_type.name}")),
             (nodes, f"volume of {settings.volume_gb} GB for the shared files", volume),
-            (nodes, "IPv4 address", _monthly(addresses, where, "IPv4 address")),
-            (1, f"load balancer {balancer}", _monthly(balancers, where, f"load balancer {balancer}")),
+            (nodes, "IPv4 address", _monthly(addresses, location, "IPv4 address")),
+            (1, f"load balancer {balancer}", _monthly(balancers, location, f"load balancer {balancer}")),
         )
         items = tuple(
-            Item(count, what, _cents(count * each["net"]), _cents(count * each["gross"])) for count, what, each in lines
+            Item(count, description, _cents(count * unit_price["net"]), _cents(count * unit_price["gross"]))
+            for count, description, unit_price in lines
         )
-        return Price(lists["currency"], items)
+        return Price(price_lists["currency"], items)
 
 
 def _cents(amount: Decimal) -> Decimal:
@@ -194,4 +188,4 @@ def _monthly(prices: list[dict[str, Any]], location: str, what: str = "server") 
     for price in prices:
         if price["location"] == location:
             return {tax: Decimal(amount) for tax, amount in price["price_monthly"].items()}
-    raise InputError(f"Hetzner names no price for a {what} in {location}")
+    raise InputError(f"Hetzner lists no price for a {what} in {location}")

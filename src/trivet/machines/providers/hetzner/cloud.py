@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Calls of Hetzner's API: repeated while an error may pass, awaited for a bounded time, and failed in plain words."""
+"""Call Hetzner's API, with retries for transient errors, timeouts, and readable error messages."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from trivet.machines.providers.progress import Tell, silent
 
 ANSWER_SECONDS = 30
 PATIENCE_SECONDS = 180
-"""How long a call is repeated. A project that has used up its calls gets one back each second."""
+"""How long to retry a call. A project that has hit its rate limit regains one request per second."""
 ACTION_SECONDS = 600
 LONGEST_PAUSE_SECONDS = 10
-"""So that waiting costs a tenth of the 3600 calls that a project has in an hour."""
+"""Limits polling to a tenth of a project's 3600 requests per hour."""
 
 PASSING = frozenset(
     {
         *("rate_limit_exceeded", "conflict", "locked", "resource_in_use", "maintenance"),
         *("server_error", "service_error", "unknown_error", "bad_gateway", "timeout", "unavailable"),
-        # Answers that are not the API's own have their status for a code.
+        # For responses that do not come from the API itself, the code is the HTTP status.
         *(429, 500, 502, 503, 504),
     }
 )
@@ -36,26 +36,26 @@ OVERTAKEN = frozenset(
         *("volume_already_attached", "load_balancer_already_attached", "source_port_already_used"),
     }
 )
-"""What the library gets when it repeats a call whose answer was lost. A second look shows whether that is done."""
+"""Errors that occur when ``hcloud`` retries a call whose response was lost. One more attempt rechecks the state."""
 TOKEN_REFUSED = ("unauthorized", "token_readonly", "forbidden")
 ADVICE = {
     "resource_limit_exceeded": "ask Hetzner to raise the limits of your account; then repeat the command",
-    "resource_unavailable": f"repeat the command later, or name another type in {PREFIX}server_types",
-    "placement_error": f"repeat the command later, or name another type in {PREFIX}server_types",
-    "rate_limit_exceeded": "end what else uses the API in this project; then repeat the command",
-    "protected": "switch its protection off in Hetzner's console, if you mean it",
-    "uniqueness_error": "rename what has that name in Hetzner's console, or give the shop a project of its own",
+    "resource_unavailable": f"repeat the command later, or set another type in {PREFIX}server_types",
+    "placement_error": f"repeat the command later, or set another type in {PREFIX}server_types",
+    "rate_limit_exceeded": "stop other API clients in this project; then repeat the command",
+    "protected": "disable its protection in Hetzner's console, if this is intended",
+    "uniqueness_error": "rename the conflicting resource in Hetzner's console, or use a separate project",
 }
-AGAIN = "look at it in Hetzner's console and at status.hetzner.com; what you did can be repeated or resumed"
+AGAIN = "check Hetzner's console and status.hetzner.com; the command can be repeated or resumed"
 
 Answer = TypeVar("Answer")
 
 
 class Cloud:
-    """One project at Hetzner.
+    """An API client for one Hetzner project.
 
     Args:
-        other_token: what an operator does when the token is refused.
+        token_advice: What the operator should do if the token is rejected.
     """
 
     def __init__(self, endpoint: str, token: str, other_token: str, tell: Tell = silent) -> None:
@@ -64,48 +64,42 @@ class Cloud:
         self._other_token = other_token
 
     def ask(self, what: str, call: Callable[[], Answer]) -> Answer:
-        """Make a call until it is answered. One that failed may have had its effect, so it must look before it acts.
+        """Make an API call, retrying transient errors. A failed call may have taken effect, so it must be idempotent.
 
         Args:
-            what: is done, such as "making the server shop-1".
+            description: For messages, such as "creating the server shop-1".
 
         Raises:
-            TrivetError: Hetzner refuses it, or has failed for too long.
+            TrivetError: The error is permanent, or the retries timed out.
         """
-        said, code, looked_again = "", "", False
+        message, code, rechecked = "", "", False
         for _ in _attempts(PATIENCE_SECONDS):
-            before = said
+            previous_message = message
             try:
                 return call()
             except APIException as error:
-                said, code = f"{error.message} ({error.code})", str(error.code)
+                message, code = f"{error.message} ({error.code})", str(error.code)
                 if code in TOKEN_REFUSED:
-                    raise InputError(f"{what}: Hetzner refuses the token: {said}", self._other_token) from error
-                if code in OVERTAKEN and not looked_again:
-                    looked_again = True
+                    raise InputError(f"{what}: Hetzner rejected the token: {message}", self._other_token) from error
+                if code in OVERTAKEN and not rechecked:
+                    rechecked = True
                 elif error.code not in PASSING:
                     raise TrivetError(f"{what} failed at Hetzner: {error}", ADVICE.get(code, AGAIN)) from error
             except OSError as error:
-                said, code = f"no answer ({type(error).__name__})", ""
-            if said != before:
-                self.tell(f"{what}: {said}; trying again")
-        raise TrivetError(f"{what} failed at Hetzner for {PATIENCE_SECONDS} s: {said}", ADVICE.get(code, AGAIN))
+                message, code = f"no response ({type(error).__name__})", ""
+            if message != previous_message:
+                self.tell(f"{what}: {message}; retrying")
+        raise TrivetError(
+            f"{what} still fails at Hetzner after {PATIENCE_SECONDS} s: {message}", ADVICE.get(code, AGAIN)
+        )
 
     def until(self, what: str, is_so: Callable[[], bool], seconds: float = ACTION_SECONDS) -> None:
-        """Wait until something is so.
-
-        Raises:
-            TrivetError: it is not in time.
-        """
+        """Poll until ``condition`` is true. Raise a TrivetError on timeout."""
         if not any(self.ask(what, is_so) for _ in _attempts(seconds)):
-            raise TrivetError(f"{what} is not done at Hetzner after {seconds:.0f} s", AGAIN)
+            raise TrivetError(f"{what} timed out at Hetzner after {seconds:.0f} s", AGAIN)
 
     def finish(self, what: str, *actions: BoundAction | None, seconds: float = ACTION_SECONDS) -> None:
-        """Wait for the end of actions.
-
-        Raises:
-            TrivetError: one has failed, or goes on for too long.
-        """
+        """Wait for actions to finish. Raise a TrivetError if one fails or times out."""
         for action in filter(None, actions):
             self.until(what, partial(_has_ended, action), seconds)
             if action.status != "success":
@@ -123,7 +117,7 @@ def _has_ended(action: BoundAction) -> bool:
 
 
 def _attempts(seconds: float) -> Iterator[None]:
-    """One at once, and more after growing pauses until the time is up."""
+    """Yield immediately, then with increasing delays until ``seconds`` have passed."""
     deadline, pause = time.monotonic() + seconds, 1.0
     yield
     while time.monotonic() < deadline:

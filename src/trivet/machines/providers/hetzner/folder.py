@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What provider hetzner keeps in an inventory folder: token, SSH keys, and the addresses that Hetzner gave."""
+"""The hetzner provider's files in an inventory directory: API token, SSH keys and server addresses."""
 
 from __future__ import annotations
 
@@ -19,68 +19,58 @@ from trivet.node.common.atomic import replace_file
 from trivet.user_input import trimmed
 
 OWN = Path(".hetzner")
-"""Hidden, so that Ansible does not read it: the token is no variable, and reaches no node, lab or grid machine."""
+"""Hidden, so that Ansible ignores it: the token must not become a variable or reach a node, lab or grid machine."""
 TOKEN, KEY, KNOWN_HOSTS = OWN / "token.yml", OWN / "id_ed25519", OWN / "known_hosts"
 SETTINGS = Path("group_vars/all/environment.yml")
-NODE_HEADER = "---\n# Written by provider hetzner: where SSH reaches the machine, and its private interface.\n"
+NODE_HEADER = "---\n# Written by provider hetzner: the machine's SSH address and private interface.\n"
 
 
 class Folder:
-    """The files of an inventory folder that the provider reads and writes.
-
-    Raises:
-        InputError: the inventory is a single file.
-    """
+    """Read and write the provider's files in an inventory directory."""
 
     def __init__(self, inventory: Path) -> None:
         if inventory.is_file():
             raise InputError(
-                f"{inventory} is a single file; provider hetzner keeps files in an inventory folder",
-                f"the same command with {inventory.parent} for ENV",
+                f"{inventory} is a single file, but provider hetzner needs an inventory directory",
+                f"repeat the command with {inventory.parent} as ENV",
             )
         self.path = inventory
 
     @property
     def other_token(self) -> str:
-        """How an operator gives it another token."""
+        """Instructions for replacing the API token."""
         edit = f"ansible-vault edit --vault-password-file {vault_password_file()} {self.path / TOKEN}"
-        return f"{edit}, and put in a token of the same project that may read and write"
+        return f"{edit}, and enter a read-write token for the same project"
 
     def has_token(self) -> bool:
-        """Whether one was kept."""
         return (self.path / TOKEN).exists()
 
     def token(self) -> str:
-        """The token of the project.
-
-        Raises:
-            InputError: there is none, or its file cannot be opened.
-        """
+        """Decrypt and return the project's API token."""
         if not self.has_token():
             raise InputError(
-                f"{self.path / TOKEN} does not exist: the token for Hetzner is missing",
-                f"bring it from the machine that has it; trivet init {self.path} --provider hetzner asks for one",
+                f"the Hetzner API token is missing: {self.path / TOKEN} does not exist",
+                f"copy it from the machine that has it, or enter one with trivet init {self.path} --provider hetzner",
             )
         return _token_in(self.path / TOKEN, (self.path / TOKEN).stat().st_mtime_ns)
 
     def keep_token(self, token: str) -> None:
-        """Encrypt the token with the vault password."""
+        """Store the token, encrypted with the vault password."""
         write_vault(self.path / TOKEN, {"token": token})
 
     def make_key(self) -> None:
-        """Have a key for the logins."""
+        """Generate the SSH key pair if it is missing."""
         key = self.path / KEY
         if not key.exists():
             key.parent.mkdir(exist_ok=True)
-            words = ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"trivet {self.path.name}", "-f", str(key)]
-            subprocess.run(words, check=True, stdin=subprocess.DEVNULL, timeout=60)
+            argv = ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"trivet {self.path.name}", "-f", str(key)]
+            subprocess.run(argv, check=True, stdin=subprocess.DEVNULL, timeout=60)
 
     def knows_host(self, address: str) -> bool:
-        """Whether a host key is known for an address."""
         return any(line.startswith(f"{address} ") for line in self._known_hosts())
 
     def note_host(self, address: str, keys: str = "") -> None:
-        """Have these lines of OpenSSH for an address in the place of earlier ones; without any it is forgotten."""
+        """Replace the known_hosts lines of an address with ``keys``. If ``keys`` is empty, only remove them."""
         others = [line for line in self._known_hosts() if not line.startswith(f"{address} ")]
         (self.path / OWN).mkdir(exist_ok=True)
         replace_file(self.path / KNOWN_HOSTS, "".join(f"{line}\n" for line in (*others, *keys.splitlines())))
@@ -90,26 +80,26 @@ class Folder:
         return file.read_text(encoding="utf-8").splitlines() if file.exists() else []
 
     def has_node(self, name: str) -> bool:
-        """Whether a node had a machine that was ready."""
+        """Return whether a server was ever set up completely for this node."""
         return self._of_node(name).exists()
 
     def note_node(self, name: str, public: str, private: str, interface: str) -> None:
-        """Have the inventory say how a node is reached."""
-        said = {"ansible_host": public, "trivet_address": private, "trivet_interface": interface}
+        """Write a node's addresses and private interface to its host_vars."""
+        host_vars = {"ansible_host": public, "trivet_address": private, "trivet_interface": interface}
         self._of_node(name).parent.mkdir(parents=True, exist_ok=True)
-        replace_file(self._of_node(name), NODE_HEADER + yaml.safe_dump(said))
+        replace_file(self._of_node(name), NODE_HEADER + yaml.safe_dump(host_vars))
 
     def forget_node(self, name: str) -> None:
-        """Have the inventory say nothing of a public address that goes to another customer."""
+        """Remove a node's host_vars, because Hetzner will reassign its public address to another customer."""
         file = self._of_node(name)
         file.unlink(missing_ok=True)
-        # They stay when the operator has files there.
+        # Keep the directories if they contain the operator's files.
         with contextlib.suppress(OSError):
             file.parent.rmdir()
             file.parent.parent.rmdir()
 
     def forget_all(self) -> None:
-        """The same for every node, and their host keys."""
+        """Remove the host_vars and SSH host keys of all nodes."""
         for file in list(self.path.glob(str(self._of_node("*").relative_to(self.path)))):
             self.forget_node(file.parent.name)
         (self.path / KNOWN_HOSTS).unlink(missing_ok=True)
@@ -118,13 +108,10 @@ class Folder:
         return self.path / "host_vars" / name / "hetzner.yml"
 
     def note(self, variable: str, before: object, value: object) -> bool:
-        """Change a variable in the file that ``trivet init`` wrote.
-
-        Args:
-            before: what the inventory says now.
+        """Change a variable from ``old_value`` to ``value`` in the file that ``trivet init`` wrote.
 
         Returns:
-            False where no line of that file says so: the operator has moved it, or written it in another way.
+            False if no line has the old value, because the operator moved or reformatted it.
         """
         file = self.path / SETTINGS
         text = file.read_text(encoding="utf-8") if file.exists() else ""
@@ -139,34 +126,26 @@ class Folder:
 
 
 def checked_token(token: object, where: str) -> str:
-    """A text that may be a token. What is none is never shown: it may be one with a slip in it.
-
-    Raises:
-        InputError: it is none.
-    """
+    """Validate and trim an API token. The error never shows the value, which may be a real token with a typo."""
     if not isinstance(token, str) or not re.fullmatch(r"[A-Za-z0-9_-]{32,}", trimmed(token)):
         raise InputError(
-            f"{where} has no API token of Hetzner Cloud, which is one word of 64 letters and digits",
-            "make one that may read and write in Hetzner's console: your project, Security, API tokens",
+            f"{where} does not contain a Hetzner Cloud API token (64 letters and digits)",
+            "create a read-write token in Hetzner's console: your project, Security, API tokens",
         )
     return trimmed(token)
 
 
 def public_key(private: Path) -> str:
-    """Type and key of the public half, without its comment.
-
-    Raises:
-        InputError: it is not beside the private one.
-    """
+    """Return the type and key from the ``.pub`` file next to a private key, without the comment."""
     file = private.expanduser().with_name(f"{private.name}.pub")
     text = file.read_text(encoding="utf-8", errors="replace") if file.is_file() else ""
-    found = re.match(r"(?:ssh|ecdsa|sk)-\S+ (?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?(?!\S)", text)
-    if found is None:
-        raise InputError(f"{file} has no public key for the machines", f"ssh-keygen -y -f {private} > {file}")
-    return found[0]
+    match = re.match(r"(?:ssh|ecdsa|sk)-\S+ (?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?(?!\S)", text)
+    if match is None:
+        raise InputError(f"{file} does not contain a public SSH key", f"ssh-keygen -y -f {private} > {file}")
+    return match[0]
 
 
 @cache
 def _token_in(file: Path, _written: int) -> str:
-    """Once for each content: ansible-vault takes half a second, and a change asks for its provider often."""
+    """Decrypt the token once per file version: ansible-vault takes half a second, and a change needs it often."""
     return checked_token(read_vault(file).get("token"), f"{file}: token")

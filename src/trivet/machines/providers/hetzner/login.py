@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes a server that runs what a node must be: known by its host key, in its network, with its volume mounted."""
+"""Prepare a running server as a node: record its host key, wait for its private network and mount its volume."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from trivet.node.specs.files import BRICK
 
 MOUNT = BRICK.default.parents[1]
 TIMEOUT_SECONDS = 900
-# The name of the private interface depends on the server type, and Hetzner's image sets it up after SSH.
-# nofail: a machine without its volume must still take a login.
+# The private interface's name depends on the server type, and Hetzner's image configures it after SSH starts.
+# nofail: SSH must work even if the volume is missing.
 SCRIPT = """
 set -eu
 address=$1 device=$2 mount=$3
@@ -48,43 +48,41 @@ await "no interface has $address" interface
 
 
 def make_ready(environment: Environment, name: str, public: str, private: str, device: str) -> None:
-    """Wait for a server, set it up, and write down how it is reached.
+    """Wait for a server, set it up, and record its addresses in the inventory.
 
-    The API tells no host key, so that of the first contact is believed. It is written down last: a machine that takes
-    a login is kept by a resumed replacement, and must be ready then.
+    The API does not provide host keys, so the key is trusted on first use. It is saved only after the setup, because
+    a resumed replacement assumes that a machine is ready if it accepts a login.
 
     Args:
-        device: of its volume; empty for a web node.
-
-    Raises:
-        TrivetError: it takes no login, or lacks its private address or its volume.
+        device: The volume's block device; empty for a web node.
     """
-    folder = Folder(environment.inventory)
+    files = Folder(environment.inventory)
     node = given_node(environment, name, public)
-    if folder.knows_host(public):
+    if files.knows_host(public):
         interface = _set_up(environment, node, private, device)
     else:
-        with tempfile.TemporaryDirectory() as place:
-            seen = Path(place) / "known_hosts"
-            interface = _set_up(environment, _trusting(node, seen), private, device)
-            folder.note_host(public, seen.read_text(encoding="utf-8"))
-    folder.note_node(name, public, private, interface)
+        with tempfile.TemporaryDirectory() as directory:
+            known_hosts = Path(directory) / "known_hosts"
+            interface = _set_up(environment, _trusting(node, known_hosts), private, device)
+            files.note_host(public, known_hosts.read_text(encoding="utf-8"))
+    files.note_node(name, public, private, interface)
 
 
 def _trusting(node: Node, file: Path) -> Node:
-    """The node with options that come before the inventory's: of one that is given twice, ssh takes the first."""
+    """Return the node with SSH options that accept a new host key. They come first, to override the inventory's."""
     options = (f'UserKnownHostsFile="{file}"', "StrictHostKeyChecking=accept-new", "HashKnownHosts=no")
-    first = shlex.join(word for option in options for word in ("-o", option))
+    arguments = shlex.join(word for option in options for word in ("-o", option))
     return replace(
-        node, variables={**node.variables, "ansible_ssh_args": f"{first} {node.variables.get('ansible_ssh_args', '')}"}
+        node,
+        variables={**node.variables, "ansible_ssh_args": f"{arguments} {node.variables.get('ansible_ssh_args', '')}"},
     )
 
 
 def _set_up(environment: Environment, node: Node, private: str, device: str) -> str:
-    """The interface of the private address."""
+    """Run the setup script and return the name of the private interface."""
     wait_for_ssh(environment, node)
     with Nodes(environment) as nodes:
-        answer = nodes.run(node, ["sh", "-c", SCRIPT, "sh", private, device, str(MOUNT)], TIMEOUT_SECONDS)
-    if answer.code != 0:
-        raise RemoteError(f"{node.name} runs, but is not ready: {answer.reason}", login_by_hand(node))
-    return answer.output.strip()
+        result = nodes.run(node, ["sh", "-c", SCRIPT, "sh", private, device, str(MOUNT)], TIMEOUT_SECONDS)
+    if result.code != 0:
+        raise RemoteError(f"{node.name} is running, but its setup failed: {result.reason}", login_by_hand(node))
+    return result.output.strip()

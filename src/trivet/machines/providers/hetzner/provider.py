@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The verbs of a provider on Hetzner's servers."""
+"""The provider actions for Hetzner Cloud servers."""
 
 from __future__ import annotations
 
@@ -28,15 +28,11 @@ from trivet.model.size import Size
 from trivet.node.specs.host import DEBIAN_VERSION
 
 USER_DATA = "#cloud-config\nmanage_etc_hosts: false\n"
-"""Where an image has it true, cloud-init writes /etc/hosts anew at each start, without the other nodes."""
+"""With manage_etc_hosts enabled, cloud-init rewrites /etc/hosts at each boot and drops the other nodes."""
 
 
 class HetznerProvider:
-    """Makes, stops, resizes, starts and removes servers. A service node has a volume, and keeps its public address.
-
-    Raises:
-        InputError: the inventory lacks a setting, or the token.
-    """
+    """Create, stop, resize, start and delete servers. A service node has a volume and a persistent public address."""
 
     def __init__(self, environment: Environment, tell: Tell = silent) -> None:
         self._environment = environment
@@ -50,81 +46,81 @@ class HetznerProvider:
 
     @cached_property
     def balancer(self) -> LoadBalancer:
-        """The one in front of the service nodes."""
         return LoadBalancer(self.things, self._environment)
 
     def check(self, node: Node, size: str = "") -> None:
-        """Refuse a server that is not there or not the node, a slow balancer, and a size that it cannot get."""
+        """Check that the node's server exists and can be resized to ``size``, and that the balancer is fast enough."""
         server = self.things.need(Kind.SERVER, node.name)
         self._refuse_another(server, node.address)
         self.balancer.check()
         if not size or server.server_type.name == self.settings.server_type(size):
             return
-        kind = self.catalogue.on_sale(self.settings.server_type(size), self.settings.location)
-        other = f"name another type for size {size} in {PREFIX}server_types"
-        if kind.disk_gb < server.primary_disk_size:
+        server_type = self.catalogue.on_sale(self.settings.server_type(size), self.settings.location)
+        advice = f"set another type for size {size} in {PREFIX}server_types"
+        if server_type.disk_gb < server.primary_disk_size:
             raise InputError(
-                f"{node.name} cannot become {kind.name}: its disk has {server.primary_disk_size} GB, "
-                f"that type takes {kind.disk_gb} GB, and no disk shrinks",
-                other,
+                f"cannot resize {node.name} to {server_type.name}: its disk of {server.primary_disk_size} GB "
+                f"cannot shrink to the {server_type.disk_gb} GB of that type",
+                advice,
             )
-        if kind.architecture != server.server_type.architecture:
-            raise InputError(f"{node.name} cannot become {kind.name}, whose architecture is {kind.architecture}", other)
+        if server_type.architecture != server.server_type.architecture:
+            raise InputError(
+                f"cannot resize {node.name} to {server_type.name}, whose architecture is {server_type.architecture}",
+                advice,
+            )
 
     def target(self, size: str) -> Size:
-        """What the server type of a size has, which may be more memory than the table's."""
-        kind = self.catalogue.server_type(self.settings.server_type(size))
-        return Size(size, kind.cores, kind.memory_mib)
+        """Return the resources of the size's server type, which may have more memory than the standard size."""
+        server_type = self.catalogue.server_type(self.settings.server_type(size))
+        return Size(size, server_type.cores, server_type.memory_mib)
 
     def stop(self, node: Node) -> None:
-        """Shut the server down by its operating system, and wait until it is off. Its power is never cut."""
-        what = f"shutting the server {node.name} down"
-        self.things.change(what, Kind.SERVER, node.name, lambda found: None if _is_off(found) else found.shutdown())
-        # The action ends when the server was asked.
-        self._cloud.until(what, lambda: _is_off(self.things.need(Kind.SERVER, node.name)))
+        """Shut the server down gracefully and wait until it is off. Never force a power-off."""
+        description = f"shutting down the server {node.name}"
+        self.things.change(
+            description, Kind.SERVER, node.name, lambda server: None if _is_off(server) else server.shutdown()
+        )
+        # The action finishes as soon as the shutdown request is sent.
+        self._cloud.until(description, lambda: _is_off(self.things.need(Kind.SERVER, node.name)))
 
     def resize(self, node: Node, size: str) -> None:
-        """Change the type of the stopped server. Its disk stays as it is, or there would be no way back."""
-        kind = ServerType(name=self.settings.server_type(size))
+        """Change the type of the stopped server. Keep its disk size, so that it can be downsized again."""
+        server_type = ServerType(name=self.settings.server_type(size))
 
         def change(server: BoundServer) -> BoundAction | None:
-            if server.server_type is not None and server.server_type.name == kind.name:
+            if server.server_type is not None and server.server_type.name == server_type.name:
                 return None
-            return server.change_type(kind, upgrade_disk=False)
+            return server.change_type(server_type, upgrade_disk=False)
 
         self.things.change(
-            f"making the server {node.name} a {kind.name}", Kind.SERVER, node.name, change, RESIZE_SECONDS
+            f"resizing the server {node.name} to {server_type.name}", Kind.SERVER, node.name, change, RESIZE_SECONDS
         )
 
     def start(self, node: Node) -> None:
-        """Start the server, unless a resize has, and wait until it is ready."""
+        """Start the server, unless the resize already did, and wait until it is ready."""
         self._power_on(node.name)
         self.make_ready(node.name)
 
     def record(self, variable: str, value: str) -> bool:
-        """Write it into the file that ``trivet init`` wrote: a replacement gets the size that stands there."""
+        """Update the variable in the file that ``trivet init`` wrote, from which a replacement gets its size."""
         return self.folder.note(variable, self._environment.variables.get(variable), value)
 
     def create(self, name: str, size: str, address: str | None = None) -> str:
-        """Make a server with all that its node needs, or finish the one of this name.
-
-        Returns:
-            its private address.
-        """
+        """Create and set up a server, or finish a partly created one. Return its private address."""
         self.make(name, size, address)
         return self.make_ready(name)
 
     def make(self, name: str, size: str, address: str | None = None) -> None:
-        """The part of :meth:`create` that Hetzner does: the server runs then, and may take no login yet."""
+        """Run the API steps of :meth:`create`. Afterwards the server is running, but may not accept logins yet."""
         network = self.surroundings.network()
         server = self.things.have(Kind.SERVER, name, lambda: self._order(name, size))
 
         def attach(found: BoundServer) -> BoundAction | None:
             if self._private_address(found):
                 return None
-            # It has never run. Whoever had its public address before had another host key.
+            # The server is new, so any known host key belongs to a previous owner of its public address.
             self.folder.note_host(server.public_net.ipv4.ip)
-            # Only this call takes an address; and a server that starts without its network may never see it.
+            # Only this call accepts an address. A server that boots without its network may never configure it.
             return found.attach_to_network(network, address or self._free_address())
 
         self.things.change(f"attaching the server {name}", Kind.SERVER, name, attach)
@@ -133,7 +129,7 @@ class HetznerProvider:
         self._power_on(name)
 
     def make_ready(self, name: str) -> str:
-        """The part of :meth:`create` that is done on the machine; its private address."""
+        """Run the steps of :meth:`create` that need SSH, and return the private address."""
         server = self.things.need(Kind.SERVER, name)
         public, private = server.public_net.ipv4.ip, self._private_address(server)
         device = self.things.need(Kind.VOLUME, name).linux_device if self._is_service_node(name) else ""
@@ -142,31 +138,31 @@ class HetznerProvider:
         return private
 
     def admit(self, node: Node) -> None:
-        """Make the server a target. No sooner: a new target may get customers before its first check.
+        """Add the server to the load balancer. Not earlier: a target may get traffic before its first check.
 
-        Source: hetznercloud/hcloud-cloud-controller-manager, issue 109.
+        See hetznercloud/hcloud-cloud-controller-manager, issue 109.
         """
         self.balancer.add(self.things.need(Kind.SERVER, node.name))
 
     def check_create(self, name: str, size: str, address: str | None = None) -> None:
-        """Refuse what would leave the node without a machine once the old one is removed."""
-        kind = self.catalogue.on_sale(self.settings.server_type(size), self.settings.location)
-        self.catalogue.image(self._environment.terms[DEBIAN_VERSION], kind)
+        """Check that a new server can be created, before the old one is deleted."""
+        server_type = self.catalogue.on_sale(self.settings.server_type(size), self.settings.location)
+        self.catalogue.image(self._environment.terms[DEBIAN_VERSION], server_type)
         self._public_key()
         self.balancer.check()
         self.things.missing([name])
-        for what in (Kind.SERVER, Kind.VOLUME):
-            found = self.things.find(what, name)
-            if found is not None and is_protected(found):
+        for resource_kind in (Kind.SERVER, Kind.VOLUME):
+            resource = self.things.find(resource_kind, name)
+            if resource is not None and is_protected(resource):
                 raise InputError(
-                    f"the {what.word} {name} is protected against deletion",
-                    "switch its protection off in Hetzner's console, if you mean it",
+                    f"the {resource_kind.word} {name} is protected against deletion",
+                    "disable its protection in Hetzner's console, if this is intended",
                 )
-            if found is not None and what is Kind.SERVER and address and self._private_address(found):
-                self._refuse_another(found, address)
+            if resource is not None and resource_kind is Kind.SERVER and address and self._private_address(resource):
+                self._refuse_another(resource, address)
 
     def delete(self, node: Node) -> None:
-        """Remove the server and its volume. A service node keeps its public address for its next machine."""
+        """Delete the server and its volume. A service node keeps its public address for its next server."""
         remove(self.things, Kind.SERVER, node.name)
         self.folder.note_host(node.ssh_host)
         if self._is_service_node(node.name):
@@ -175,9 +171,9 @@ class HetznerProvider:
             self.folder.forget_node(node.name)
 
     def _order(self, name: str, size: str) -> list[BoundAction]:
-        """Have Hetzner make a server that is off. The address of a web node comes and goes with it."""
-        kind = self.catalogue.on_sale(self.settings.server_type(size), self.settings.location)
-        image = self.catalogue.image(self._environment.terms[DEBIAN_VERSION], kind)
+        """Create a server without starting it. A web node's public address is created and deleted with its server."""
+        server_type = self.catalogue.on_sale(self.settings.server_type(size), self.settings.location)
+        image = self.catalogue.image(self._environment.terms[DEBIAN_VERSION], server_type)
         client, labels, location = self._cloud.client, self.settings.labels, Location(name=self.settings.location)
         key, firewall = self.surroundings.key(self._public_key()), self.surroundings.firewall()
         group = address = None
@@ -189,9 +185,9 @@ class HetznerProvider:
                 lambda: [client.primary_ips.create("ipv4", name, location, auto_delete=False, labels=labels).action],
             )
             await_free_address(self.things, name)
-        made = client.servers.create(
+        response = client.servers.create(
             name,
-            ServerType(name=kind.name),
+            ServerType(name=server_type.name),
             image,
             ssh_keys=[key],
             firewalls=[firewall],
@@ -202,26 +198,26 @@ class HetznerProvider:
             placement_group=group,
             public_net=ServerCreatePublicNetwork(ipv4=address, enable_ipv6=False),
         )
-        return [made.action, *made.next_actions]
+        return [response.action, *response.next_actions]
 
     def _give_volume(self, name: str, server: BoundServer) -> None:
         def make() -> list[BoundAction]:
-            made = self._cloud.client.volumes.create(
+            response = self._cloud.client.volumes.create(
                 self.settings.volume_gb,
                 name,
                 self.settings.labels,  # type: ignore[arg-type]
                 Location(name=self.settings.location),
                 format="ext4",
             )
-            return [made.action, *made.next_actions]
+            return [response.action, *response.next_actions]
 
         def attach(volume: BoundVolume) -> BoundAction | None:
             if volume.server is None:
                 return volume.attach(server, automount=False)
             if volume.server.id != server.id:
                 raise TrivetError(
-                    f"the volume {volume.name} is attached to another server than {server.name}",
-                    "detach it in Hetzner's console, if nobody needs it; then repeat or resume the command",
+                    f"the volume {volume.name} is attached to a server other than {server.name}",
+                    "detach it in Hetzner's console, if it is unused; then repeat or resume the command",
                 )
             return None
 
@@ -229,8 +225,10 @@ class HetznerProvider:
         self.things.change(f"attaching the volume {name}", Kind.VOLUME, name, attach)
 
     def _power_on(self, name: str) -> None:
-        what = f"starting the server {name}"
-        self.things.change(what, Kind.SERVER, name, lambda found: found.power_on() if _is_off(found) else None)
+        description = f"starting the server {name}"
+        self.things.change(
+            description, Kind.SERVER, name, lambda server: server.power_on() if _is_off(server) else None
+        )
 
     def _is_service_node(self, name: str) -> bool:
         return any(node.name == name for node in self._environment.nodes)
@@ -239,30 +237,30 @@ class HetznerProvider:
         key = self._environment.variables.get("ansible_ssh_private_key_file")
         if not key:
             raise InputError(
-                f"{self._environment.inventory}: ansible_ssh_private_key_file is not set; a new server gets that key"
+                f"{self._environment.inventory}: ansible_ssh_private_key_file is not set; a new server needs that key"
             )
         return public_key(Path(str(key)))
 
     def _private_address(self, server: BoundServer) -> str:
-        """Its address in the environment's network; empty where it has none."""
+        """Return the server's address in the environment's network, or "" if it has none."""
         network = self.things.need(Kind.NETWORK)
         return next((str(net.ip) for net in server.private_net or () if net.network.id == network.id), "")
 
     def _free_address(self) -> str:
-        """One for a web node. Hetzner's own choice might be that of a node which is being replaced."""
+        """Return a free address for a web node. Hetzner might choose that of a node that is being replaced."""
         taken = {node.address for node in self._environment.machines}
         taken |= {net.ip for server in self.things.everybodys(Kind.SERVER) for net in server.private_net or ()}
         for host in range(FIRST_WEB_HOST, self.settings.network.num_addresses - 1):
             if self.settings.address(host) not in taken:
                 return self.settings.address(host)
-        raise TrivetError(f"the network {self.settings.network} has no address left")
+        raise TrivetError(f"the network {self.settings.network} has no free address")
 
     def _refuse_another(self, server: BoundServer, address: str) -> None:
-        found = self._private_address(server)
-        if found != address:
+        actual = self._private_address(server)
+        if actual != address:
             raise InputError(
-                f"the server {server.name} has the private address {found or 'none'}, "
-                f"and {self._environment.inventory} says {address}",
+                f"the server {server.name} has the private address {actual or 'none'}, "
+                f"but {self._environment.inventory} specifies {address}",
                 f"attach it to the network {self.settings.environment} with that address in Hetzner's console",
             )
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A whole environment at Hetzner: all of it made, and all of it removed."""
+"""Provision or destroy a whole environment at Hetzner."""
 
 from __future__ import annotations
 
@@ -15,11 +15,7 @@ from trivet.model.environment import Environment
 
 
 class Rental:
-    """What an inventory of provider hetzner has at Hetzner, or is to have.
-
-    Raises:
-        InputError: the inventory lacks a setting, or the token.
-    """
+    """Manage all Hetzner resources of an environment."""
 
     def __init__(self, environment: Environment, tell: Tell = silent) -> None:
         self._environment = environment
@@ -27,33 +23,33 @@ class Rental:
         self._tell = tell
 
     def price(self) -> Price:
-        """Of the service nodes and all that they need, whether or not it is there."""
+        """Return the monthly price of the service nodes and their resources, whether or not they exist yet."""
         environment = self._environment
         return self._provider.catalogue.price(self._provider.settings, environment.size, len(environment.nodes))
 
     def missing(self) -> list[str]:
-        """What :meth:`make` would make, in words. Touches nothing.
+        """Describe the resources that :meth:`provision` would create, without changing anything.
 
         Raises:
-            InputError: a name is taken; or a node has lost its machine, and a bare one must not take its place unasked.
+            InputError: A name is taken, or a node lost its server. An empty server must not silently replace it.
         """
-        lacking = self._provider.things.missing(node.name for node in self._environment.nodes)
-        for kind, name in lacking:
+        missing = self._provider.things.missing(node.name for node in self._environment.nodes)
+        for kind, name in missing:
             if kind is Kind.SERVER and self._provider.folder.has_node(name):
                 label = self._environment.label
                 raise InputError(
-                    f"{name} had a server, and the project of this token has none; nothing was touched",
-                    f"trivet node replace {label} --node {name}; to begin anew, trivet destroy {label}",
+                    f"the server of {name} no longer exists in this token's project; nothing was changed",
+                    f"trivet node replace {label} --node {name}; to start over, trivet destroy {label}",
                 )
-        return [f"{kind.word} {name}" for kind, name in lacking]
+        return [f"{kind.word} {name}" for kind, name in missing]
 
     def make(self) -> None:
-        """Make what is missing, and write the addresses into the inventory. A node that was ready is left alone."""
+        """Create the missing resources and write their addresses to the inventory. Skip nodes that are set up."""
         self.missing()
         provider = self._provider
         self._note_balancer(provider.balancer.have(provider.surroundings.network()))
         new = [node for node in self._environment.nodes if not provider.folder.has_node(node.name)]
-        # They boot side by side.
+        # Start all servers first, so that they boot in parallel.
         for node in new:
             provider.make(node.name, self._environment.size, node.address)
         for node in self._environment.nodes:
@@ -62,35 +58,31 @@ class Rental:
             provider.admit(node)
 
     def await_customers(self) -> None:
-        """Wait until the balancer sends customers to every node."""
+        """Wait until the load balancer sends traffic to every node."""
         self._provider.balancer.await_nodes()
 
     def survey(self) -> tuple[list[Thing], list[str]]:
-        """What :meth:`destroy` would remove, and why it would refuse to. Touches nothing."""
+        """Return the resources that :meth:`destroy` would delete, and any reasons not to. Change nothing."""
         return survey(self._provider.things)
 
     def destroy(self, things: list[Thing]) -> None:
-        """Remove what a survey has found. What Hetzner keeps does not stop the removal of the rest.
-
-        Raises:
-            TrivetError: something is left.
-        """
-        # First: these addresses go to other customers, and nothing of Trivet may connect to them any more.
+        """Delete the resources, continuing after a failure. Raise a TrivetError if any remain."""
+        # Forget the addresses first: Hetzner reassigns them to other customers, so Trivet must not connect to them.
         self._note_balancer(self._provider.settings.address(BALANCER_HOST))
         self._provider.folder.forget_all()
         errors = []
-        for thing in things:
+        for resource in things:
             try:
-                remove(self._provider.things, thing.kind, thing.name)
+                remove(self._provider.things, resource.kind, resource.name)
             except InputError:
                 raise
             except TrivetError as error:
                 self._tell(error.message)
                 errors.append(error)
-        if left := self.survey()[0]:
-            why = f": {errors[0].message}" if errors else ""
+        if remaining := self.survey()[0]:
+            cause = f": {errors[0].message}" if errors else ""
             raise TrivetError(
-                f"left at Hetzner: {', '.join(map(str, left))}{why}",
+                f"could not delete at Hetzner: {', '.join(map(str, remaining))}{cause}",
                 errors[0].next_command if errors else f"trivet destroy {self._environment.label}",
             )
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Removes what has the label of an environment, and nothing else."""
+"""Delete Hetzner resources, but only those that have the environment's label."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ LOOSE_SECONDS = 180
 
 @dataclass(frozen=True, slots=True)
 class Thing:
-    """Something at Hetzner."""
+    """Identifies a Hetzner resource."""
 
     kind: Kind
     name: str
@@ -28,25 +28,27 @@ class Thing:
 
 
 def survey(things: Resources) -> tuple[list[Thing], list[str]]:
-    """What an environment has, in the order of its removal, and why it must not be removed. Touches nothing."""
-    everything = {kind: things.everybodys(kind) for kind in Kind}
-    own = [(kind, thing) for kind in Kind for thing in everything[kind] if things.is_own(thing)]
+    """Return the environment's resources in deletion order, and any reasons not to delete them. Change nothing."""
+    by_kind = {kind: things.everybodys(kind) for kind in Kind}
+    owned = [(kind, resource) for kind in Kind for resource in by_kind[kind] if things.is_own(resource)]
     reasons = [
-        f"the {kind.word} {thing.name} is protected against deletion" for kind, thing in own if is_protected(thing)
+        f"the {kind.word} {resource.name} is protected against deletion"
+        for kind, resource in owned
+        if is_protected(resource)
     ]
-    ids = {(kind, thing.id): thing.name for kind, thing in own}
+    ids = {(kind, resource.id): resource.name for kind, resource in owned}
     for kind in (Kind.SERVER, Kind.BALANCER):
-        for other in (thing for thing in everything[kind] if not things.is_own(thing)):
+        for other in (resource for resource in by_kind[kind] if not things.is_own(resource)):
             reasons += [
-                f"the {kind.word} {other.name}, which Trivet did not make, uses the {used[0].word} {ids[used]}"
-                for used in _used_by(kind, other, everything)
+                f"the {kind.word} {other.name}, which Trivet did not create, uses the {used[0].word} {ids[used]}"
+                for used in _used_by(kind, other, by_kind)
                 if used in ids
             ]
-    return [Thing(kind, thing.name, thing.id) for kind, thing in own], reasons
+    return [Thing(kind, resource.name, resource.id) for kind, resource in owned], reasons
 
 
 def is_protected(thing: Any) -> bool:
-    """Whether somebody has told Hetzner not to delete it."""
+    """Return whether a resource has deletion protection."""
     return bool((getattr(thing, "protection", None) or {}).get("delete"))
 
 
@@ -55,68 +57,62 @@ def _used_by(kind: Kind, user: Any, everything: Mapping[Kind, list[Any]]) -> Ite
     if kind is Kind.SERVER:
         yield from ((Kind.VOLUME, volume.id) for volume in user.volumes or ())
         yield from ((Kind.FIREWALL, applied.firewall.id) for applied in user.public_net.firewalls)
-        yield from ((Kind.ADDRESS, one.id) for one in everything[Kind.ADDRESS] if one.assignee_id == user.id)
+        yield from (
+            (Kind.ADDRESS, address.id) for address in everything[Kind.ADDRESS] if address.assignee_id == user.id
+        )
         if user.placement_group:
             yield Kind.GROUP, user.placement_group.id
 
 
 def remove(things: Resources, kind: Kind, name: str) -> None:
-    """Remove one of the environment's things for good. Harmless when there is none.
-
-    Raises:
-        TrivetError: Hetzner keeps it.
-    """
+    """Delete one of the environment's resources, if it exists, and wait until it is gone."""
     if things.find(kind, name) is None:
         return
-    what = f"removing the {kind.word} {name}"
-    things.cloud.tell(what)
+    description = f"deleting the {kind.word} {name}"
+    things.cloud.tell(description)
     if kind is Kind.VOLUME:
         _loosen(things, name)
     if kind is Kind.ADDRESS:
         await_free_address(things, name)
 
     def delete() -> BoundAction | None:
-        found = things.find(kind, name)
-        answer = None if found is None else found.delete()
-        # That of a server is an action, that of a balancer has one, and the others have none.
-        return answer if isinstance(answer, BoundAction) else getattr(answer, "action", None)
+        resource = things.find(kind, name)
+        response = None if resource is None else resource.delete()
+        # Deleting a server returns an action, a balancer an object that has one, and other kinds nothing.
+        return response if isinstance(response, BoundAction) else getattr(response, "action", None)
 
-    things.cloud.finish(what, things.cloud.ask(what, delete))
-    things.cloud.until(what, lambda: things.find(kind, name) is None)
+    things.cloud.finish(description, things.cloud.ask(description, delete))
+    things.cloud.until(description, lambda: things.find(kind, name) is None)
 
 
 def await_free_address(things: Resources, name: str) -> None:
-    """Wait until a server that was removed has let go of its address.
-
-    Raises:
-        TrivetError: it does not.
-    """
-    what = f"freeing the primary IP {name}"
-    things.cloud.until(what, lambda: things.need(Kind.ADDRESS, name).assignee_id is None, LOOSE_SECONDS)
+    """Wait until the primary IP of a deleted server is unassigned."""
+    description = f"unassigning the primary IP {name}"
+    things.cloud.until(description, lambda: things.need(Kind.ADDRESS, name).assignee_id is None, LOOSE_SECONDS)
 
 
 def _loosen(things: Resources, name: str) -> None:
-    """Take a volume from a server that is gone. It comes loose by itself, as a rule."""
-    what = f"detaching the volume {name}"
+    """Detach a volume from a deleted server. Hetzner usually does so by itself."""
+    description = f"detaching the volume {name}"
 
-    def is_loose() -> bool:
+    def is_detached() -> bool:
         return things.need(Kind.VOLUME, name).server is None
 
-    if is_loose():
+    if is_detached():
         return
     holder = things.need(Kind.VOLUME, name).server
     for server in things.everybodys(Kind.SERVER):
         if holder is not None and server.id == holder.id:
             raise TrivetError(
-                f"the volume {name} is attached to the server {server.name}, and is not taken from it",
-                "detach it in Hetzner's console, if nobody needs it; then repeat or resume the command",
+                f"refusing to detach the volume {name}: the server {server.name} still uses it",
+                "detach it in Hetzner's console, if it is unused; then repeat or resume the command",
             )
     try:
-        things.change(what, Kind.VOLUME, name, lambda volume: volume.server and volume.detach(), LOOSE_SECONDS)
-        things.cloud.until(what, is_loose, LOOSE_SECONDS)
+        things.change(description, Kind.VOLUME, name, lambda volume: volume.server and volume.detach(), LOOSE_SECONDS)
+        things.cloud.until(description, is_detached, LOOSE_SECONDS)
     except TrivetError as error:
-        if not is_loose():
+        if not is_detached():
             raise TrivetError(
-                f"the volume {name} does not come loose, and Hetzner goes on billing it: {error.message}",
-                "detach it in Hetzner's console, or ask Hetzner's support to; then repeat or resume the command",
+                f"cannot detach the volume {name}, and Hetzner continues to bill for it: {error.message}",
+                "detach it in Hetzner's console, or contact Hetzner's support; then repeat or resume the command",
             ) from error

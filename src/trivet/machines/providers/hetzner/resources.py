@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The things of a project, and which of them are an environment's: those with its label, whatever their names."""
+"""Find and create the resources of a Hetzner project. An environment owns those with its label, whatever their name."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from trivet.machines.providers.hetzner.cloud import ACTION_SECONDS, Cloud
 from trivet.machines.providers.hetzner.settings import ID_LABEL, Settings
 
 RESIZE_SECONDS = 1800
-"""The longest that Hetzner may be busy with a server: a resize copies its disk."""
+"""The longest that an action on a server may take: a resize copies the disk."""
 
 
 class Kind(StrEnum):
-    """What is made, as the API calls it, in the order in which it can be removed."""
+    """Resource types by their API names, in deletion order."""
 
     BALANCER = "load_balancers"
     SERVER = "servers"
@@ -31,84 +31,76 @@ class Kind(StrEnum):
 
     @property
     def word(self) -> str:
-        """What Hetzner's console calls one."""
+        """The singular name that Hetzner's console uses."""
         return self.removesuffix("s").replace("_", " ").replace(" ip", " IP").replace("ssh", "SSH")
 
 
 OF_A_NODE = (Kind.SERVER, Kind.VOLUME, Kind.ADDRESS)
-"""They have the node's name. The others have the environment's."""
+"""Resources named after their node. All others are named after the environment."""
 
 
 class Resources:
-    """Finds and makes what is an environment's."""
+    """Find, create and modify the resources of an environment."""
 
     def __init__(self, cloud: Cloud, settings: Settings) -> None:
         self.cloud = cloud
         self.settings = settings
 
     def everybodys(self, kind: Kind) -> list[Any]:
-        """All of a kind that the project has."""
-        found: list[Any] = self.cloud.ask(f"looking for {kind.word}s", getattr(self.cloud.client, kind).get_all)
-        return found
+        """List all resources of a kind in the project, regardless of their owner."""
+        resources: list[Any] = self.cloud.ask(f"listing {kind.word}s", getattr(self.cloud.client, kind).get_all)
+        return resources
 
     def is_own(self, thing: Any) -> bool:
-        """Whether it was made for this environment."""
+        """Return whether a resource has this environment's label."""
         return bool((thing.labels or {}).get(ID_LABEL) == self.settings.id)
 
     def find(self, kind: Kind, name: str = "") -> Any:
-        """The environment's own of a name, by default of the environment's name; None where there is none."""
+        """Return the environment's resource of a name, or None. The name defaults to the environment's."""
         name = name or self.settings.environment
-        found = self.cloud.ask(
-            f"looking for the {kind.word} {name}",
+        resources = self.cloud.ask(
+            f"looking up the {kind.word} {name}",
             lambda: getattr(self.cloud.client, kind).get_all(label_selector=f"{ID_LABEL}={self.settings.id}"),
         )
-        return next((thing for thing in found if thing.name == name and self.is_own(thing)), None)
+        return next((resource for resource in resources if resource.name == name and self.is_own(resource)), None)
 
     def need(self, kind: Kind, name: str = "") -> Any:
-        """The same, where it must be there.
-
-        Raises:
-            InputError: it is not.
-        """
-        found = self.find(kind, name)
-        if found is None:
+        """Like :meth:`find`, but raise an InputError if the resource does not exist."""
+        resource = self.find(kind, name)
+        if resource is None:
             label = f"{ID_LABEL}={self.settings.id}"
             raise InputError(
-                f"the project at Hetzner has no {kind.word} {name or self.settings.environment} with the label {label}",
-                f"trivet destroy {self.settings.environment} --plan shows what it has",
+                f"the Hetzner project has no {kind.word} {name or self.settings.environment} with the label {label}",
+                f"trivet destroy {self.settings.environment} --plan lists the existing resources",
             )
-        return found
+        return resource
 
     def have(self, kind: Kind, name: str, make: Callable[[], Iterable[BoundAction | None]]) -> Any:
-        """The same, made where it is missing.
+        """Return a resource, creating it if it is missing.
 
         Args:
-            make: has it made, with name and labels; gives what is to be waited for.
+            create: Creates the resource with its name and labels, and returns the actions to wait for.
         """
-        what = f"making the {kind.word} {name}"
+        description = f"creating the {kind.word} {name}"
 
-        def unless_there() -> Any:
-            if (found := self.find(kind, name)) is not None:
-                return found
-            self.cloud.tell(what)
-            self.cloud.finish(what, *make())
+        def find_or_create() -> Any:
+            if (resource := self.find(kind, name)) is not None:
+                return resource
+            self.cloud.tell(description)
+            self.cloud.finish(description, *make())
             return self.need(kind, name)
 
-        return self.cloud.ask(what, unless_there)
+        return self.cloud.ask(description, find_or_create)
 
     def idle(self, kind: Kind, name: str = "") -> Any:
-        """A server, volume or balancer once Hetzner does nothing to it: an earlier run may have left an action behind.
-
-        Raises:
-            TrivetError: it is not there, or stays busy.
-        """
-        thing = self.need(kind, name)
-        running = self.cloud.ask(f"looking at the {kind.word} {thing.name}", lambda: thing.get_actions(["running"]))
+        """Return a server, volume or balancer once it has no running action, such as one left by an earlier run."""
+        resource = self.need(kind, name)
+        running = self.cloud.ask(f"checking the {kind.word} {resource.name}", lambda: resource.get_actions(["running"]))
         if not running:
-            return thing
-        what = f"{running[0].command} of the {kind.word} {thing.name}"
-        self.cloud.tell(f"waiting for {what}")
-        self.cloud.until(what, lambda: not thing.get_actions(["running"]), RESIZE_SECONDS)
+            return resource
+        description = f"{running[0].command} of the {kind.word} {resource.name}"
+        self.cloud.tell(f"waiting for {description}")
+        self.cloud.until(description, lambda: not resource.get_actions(["running"]), RESIZE_SECONDS)
         return self.need(kind, name)
 
     def change(
@@ -119,30 +111,30 @@ class Resources:
         act: Callable[[Any], BoundAction | None],
         seconds: float = ACTION_SECONDS,
     ) -> None:
-        """Do something to a server, volume or balancer, and wait for it.
+        """Modify a server, volume or balancer, and wait for the action to finish.
 
         Args:
-            act: gets it as it is now; gives the action, or None where nothing is to be done.
+            modify: Called with the current resource. Returns the action, or None if no change is needed.
         """
         self.cloud.finish(what, self.cloud.ask(what, lambda: act(self.idle(kind, name))), seconds=seconds)
 
     def missing(self, nodes: Iterable[str]) -> list[tuple[Kind, str]]:
-        """What an environment with these service nodes lacks, but for its key, which the project may have had before.
+        """Return the missing resources of an environment, except the SSH key, which may predate it.
 
         Raises:
-            InputError: somebody else's has one of the names.
+            InputError: A resource that the environment does not own has one of the names.
         """
         names = list(nodes)
-        lacking: list[tuple[Kind, str]] = []
+        missing: list[tuple[Kind, str]] = []
         for kind in (kind for kind in Kind if kind is not Kind.KEY):
-            present = {thing.name: thing for thing in self.everybodys(kind)}
+            existing = {resource.name: resource for resource in self.everybodys(kind)}
             for name in names if kind in OF_A_NODE else [self.settings.environment]:
-                if name in present and not self.is_own(present[name]):
+                if name in existing and not self.is_own(existing[name]):
                     raise InputError(
-                        f"the project at Hetzner has a {kind.word} {name} that was not made for this inventory: it "
-                        f"lacks the label {ID_LABEL}={self.settings.id}; nothing was touched",
-                        "rename it in Hetzner's console, or give the shop another name or a project of its own",
+                        f"the Hetzner project has a {kind.word} {name} that was not created for this inventory: it "
+                        f"lacks the label {ID_LABEL}={self.settings.id}; nothing was changed",
+                        "rename it in Hetzner's console, or give the shop another name or a separate project",
                     )
-                if name not in present:
-                    lacking.append((kind, name))
-        return lacking
+                if name not in existing:
+                    missing.append((kind, name))
+        return missing

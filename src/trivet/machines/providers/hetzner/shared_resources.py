@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the servers of an environment share: network, firewall, placement group and SSH key. None costs anything."""
+"""The resources that an environment's servers share: network, firewall, placement group and SSH key. All are free."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ EVERYBODY = ["0.0.0.0/0"]
 
 
 class Surroundings:
-    """Gives each of them, made where it is missing."""
+    """Return each shared resource, creating it if it is missing."""
 
     def __init__(self, things: Resources, catalogue: Catalogue) -> None:
         self._things = things
@@ -28,7 +28,7 @@ class Surroundings:
         self._labels = things.settings.labels
 
     def network(self) -> BoundNetwork:
-        """The private network, which is one subnet."""
+        """Return the private network, which has a single subnet."""
         addresses = str(self._things.settings.network)
 
         def make() -> tuple[()]:
@@ -37,34 +37,34 @@ class Surroundings:
             self._client.networks.create(self._name, addresses, [subnet], labels=self._labels)
             return ()
 
-        found: BoundNetwork = self._things.have(Kind.NETWORK, self._name, make)
-        return found
+        network: BoundNetwork = self._things.have(Kind.NETWORK, self._name, make)
+        return network
 
     def firewall(self) -> BoundFirewall:
-        """Closes the public addresses but for SSH, which the nodes' own firewall narrows to the admin networks."""
+        """Return the firewall, which allows only SSH and ICMP. The nodes limit SSH to the admin networks themselves."""
         rules = [FirewallRule("in", "tcp", EVERYBODY, "22"), FirewallRule("in", "icmp", EVERYBODY)]
-        found: BoundFirewall = self._things.have(
+        firewall: BoundFirewall = self._things.have(
             Kind.FIREWALL,
             self._name,
             lambda: self._client.firewalls.create(self._name, rules, self._labels).actions or (),  # type: ignore[arg-type]
         )
-        return found
+        return firewall
 
     def group(self) -> BoundPlacementGroup:
-        """Keeps the service nodes on different hosts."""
-        found: BoundPlacementGroup = self._things.have(
+        """Return the placement group, which keeps the service nodes on different physical hosts."""
+        group: BoundPlacementGroup = self._things.have(
             Kind.GROUP,
             self._name,
             lambda: [self._client.placement_groups.create(self._name, "spread", self._labels).action],
         )
-        return found
+        return group
 
     def key(self, public: str) -> BoundSSHKey:
-        """The key of the logins. A project has each key once: one that it had before is used, and stays its owner's."""
+        """Return the SSH key. A project cannot have a key twice, so an existing one is reused and left unlabelled."""
         keys = self._client.ssh_keys
         fingerprint = hashlib.md5(base64.b64decode(public.split()[1]), usedforsecurity=False).digest().hex(":")
         name = f"{self._name}-{fingerprint.replace(':', '')[:8]}"
         return self._things.cloud.ask(
-            f"making the SSH key {name}",
+            f"creating the SSH key {name}",
             lambda: keys.get_by_fingerprint(fingerprint) or keys.create(name, public, self._labels),
         )
