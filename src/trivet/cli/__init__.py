@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The command ``trivet``: reads arguments, calls the API, shows what happens. No decisions live here."""
+"""The ``trivet`` command: parses arguments, calls the API and prints the results."""

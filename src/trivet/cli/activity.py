@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet activity``: what was done to an environment, by whom, and how it ended."""
+"""``trivet activity list`` and ``log``: the activities that the grid machine records."""
 
 from __future__ import annotations
 
@@ -10,48 +10,48 @@ import typer
 from rich.table import Table
 
 from trivet.api import Grid
+from trivet.cli.arguments import Json
 from trivet.cli.output import output_for
+from trivet.model.labels import label
 from trivet.text import visible
 
-app = typer.Typer(no_args_is_help=True, help="What was done to an environment, as its grid machine keeps it.")
-
-Json = Annotated[bool, typer.Option("--json", help="Print JSON instead of text.")]
+app = typer.Typer(no_args_is_help=True, help="Show activities, runs and events of an environment.")
 
 
 @app.command("list")
 def list_activities(
     environment: Annotated[
         str,
-        typer.Argument(metavar="[ENV]", help="ENV, or PROJECT:BRANCH; on the grid machine it may be left out."),
+        typer.Argument(metavar="[ENV]", help="ENV or PROJECT:BRANCH. Optional on the grid machine."),
     ] = "",
-    limit: Annotated[int, typer.Option(help="How many, the newest first.", min=1)] = 20,
+    limit: Annotated[int, typer.Option(help="Maximum number to list.", min=1)] = 20,
     json: Json = False,
 ) -> None:
-    """Show the last activities: who did what to which environment, and how it ended.
+    """List pushes, merges and other activities on the grid machine.
 
     Example: trivet activity list production
     """
     output = output_for(json)
-    found = Grid().activities(environment, limit=limit)
+    activities = Grid().activities(environment, limit=limit)
     if json:
-        output.data({"activities": found})
+        output.data({"activities": activities})
         return
-    table = Table("activity", "what", "environment", "commit", "by", "began", "state")
-    for item in found:
-        began = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(item["began"]))
-        table.add_row(item["id"], item["kind"], item["environment"], item["new"][:7], item["by"], began, item["state"])
+    table = Table("activity", "type", "environment", "commit", "user", "started", "state")
+    for item in activities:
+        started = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(item["began"]))
+        table.add_row(
+            item["id"], item["kind"], item["environment"], item["new"][:7], item["by"], started, label(item["state"])
+        )
     output.print(table)
 
 
 @app.command("log")
 def log(
-    environment: Annotated[str, typer.Argument(metavar="ENV", help="ENV, or PROJECT:BRANCH.")],
-    name: Annotated[
-        str, typer.Argument(metavar="[ACTIVITY]", help="One that `trivet activity list` shows; without it, the newest.")
-    ] = "",
+    environment: Annotated[str, typer.Argument(metavar="ENV", help="ENV or PROJECT:BRANCH.")],
+    name: Annotated[str, typer.Argument(metavar="[ACTIVITY]", help="Activity ID. Default: the newest.")] = "",
     json: Json = False,
 ) -> None:
-    """Show all that an activity told.
+    """Print the log of an activity.
 
     Example: trivet activity log production
     """

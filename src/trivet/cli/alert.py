@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet alert``: who hears of trouble."""
+"""``trivet test alert``."""
 
 from __future__ import annotations
 
@@ -13,18 +13,17 @@ FAILED = 1
 
 
 def send_test_alert(env: OnlyEnv, json: Json = False) -> None:
-    """Have every service node send a test alert to every receiver.
+    """Send a test alert from every service node to every receiver.
 
-    The nodes know the receivers of the last converge. Exit code 1 when one has not taken its alert. A mail counts as
-    taken once it is in the node's queue: `trivet test mail` follows one to the relay.
+    Uses the receivers of the last converge. Mail counts as accepted once it is queued on the node.
 
     Example: trivet test alert production
     """
-    found, output = Environment.load(env).send_test_alert(), output_for(json)
+    alerts, output = Environment.load(env).send_test_alert(), output_for(json)
     if json:
-        output.data([item.to_dict() for item in found])
+        output.data([item.to_dict() for item in alerts])
     else:
-        for item in found:
-            output.print(": ".join(filter(None, (item.node, item.receiver, item.error or "taken"))))
-    if any(item.error for item in found):
+        for item in alerts:
+            output.print(": ".join(filter(None, (item.node, item.receiver, item.error or "accepted"))))
+    if any(item.error for item in alerts):
         raise typer.Exit(FAILED)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet ssh`` and ``trivet logs``: the application that serves, from inside."""
+"""``trivet ssh``, ``relationships`` and ``logs``: access to the active release."""
 
 from __future__ import annotations
 
@@ -18,66 +18,62 @@ from trivet.text import visible
 INCOMPLETE = 1
 
 ApplicationName = Annotated[
-    str, typer.Option("--application", metavar="NAME", help="Which one, where the project has several.")
+    str, typer.Option("--application", metavar="NAME", help="Application, if there are several.")
 ]
-NodeName = Annotated[str, typer.Option("--node", metavar="NODE", help="Which node; by default the first that answers.")]
+NodeName = Annotated[str, typer.Option("--node", metavar="NODE", help="Default: the first reachable node.")]
 
 
 def ssh(
     env: Inner,
     words: Annotated[
-        list[str] | None, typer.Argument(metavar="[NODE] [-- COMMAND...]", help="A node, and a command to run.")
+        list[str] | None, typer.Argument(metavar="[NODE] [-- COMMAND...]", help="Node, and command to run.")
     ] = None,
-    machine: Annotated[
-        bool, typer.Option("--machine", help="Log in to the machine itself, as its administrator.")
-    ] = False,
+    machine: Annotated[bool, typer.Option("--machine", help="Log in to the machine as its administrator.")] = False,
     application: ApplicationName = "",
 ) -> None:
-    """Open a shell in the application that serves, or run a command in it.
+    """Open a shell or run a command in the active release.
 
-    You are its account, in /app, with its variables, mounts and PHP settings, as its crons and hooks are. Code is
-    read-only. The exit code is the command's.
+    Runs as the application's user in /app, with its variables, mounts and PHP settings. The code is read-only.
 
     Example: trivet ssh production -- php bin/magento cache:status
     """
     environment = Environment.locate(env)
     names = [item.name for item in environment.description.machines]
-    given = list(words or [])
-    node = given.pop(0) if given and given[0] in names else ""
-    terminal = sys.stdin.isatty() and (not given or sys.stdout.isatty())
-    environment.exec(given, node=node, application=application, machine=machine, terminal=terminal)
+    argv = list(words or [])
+    node = argv.pop(0) if argv and argv[0] in names else ""
+    terminal = sys.stdin.isatty() and (not argv or sys.stdout.isatty())
+    environment.exec(argv, node=node, application=application, machine=machine, terminal=terminal)
 
 
 def relationships(env: OnlyInner, json: Json = False) -> None:
-    """Show the services that the application relates to, and where it finds them. Passwords are not shown.
+    """List the application's services and their addresses.
 
     Example: trivet relationships shop:feature/checkout
     """
     environment = Environment.locate(env)
     output = output_for(json)
-    found = environment.relationships()
+    services = environment.relationships()
     if json:
-        output.data(found)
+        output.data(services)
         return
-    table = Table("relationship", "service", "kind", "host", "port", "path", "account")
-    for name, item in found.items():
-        told = [str(item[key] or "") for key in ("service", "scheme", "host", "port", "path", "username")]
-        table.add_row(name, *told)
+    table = Table("relationship", "service", "scheme", "host", "port", "path", "user")
+    for name, item in services.items():
+        cells = [str(item[key] or "") for key in ("service", "scheme", "host", "port", "path", "username")]
+        table.add_row(name, *cells)
     output.print(table)
 
 
 def logs(
     env: Inner,
-    name: Annotated[str, typer.Argument(metavar="[NAME]", help="Which log; without it, list them.")] = "",
-    node: Annotated[str, typer.Option("--node", metavar="NODE", help="Of this node alone.")] = "",
-    lines: Annotated[int, typer.Option("--lines", "-n", min=0, help="How many of each node, the last ones.")] = 100,
-    follow: Annotated[bool, typer.Option("--follow", "-f", help="Go on with every new line, until Ctrl-C.")] = False,
-    json: Annotated[bool, typer.Option("--json", help="JSON lines instead of text.")] = False,
+    name: Annotated[str, typer.Argument(metavar="[NAME]", help="Log name. Omit it to list the logs.")] = "",
+    node: Annotated[str, typer.Option("--node", metavar="NODE", help="Only this node.")] = "",
+    lines: Annotated[int, typer.Option("--lines", "-n", min=0, help="Number of lines per node.")] = 100,
+    follow: Annotated[bool, typer.Option("--follow", "-f", help="Stream new lines.")] = False,
+    json: Json = False,
 ) -> None:
-    """Show a log of the application, of all nodes in the order of time.
+    """Print an application log, merged from all nodes.
 
-    `access` and `error` are nginx's, `php` is PHP-FPM's, `cron` and `worker` tell what those said. Further ones are the
-    files that your application writes into a mount, such as system.log.
+    NAME is access or error (nginx), php, cron, worker, or a file in a mount, such as system.log.
 
     Example: trivet logs production error --follow
     """
@@ -97,8 +93,8 @@ def logs(
         problems = log.errors
         for line in log.lines:
             _show(output, line)
-    for which, problem in problems.items():
-        output.event("missing", text=f"{which}: no log {name}: {problem}")
+    for node_name, problem in problems.items():
+        output.event("missing", text=f"{node_name}: cannot read the log {name}: {problem}")
     if problems:
         raise typer.Exit(INCOMPLETE)
 

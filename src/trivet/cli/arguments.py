@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Arguments that many commands have, so that sister commands take them alike."""
+"""Arguments and options that several commands share."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ import typer
 
 from trivet.api import known_environments
 
-WHAT = "An inventory folder, here or in inventories/, or the name of a lab."
+WHAT = "Inventory directory or lab."
 
 Env = Annotated[str, typer.Argument(metavar="ENV", help=WHAT, autocompletion=known_environments)]
 OnlyEnv = Annotated[
     str, typer.Argument(metavar="ENV", help=WHAT, envvar="TRIVET_ENV", autocompletion=known_environments)
 ]
-"""Of a command that takes nothing else beside its options: $TRIVET_ENV says it where it is not given."""
-WHAT_INSIDE = "An inventory folder, here or in inventories/, the name of a lab, or PROJECT:BRANCH for a branch."
+"""For a command without other arguments: defaults to $TRIVET_ENV."""
+WHAT_INSIDE = "Inventory directory, lab or PROJECT:BRANCH."
 Inner = Annotated[str, typer.Argument(metavar="ENV", help=WHAT_INSIDE, autocompletion=known_environments)]
-"""Of a command for the inside of an application, which a branch has as well."""
+"""For a command that also works on a branch environment."""
 OnlyInner = Annotated[
     str, typer.Argument(metavar="ENV", help=WHAT_INSIDE, envvar="TRIVET_ENV", autocompletion=known_environments)
 ]
-Json = Annotated[bool, typer.Option("--json", help="JSON lines instead of text.")]
-Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask.")]
+Json = Annotated[bool, typer.Option("--json", help="Print JSON.")]
+Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not prompt.")]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet web autoscale``: web nodes come and go with the load."""
+"""``trivet web autoscale``."""
 
 from __future__ import annotations
 
@@ -21,16 +21,15 @@ LOOK_SECONDS = 30
 
 def autoscale(
     env: OnlyEnv,
-    plan: Annotated[bool, typer.Option("--plan", help="Only show how many web nodes there would be, and why.")] = False,
-    watch: Annotated[
-        bool, typer.Option("--watch", help=f"Look again every {LOOK_SECONDS} s, until it is stopped.")
-    ] = False,
+    plan: Annotated[bool, typer.Option("--plan", help="Only show the decision.")] = False,
+    watch: Annotated[bool, typer.Option("--watch", help=f"Repeat every {LOOK_SECONDS} s.")] = False,
     json: Json = False,
 ) -> None:
-    """Add or take away web nodes as the load asks, within trivet_autoscale. It does not ask.
+    """Scale the web nodes to the load, without prompting.
 
-    The load is what PHP's workers and processors say, and what they said at this time of the last two weeks. Nothing is
-    done during another change. Run it with --watch as a service, where the provider's credentials are.
+    Uses the PHP worker and CPU load, now and at this time in the last two weeks, within the limits of
+    trivet_autoscale. Skips scaling during another change. Run it with --watch as a service on a machine that has the
+    provider's credentials.
 
     Example: trivet web autoscale production --plan
     """
@@ -48,8 +47,8 @@ def autoscale(
                 if stop.by:
                     raise
                 output.event("failed", style="red", text=error.message, next_command=error.next_command)
-            end = time.monotonic() + LOOK_SECONDS
-            while not stop.by and time.monotonic() < end:
+            next_check = time.monotonic() + LOOK_SECONDS
+            while not stop.by and time.monotonic() < next_check:
                 time.sleep(0.2)
 
 
@@ -59,9 +58,10 @@ def _look(env: str, output: Output, stop: StopRequest, *, plan: bool) -> None:
     if output.json:
         output.event("decided", **decision.to_dict())
     else:
-        change = "stay" if decision.wanted == decision.web_nodes else f"become {decision.wanted}"
+        change = "keep" if decision.wanted == decision.web_nodes else "scale to"
         output.print(
-            f"{environment.label}: {decision.web_nodes} web nodes {'would ' * plan}{change}: {decision.reason}"
+            f"{environment.label}: {'would' if plan else 'will'} {change} {decision.wanted} web nodes "
+            f"(now {decision.web_nodes}): {decision.reason}"
         )
     if not plan:
         environment.autoscale(decision, listener=lambda event: tell(output, event), stop=stop)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet backup``: make, list, prove and forget backups."""
+"""``trivet backup``: create, list, verify and delete backups."""
 
 from __future__ import annotations
 
@@ -21,65 +21,66 @@ MIB = 2**20
 
 app = typer.Typer(
     no_args_is_help=True,
-    help="Backups of database and shared files: one every few hours, each restored once to prove it.\n\n"
-    "To restore data: trivet restore --help",
+    help="Create, list, verify and delete backups.\n\nTo restore one, use `trivet restore`.",
 )
 
-Id = Annotated[str, typer.Argument(metavar="[ID]", help="One that `trivet backup list` shows, or its name.")]
+Id = Annotated[str, typer.Argument(metavar="[ID]", help="Backup ID or name.")]
 
 
 @app.command("create")
 def create_backup(
     env: OnlyEnv,
-    keep: Annotated[str, typer.Option(metavar="NAME", help="Keep it for good, by this name.")] = "",
+    keep: Annotated[str, typer.Option(metavar="NAME", help="Retain it indefinitely under this name.")] = "",
     anywhere: Annotated[
-        bool, typer.Option("--anywhere", help="Use the node with the database writer when no other is fit.")
+        bool, typer.Option("--anywhere", help="Use the writer's node if no other is eligible.")
     ] = False,
     json: Json = False,
 ) -> None:
-    """Make a backup now, while customers go on.
+    """Back up the database and shared files without downtime.
 
-    A node that neither has the database writer nor is drained makes it. Press Ctrl-C to break it off: what has arrived
-    in the store by then is not sent again.
+    Runs on a node that is neither the database writer nor drained. After Ctrl-C, uploaded data is not sent again.
 
     Example: trivet backup create production --keep before-the-sale
     """
     environment = Environment.load(env)
     output = output_for(json)
-    made = environment.backup(keep=keep, anywhere=anywhere, listener=lambda event: _say(output, event))
+    backup = environment.backup(keep=keep, anywhere=anywhere, listener=lambda event: _say(output, event))
     if json:
-        output.data(made.to_dict())
+        output.data(backup.to_dict())
         return
-    _show(output, f"backup {made.id} of {environment.name}", [made])
+    _show(output, f"backup {backup.id} of {environment.name}", [backup])
     output.print(f"next: trivet backup verify {env}")
 
 
 @app.command("list")
 def list_backups(env: OnlyEnv, json: Json = False) -> None:
-    """Show the backups, when each was proven, and how long its restore took.
+    """List the backups and their verification results.
 
     Example: trivet backup list production
     """
     environment = Environment.load(env)
     output = output_for(json)
-    found = environment.backups()
+    listing = environment.backups()
     if json:
-        backups = [item.to_dict() for item in found.backups]
-        output.data({"backups": backups, "damaged": found.damaged, "told": found.told})
+        backups = [item.to_dict() for item in listing.backups]
+        output.data({"backups": backups, "damaged": listing.damaged, "told": listing.told})
         return
-    for line in (*(f"backup {name} cannot be restored: {why}" for name, why in found.damaged.items()), *found.told):
+    for line in (
+        *(f"backup {name} cannot be restored: {reason}" for name, reason in listing.damaged.items()),
+        *listing.told,
+    ):
         output.print(line)
-    if found.backups:
-        _show(output, f"backups of {environment.label}", found.backups)
+    if listing.backups:
+        _show(output, f"backups of {environment.label}", listing.backups)
     else:
-        output.print(f"{environment.label} has no backup yet; next: trivet backup create {env}")
+        output.print(f"{environment.label} has no backups yet; next: trivet backup create {env}")
 
 
 @app.command("stop")
 def stop_backup(env: Env, json: Json = False) -> None:
-    """Stop the backup that is being made. None is begun for an hour; the ones before it stay as they are.
+    """Stop the running backup.
 
-    What has arrived in the store by then is not sent again. `trivet backup create` makes one sooner.
+    No scheduled backup starts for an hour. Uploaded data is not sent again.
 
     Example: trivet backup stop production
     """
@@ -89,7 +90,7 @@ def stop_backup(env: Env, json: Json = False) -> None:
     if json:
         output.data({"stopped": stopped})
     else:
-        output.print(f"stopped: the backup of {', '.join(stopped)}" if stopped else "no backup is being made")
+        output.print(f"stopped the backup on {', '.join(stopped)}" if stopped else "no backup is running")
 
 
 @app.command("verify")
@@ -98,69 +99,68 @@ def verify(
     id: Id = "",
     due: Annotated[
         bool,
-        typer.Option("--due", help="Only when the newest backup was never tried, as the grid machine does."),
+        typer.Option("--due", help="Skip if the newest backup was already checked."),
     ] = False,
     json: Json = False,
 ) -> None:
-    """Prove a backup: restore it here in a container that is thrown away, and look into it.
+    """Verify a backup by restoring it in an ephemeral container.
 
-    Every table is checked and its rows are counted; every file is read, and some are compared by checksum. Then the
-    release that served is asked for its health page, with the restored data. Needs root on a Debian machine, such as
-    the grid machine or the controller. Exit code 1: the backup is damaged.
+    Checks every table, reads every file, and requests the application's health page with the restored data.
+    Requires root on a Debian machine.
 
     Example: trivet backup verify production
     """
     environment = Environment.load(env)
     output = output_for(json)
     if due and id:
-        raise InputError("--due chooses the backup itself: leave the id out")
+        raise InputError("--due selects the backup itself: omit the ID")
     listener = lines(output, "progress")
-    tried = (
+    result = (
         environment.verify_due_backup(listener=listener) if due else environment.verify_backup(id, listener=listener)
     )
-    if tried is None:
+    if result is None:
         if not json:
-            output.print("the newest backup was tried already")
+            output.print("the newest backup was already checked")
         return
-    backup, proof = tried
+    backup, verification = result
     if json:
-        output.data({"backup": backup.id, **_proof(proof)})
+        output.data({"backup": backup.id, **_proof(verification)})
     else:
-        output.print(f"backup {backup.id}: {_verdict(proof)}, restored in {proof.seconds:.0f} s")
-        if proof.page:
-            output.print(f"  asked of its application: {proof.page}")
-        for problem in proof.problems:
+        output.print(f"backup {backup.id}: {_verdict(verification)}, restored in {verification.seconds:.0f} s")
+        if verification.page:
+            output.print(f"  application check: {verification.page}")
+        for problem in verification.problems:
             output.print(f"  {problem}")
-    if not proof.good:
+    if not verification.good:
         raise typer.Exit(DAMAGED)
 
 
 @app.command("forget")
 def forget_backups(
     env: Env,
-    id: Annotated[list[str], typer.Argument(metavar="ID…", help="Those that `trivet backup list` shows.")],
+    id: Annotated[list[str], typer.Argument(metavar="ID…", help="Backups to delete.")],
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Delete backups from the store, also those that are kept by a name.
+    """Delete backups from the repository, including named ones.
 
     Example: trivet backup forget production 20261130-020000
     """
     environment = Environment.load(env)
     output = output_for(json)
     if json and not yes:
-        raise InputError("with --json nobody can be asked: add --yes")
+        raise InputError("--json disables prompts: add --yes")
     if not yes:
-        typer.confirm(f"Forget {', '.join(id)} of {environment.name} for good?", abort=True)
-    gone = environment.delete_backups(id)
+        typer.confirm(f"Permanently delete the backups {', '.join(id)} of {environment.name}?", abort=True)
+    deleted = environment.delete_backups(id)
     if json:
-        output.data({"forgotten": gone})
+        output.data({"forgotten": deleted})
     else:
-        output.print(f"forgotten: {', '.join(gone)}")
+        output.print(f"deleted: {', '.join(deleted)}")
 
 
 def _show(output: Output, title: str, found: list[Backup]) -> None:
-    table = Table("id", "made", "node", "database", "files", "new in the store", "proven", "kept as", title=title)
+    table = Table("id", "created", "node", "database", "files", "new data", "verified", "name", title=title)
     for item in found:
         table.add_row(
             item.id,
@@ -176,7 +176,7 @@ def _show(output: Output, title: str, found: list[Backup]) -> None:
 
 
 def moment(seconds: float) -> str:
-    """A moment as `trivet restore --to` takes it."""
+    """Format a timestamp in the form that `trivet restore --to` accepts."""
     return time.strftime("%Y-%m-%d %H:%M", time.gmtime(seconds))
 
 

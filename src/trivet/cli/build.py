@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet release build``: a release of an application, on this machine."""
+"""``trivet release build``."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from trivet.api import (
     prepare_for_builds,
     tree_of_directory,
 )
+from trivet.cli.arguments import Json
 from trivet.cli.output import Output, output_for
 from trivet.cli.project import shown
 from trivet.errors import InputError
@@ -25,59 +26,40 @@ from trivet.text import visible
 
 
 def build(
-    directory: Annotated[Path, typer.Argument(metavar="DIR", help="The root of the repository.")] = Path(),
-    application: Annotated[
-        str | None, typer.Option(metavar="NAME", help="The application to build, when the project has several.")
-    ] = None,
+    directory: Annotated[Path, typer.Argument(metavar="DIR", help="Repository root.")] = Path(),
+    application: Annotated[str | None, typer.Option(metavar="NAME", help="Application, if there are several.")] = None,
     project: Annotated[
-        str,
-        typer.Option(metavar="NAME", help="The project: MAGENTO_CLOUD_PROJECT. Builds of one project share a cache."),
+        str, typer.Option(metavar="NAME", help="MAGENTO_CLOUD_PROJECT. Builds of a project share a cache.")
     ] = BuildSettings.project,
     variable: Annotated[
         list[str] | None,
-        typer.Option(metavar="NAME=VALUE", help="A variable that the build may see; env:NAME, php:NAME. Repeat it."),
+        typer.Option(metavar="NAME=VALUE", help="Build variable: NAME, env:NAME or php:NAME. Repeatable."),
     ] = None,
     secret: Annotated[
         list[str] | None,
-        typer.Option(
-            metavar="NAME",
-            help="A secret, whose value is this command's environment variable of that name. Neither the log nor a"
-            " release gets it. Repeat it.",
-        ),
+        typer.Option(metavar="NAME", help="Pass $NAME, and keep it out of the log and the release. Repeatable."),
     ] = None,
     network: Annotated[
-        bool, typer.Option("--network/--no-network", help="Whether the build reaches the network.")
+        bool, typer.Option("--network/--no-network", help="Allow network access.")
     ] = BuildSettings.network,
-    rebuild: Annotated[bool, typer.Option("--rebuild", help="Build, though a release of this tree is there.")] = False,
+    rebuild: Annotated[bool, typer.Option("--rebuild", help="Build even if the release exists.")] = False,
     clear_cache: Annotated[
-        bool, typer.Option("--clear-cache", help="Empty the project's caches of composer and npm first.")
+        bool, typer.Option("--clear-cache", help="Clear the Composer and npm caches first.")
     ] = False,
-    prepare: Annotated[
-        bool, typer.Option("--prepare", help="Install on this machine what builds need, and build nothing.")
-    ] = False,
-    json: Annotated[
-        bool, typer.Option("--json", help="Print JSON lines: the log, and the release at the end.")
-    ] = False,
+    prepare: Annotated[bool, typer.Option("--prepare", help="Only install the build prerequisites.")] = False,
+    json: Json = False,
 ) -> None:
-    """Build a release of an application: once for a tree, in a throw-away unprivileged container.
+    """Build a release in an ephemeral, unprivileged container.
 
-    Checks the project's files, copies what Git knows (changes that are not committed, too) into a new container with
-    the PHP or Node.js that the application asks for, installs its dependencies, runs the build hook as a plain user in
-    /app, and makes one archive of the result, without .git and .magento. Relationships and routes are not there yet.
+    Copies the files that Git tracks, including uncommitted changes, installs the dependencies and runs the build hook.
+    Relationships and routes are not available to the build. Requires root on Debian.
 
-    The release goes to /var/lib/trivet/releases ($TRIVET_RELEASES): archive.tar.zst, release.json (the manifest),
-    sbom.cdx.json (what is in it, CycloneDX) and build.log. A tree that was built with the same settings is not built
-    again. A build that fails changes nothing; its log stays in the folder "failed".
-
-    Needs root and Debian, for Incus. The first build makes an image of the builder in about a minute.
-
-    Exit code 0: the release is there. 1: the build failed. 2: the files are wrong, or DIR cannot be read.
+    Writes the archive, manifest, SBOM and log to /var/lib/trivet/releases ($TRIVET_RELEASES). The log of a failed
+    build is kept in its subdirectory "failed".
 
     Examples:
 
-      trivet release build ~/shop
-
-      trivet release build ~/shop --application storefront --variable env:BUILD_MODE=fast
+      trivet release build ~/shop --variable env:BUILD_MODE=fast
 
       COMPOSER_AUTH="$(cat auth.json)" trivet release build ~/shop --secret COMPOSER_AUTH --json
     """
@@ -101,7 +83,7 @@ def build(
     )
     if clear_cache:
         cleared = clear_build_cache(project, application)
-        output.event("cleared", text=f"caches emptied: {', '.join(cleared) or 'there were none'}")
+        output.event("cleared", text=f"cleared caches: {', '.join(cleared) or 'none'}")
     release = build_release(
         checked,
         tree_of_directory(directory),
@@ -132,7 +114,7 @@ def _variables(given: list[str]) -> dict[str, str]:
     for text in given:
         name, equals, value = text.partition("=")
         if not equals or not name:
-            raise InputError(f"--variable {text}: write NAME=VALUE")
+            raise InputError(f"--variable {text}: must be NAME=VALUE")
         variables[name] = value
     return variables
 
@@ -140,5 +122,5 @@ def _variables(given: list[str]) -> dict[str, str]:
 def _secrets(names: list[str]) -> dict[str, str]:
     missing = [name for name in names if name.removeprefix("env:") not in os.environ]
     if missing:
-        raise InputError(f"--secret {missing[0]}: this command has no environment variable of that name")
+        raise InputError(f"--secret {missing[0]}: the environment variable is not set")
     return {name: os.environ[name.removeprefix("env:")] for name in names}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rolling changes, one node at a time while the shop runs: ``trivet upscale``, ``restart``, ``patch``, ``upgrade`` …"""
+"""``trivet node``: the commands that start a rollout."""
 
 from __future__ import annotations
 
@@ -20,64 +20,64 @@ from trivet.cli.output import Output, output_for
 from trivet.cli.probe import NO_PROBE, ProbeContract, ProbeOptions, ProbeRate, beside_probe
 from trivet.cli.progress import tell
 from trivet.errors import InputError
+from trivet.model.labels import label
 from trivet.signals import end_signals
 
-PlanOnly = Annotated[bool, typer.Option("--plan", help="Only show what would be done, and what refuses it.")]
-Nodes = Annotated[list[str] | None, typer.Option("--node", metavar="NAME", help="A node; may be given again.")]
+PlanOnly = Annotated[bool, typer.Option("--plan", help="Only show the plan.")]
+Nodes = Annotated[list[str] | None, typer.Option("--node", metavar="NAME", help="Only this node. Repeatable.")]
 
 REFUSED = 2
 
 
 def upscale(
     env: OnlyEnv,
-    size: Annotated[str, typer.Option(help="CPU total of the three nodes: 6, 12, 24, 48 or 96.")],
+    size: Annotated[str, typer.Option(help="Total CPUs: 6, 12, 24, 48 or 96.")],
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Resize the three nodes one after the other without downtime.
+    """Resize the nodes one at a time, without downtime.
 
-    Each node hands over its roles, is drained, stopped, resized, started, must pass its gate, and is used again. A gate
-    that does not pass halts the rotation; `trivet rollout resume` goes on, `trivet rollout rollback` takes it back.
-    SIZE may also be smaller. Press Ctrl-C once to stop at the next safe point, twice to stop after the current step.
+    The size may also be smaller. A failed readiness check halts the rollout: see `trivet rollout`. Press Ctrl-C once to
+    stop at the next safe point, or twice to stop after the current step.
 
     Example: trivet upscale production --size 12 --plan
     """
     environment = Environment.load(env)
-    beside = ProbeOptions(probe, contract)
+    probe_options = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change.resize(environment.description, size)
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
+        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def restart(
     env: OnlyEnv,
     node: Nodes = None,
-    every: Annotated[bool, typer.Option("--all", help="All nodes, whether or not they wait for a restart.")] = False,
-    reboot: Annotated[bool, typer.Option("--reboot", help="Restart the machines too, not only the services.")] = False,
+    every: Annotated[bool, typer.Option("--all", help="Restart all nodes.")] = False,
+    reboot: Annotated[bool, typer.Option("--reboot", help="Also reboot the machines.")] = False,
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Restart the nodes whose changed configuration waits for it, one after the other without downtime.
+    """Restart services one node at a time, without downtime.
 
-    `trivet status` shows which nodes wait. With --node or --all others are restarted too.
+    By default, only nodes with a pending restart are restarted.
 
     Example: trivet node restart production --node production-2 --reboot
     """
     environment = Environment.load(env)
-    beside = ProbeOptions(probe, contract)
+    probe_options = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         names = tuple(node or ()) or (tuple(item.name for item in environment.description.nodes) if every else ())
         names = names or rotations.pending_restart()
         if not names:
-            raise InputError(f"no node of {environment.name} waits for a restart", f"trivet node restart {env} --all")
+            raise InputError(f"no node of {environment.name} has a pending restart", f"trivet node restart {env} --all")
         change = Change(ChangeKind.RESTART, names, reboot=reboot)
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
+        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def patch(
@@ -89,69 +89,67 @@ def patch(
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Upgrade the packages of every node, one after the other without downtime.
+    """Update the packages one node at a time, without downtime.
 
-    The packages are upgraded while no service of the node runs; a machine that asks for it is restarted. No package of
-    the stack is ever restarted by its own installation.
+    A node's services are stopped during its update. It reboots if the update requires it.
 
     Example: trivet node patch production --plan
     """
     environment = Environment.load(env)
     names = tuple(node or ()) or tuple(item.name for item in environment.description.nodes)
-    beside = ProbeOptions(probe, contract)
+    probe_options = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change(ChangeKind.PATCH, names)
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
+        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def upgrade(
     env: OnlyEnv,
-    release: Annotated[str, typer.Option(help="Name of the Debian that the nodes get: trixie.")],
+    release: Annotated[str, typer.Option(help="Target Debian release: trixie.")],
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Bring the nodes to the next release of Debian, one after the other without downtime.
+    """Upgrade Debian one node at a time, without downtime.
 
-    Each node is upgraded in place while none of its services runs, set up for the versions that it has then, and must
-    pass its gate. Database writer and Redis primaries stay on nodes of the old release until the last one goes. What
-    cannot run in two versions beside each other is refused before anything is touched. It cannot be taken back.
+    Cannot be rolled back. Refused if a service cannot run in mixed versions. The database writer and Redis primaries
+    stay on the old release until the last node is upgraded.
 
     Example: trivet node upgrade production --release trixie --plan
     """
     environment = Environment.load(env)
-    beside = ProbeOptions(probe, contract)
+    probe_options = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         names = rotations.behind(release)
         if not names:
-            raise InputError(f"every node of {environment.name} runs Debian {release}", f"trivet status {env}")
+            raise InputError(f"every node of {environment.name} already runs Debian {release}", f"trivet status {env}")
         change = Change(ChangeKind.UPGRADE, names, release=release)
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
+        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def replace(
     env: OnlyEnv,
-    node: Annotated[str, typer.Option("--node", metavar="NAME", help="The node whose machine is replaced.")],
+    node: Annotated[str, typer.Option("--node", metavar="NAME", help="Node to replace.")],
     plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Put a new machine in the place of a node, whether or not the old one still runs.
+    """Replace a node's machine, whether or not it still runs.
 
-    The provider removes the machine and makes a new one of the same name and address; it is set up from nothing, gets
-    the data from the two others, and must pass its gate. What only the old machine had is lost.
+    The provider recreates it with the same name and address. It copies the data from the other two nodes. Data that
+    only the old machine had is lost.
 
     Example: trivet node replace production --node production-2
     """
     environment = Environment.load(env)
-    beside = ProbeOptions(probe, contract)
+    probe_options = ProbeOptions(probe, contract)
     with environment.rotations() as rotations:
         change = Change(ChangeKind.REPLACE, (node,))
-        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=beside)
+        make(environment, rotations, change, output_for(json), plan=plan, yes=yes, probe=probe_options)
 
 
 def make(
@@ -164,26 +162,22 @@ def make(
     yes: bool,
     probe: ProbeOptions,
 ) -> None:
-    """Show a change, ask, make it, and show what it did.
+    """Show the plan, prompt, and run the rollout. A refused plan fails before the probe places any order.
 
-    Args:
-        rotations: opened, so that all of it goes over the same connections.
-
-    Raises:
-        InputError: when it is refused: before a probe begins to place orders.
+    ``rotations`` must be open, so that all steps share its SSH connections.
     """
     if output.json and not (plan or yes):
-        raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
-    shown = rotations.plan(change)
+        raise InputError("--json disables prompts: add --yes, or --plan to preview")
+    rollout_plan = rotations.plan(change)
     if plan or not yes:
-        show_plan(output, shown)
+        show_plan(output, rollout_plan)
     if plan:
-        raise typer.Exit(REFUSED if shown.refusals else 0)
-    refuse(shown)
+        raise typer.Exit(REFUSED if rollout_plan.refusals else 0)
+    refuse(rollout_plan)
     if not yes:
-        typer.confirm(probe.question(environment, "Do this?"), abort=True)
+        typer.confirm(probe.question(environment, "Proceed?"), abort=True)
     with stoppable(output) as stop:
-        run(environment, output, rotations, lambda bound: bound.apply(change, shown), stop, probe)
+        run(environment, output, rotations, lambda bound: bound.apply(change, rollout_plan), stop, probe)
 
 
 def run(
@@ -194,12 +188,7 @@ def run(
     stop: StopRequest,
     probe: ProbeOptions = NO_PROBE,
 ) -> None:
-    """Do a verb of rolling changes, with or without a probe beside it, and show its figures.
-
-    Raises:
-        typer.Exit: with 1 when the probe saw a failure.
-    """
-
+    """Run a rollout action, with the probe if requested, and print the step times."""
     beside_probe(
         environment,
         output,
@@ -212,38 +201,37 @@ def run(
 
 @contextmanager
 def stoppable(output: Output, *, after_step: bool = False) -> Iterator[StopRequest]:
-    """Turn Ctrl-C, SIGTERM and SIGHUP into a wish to stop: first where it is safe, then after the step, then at once.
+    """Turn SIGINT, SIGTERM and SIGHUP into a stop request.
 
-    Args:
-        after_step: it is safe after every step: the second signal stops at once.
+    The first signal stops at the next safe point, the second after the current step, and the third immediately.
+    With ``after_step``, the end of every step is a safe point, so the second signal stops immediately.
     """
     stop = StopRequest()
 
-    def heed(number: int, _frame: FrameType | None) -> None:
+    def handle_signal(number: int, _frame: FrameType | None) -> None:
         name = signal.Signals(number).name
         if stop.at_once:
-            output.event("stopping", text=f"{name} once more: stopped at once; `trivet rollout status` says where")
+            output.event("stopping", text=f"{name} again: stopped immediately; see `trivet rollout status`")
             raise KeyboardInterrupt
         if after_step:
-            text = f"{name}: stopping after this step (again: at once)"
+            text = f"{name}: stopping after this step (repeat to stop immediately)"
         elif stop.by:
-            text = f"{name} again: stopping after this step, the node stays as it is then"
+            text = f"{name} again: stopping after this step and leaving the node in that state"
         else:
-            text = f"{name}: stopping at the next safe point (again: after this step)"
+            text = f"{name}: stopping at the next safe point (repeat to stop after this step)"
         stop.at_once = after_step or bool(stop.by)
         stop.by = stop.by or name
         output.event("stopping", text=text)
 
-    before = {number: signal.signal(number, heed) for number in (signal.SIGINT, *end_signals())}
+    previous_handlers = {number: signal.signal(number, handle_signal) for number in (signal.SIGINT, *end_signals())}
     try:
         yield stop
     finally:
-        for number, handler in before.items():
+        for number, handler in previous_handlers.items():
             signal.signal(number, handler)
 
 
 def show_plan(output: Output, plan: Plan) -> None:
-    """The plan as text or JSON."""
     if output.json:
         output.data(plan.to_dict())
         return
@@ -254,14 +242,13 @@ def show_plan(output: Output, plan: Plan) -> None:
             output.print(f"       {action}")
     output.print("each node:")
     for step in plan.steps:
-        output.print(f"  {step.value:<10} {plan.what_happens(step)}{_about(plan.expected.get(step.value))}")
+        output.print(f"  {label(step):<16} {plan.what_happens(step)}{_about(plan.expected.get(step.value))}")
     for warning in plan.warnings:
         output.print(f"note: {warning}")
     show_refusals(output, plan.refusals)
 
 
 def show_refusals(output: Output, refusals: tuple[Refusal, ...]) -> None:
-    """What refuses a change, and what to do about it."""
     for refusal in refusals:
         output.print(f"refused: {refusal.reason}")
         if refusal.next_command:
@@ -273,7 +260,7 @@ def _about(seconds: float | None) -> str:
 
 
 def show_times(output: Output, report: RotationReport) -> None:
-    """Seconds of every node and step that this run did."""
+    """Print the duration of each step on each node."""
     if output.json:
         steps = [{"node": time.node, "step": time.step, "seconds": time.seconds} for time in report.times]
         output.data(
@@ -284,8 +271,8 @@ def show_times(output: Output, report: RotationReport) -> None:
     if not names:
         return
     seconds = {(time.node, time.step): time.seconds for time in report.times}
-    table = Table("step", *names, title=f"seconds (in all {report.seconds:.0f})")
+    table = Table("step", *names, title=f"seconds (total {report.seconds:.0f})")
     for step in report.plan.steps:
-        table.add_row(step.value, *(f"{seconds.get((name, step.value), 0):.1f}" for name in names))
-    table.add_row("node", *(f"{sum(s for (node, _), s in seconds.items() if node == name):.1f}" for name in names))
+        table.add_row(label(step), *(f"{seconds.get((name, step.value), 0):.1f}" for name in names))
+    table.add_row("total", *(f"{sum(s for (node, _), s in seconds.items() if node == name):.1f}" for name in names))
     output.print(table)

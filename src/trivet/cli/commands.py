@@ -76,7 +76,7 @@ COMMANDS = {
     "upscale": Command(CLUSTER, "change.upscale"),
     "node": _group(
         CLUSTER,
-        "Resize, restart, patch, upgrade or replace nodes, one at a time.",
+        "Resize, restart, patch, upgrade or replace nodes.",
         resize="change.upscale",
         restart="change.restart",
         patch="change.patch",
@@ -112,7 +112,7 @@ COMMANDS = {
     ),
     "test": _group(
         MAINTENANCE,
-        "Run load tests and chaos tests, and send test mail and test alerts.",
+        "Run load and chaos tests, or send test mail and alerts.",
         probe="probe.probe",
         chaos="chaos.chaos",
         mail="mail.send_test_mail",
@@ -131,11 +131,12 @@ def _alias(deprecated: str, current: str) -> tuple[str, Command]:
     return name, Command(None, subcommands={subcommand: target}) if subcommand else Command(None, target)
 
 
-COMMANDS |= dict(map(_alias, DEPRECATED_COMMANDS, DEPRECATED_COMMANDS.values()))
+# A deprecated subcommand of a group that still exists is registered in the group's module.
+COMMANDS |= dict(_alias(old, new) for old, new in DEPRECATED_COMMANDS.items() if old.split()[0] not in COMMANDS)
 
 
 def add(app: typer.Typer, name: str, subcommand: str | None = None) -> None:
-    """Import a command and register it. Of its listed subcommands, only ``subcommand`` is imported, if it is one."""
+    """Import a command and register it. If ``subcommand`` is in the table, its siblings are not imported."""
     command = COMMANDS[name]
     target = _load(command.target) if command.target else typer.Typer(help=command.summary, no_args_is_help=True)
     for listed, function in command.subcommands.items():

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet console``: an environment in a browser. ``trivet desk``: what the grid machine runs for its console."""
+"""``trivet console``, and ``trivet desk``, which runs the console backend on the grid machine."""
 
 from __future__ import annotations
 
@@ -20,16 +20,16 @@ from trivet.console_backend.config import Site, of_controller, of_grid
 from trivet.console_backend.credentials import LINK_SECONDS
 from trivet.errors import InputError
 
-desk = typer.Typer(help="The desk of the grid machine's console.")
+desk = typer.Typer(help="Run the console backend on the grid machine.")
 
 
 def console(
     env: OnlyEnv,
-    port: Annotated[int, typer.Option(help="Of this machine itself.", min=1024, max=65535)] = 8323,
+    port: Annotated[int, typer.Option(help="Local port.", min=1024, max=65535)] = 8323,
 ) -> None:
-    """Show and change ENV in a browser, until Ctrl-C. Prints a link that signs you in.
+    """Start the web console and print a sign-in link.
 
-    It listens on this machine alone. What you begin there goes on when the console ends.
+    Listens on localhost until Ctrl-C. Actions that you start continue after it exits.
 
     Example: trivet console production
     """
@@ -37,22 +37,22 @@ def console(
     from trivet.console.server import listening, serve
     from trivet.console_backend.server import serving
 
-    site = of_controller(Environment.load(env).description, port)
+    config = of_controller(Environment.load(env).description, port)
     _end_cleanly()
-    # Short on purpose: the path of a socket has at most about 100 characters.
-    with listening(port) as listener, tempfile.TemporaryDirectory(prefix="trivet-desk-", dir="/tmp") as folder:
-        socket = Path(folder) / "socket"
-        with serving(site, socket):
-            _print_link(site)
-            serve(listener, site.address, socket)
+    # Use /tmp because a socket path is limited to about 100 characters.
+    with listening(port) as listener, tempfile.TemporaryDirectory(prefix="trivet-desk-", dir="/tmp") as directory:
+        socket = Path(directory) / "socket"
+        with serving(config, socket):
+            _print_link(config)
+            serve(listener, config.address, socket)
 
 
 @desk.command("serve", hidden=True)
 def serve_desk(
-    socket: Annotated[Path, typer.Option(help="Where it listens.")],
-    group: Annotated[str, typer.Option(help="That of the web process.")],
+    socket: Annotated[Path, typer.Option(help="Socket to listen on.")],
+    group: Annotated[str, typer.Option(help="Group of the web process.")],
 ) -> None:
-    """Answer the web process of the console. A service runs this."""
+    """Serve the console's web process. A systemd service runs this."""
     _need_extra()
     from trivet.console_backend.server import serving
 
@@ -63,12 +63,12 @@ def serve_desk(
 
 @desk.command("link", hidden=True)
 def link() -> None:
-    """Print a link that signs you in. `ssh git@GRID console` runs this."""
+    """Print a sign-in link. `ssh git@GRID console` runs this."""
     _print_link(of_grid())
 
 
 def _print_link(site: Site) -> None:
-    typer.echo(f"Open this link within {LINK_SECONDS // 60} minutes. It works once.", err=True)
+    typer.echo(f"Open this link within {LINK_SECONDS // 60} minutes. It can be used once.", err=True)
     typer.echo(Authenticator(site).link(acting_person()))
 
 
@@ -81,4 +81,7 @@ def _need_extra() -> None:
     if missing := [
         name for name in ("jwt", "starlette", "uvicorn", "webauthn") if importlib.util.find_spec(name) is None
     ]:
-        raise InputError(f"the console needs {', '.join(missing)}", "in Trivet's folder: pip install '.[console]'")
+        raise InputError(
+            f"the console requires the Python packages {', '.join(missing)}",
+            "in Trivet's directory: pip install '.[console]'",
+        )

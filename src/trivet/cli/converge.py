@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet converge``: bring an environment to what its inventory says."""
+"""``trivet converge``: apply the inventory to the nodes."""
 
 from __future__ import annotations
 
@@ -21,33 +21,33 @@ def converge(
     env: OnlyEnv,
     limit: Annotated[
         list[str] | None,
-        typer.Option("--limit", metavar="NODE", help="Leave the other nodes as they are. May be given again."),
+        typer.Option("--limit", metavar="NODE", help="Only this node. Repeatable."),
     ] = None,
-    check: Annotated[bool, typer.Option("--check", help="Tell what would change; touch nothing.")] = False,
-    diff: Annotated[bool, typer.Option("--diff", help="Show line by line what changes, or would.")] = False,
-    verbose: Annotated[bool, typer.Option("--verbose", "-v", help="Print all that Ansible says.")] = False,
+    check: Annotated[bool, typer.Option("--check", help="Only report what would change.")] = False,
+    diff: Annotated[bool, typer.Option("--diff", help="Show changed lines.")] = False,
+    verbose: Annotated[bool, typer.Option("--verbose", "-v", help="Print Ansible's output.")] = False,
     json: Json = False,
     tags: Annotated[
         list[str] | None,
-        typer.Option("--tags", metavar="ROLE,…", help="Run these roles alone, such as haproxy,nginx. That is quicker."),
+        typer.Option("--tags", metavar="ROLE,…", help="Only these roles, such as haproxy,nginx."),
     ] = None,
     regenerate_secret: Annotated[
         list[str] | None,
-        typer.Option("--regenerate-secret", metavar="NAME", help="Generate a lost secret that the nodes already use."),
+        typer.Option("--regenerate-secret", metavar="NAME", help="Replace a lost secret that the nodes use."),
     ] = None,
 ) -> None:
-    """Apply the inventory to every node. Installs on bare Debian, repairs drift; running it again changes nothing.
+    """Install and configure the nodes from the inventory.
 
-    Checks your inventory and the nodes first, as `trivet doctor` does. Generates secrets on the first run, into an
-    ansible-vault file beside the inventory.
+    Idempotent. Runs the checks of `trivet doctor` first. The first run generates secrets into a vault file in the
+    inventory.
 
     Example: trivet converge production --check --diff
     """
     output = output_for(json)
     if verbose and json:
-        raise InputError("--json prints JSON alone: leave --verbose out")
+        raise InputError("--json and --verbose are mutually exclusive")
     environment = Environment.load(env)
-    roles = [tag.strip() for given in tags or () for tag in given.split(",")]
+    roles = [tag.strip() for value in tags or () for tag in value.split(",")]
     converge_environment(
         environment,
         output,
@@ -71,7 +71,7 @@ def converge_environment(
     tags: Sequence[str] = (),
     regenerate_secrets: Sequence[str] = (),
 ) -> None:
-    """Converge an environment and tell its progress."""
+    """Converge an environment and print its progress."""
     started = time.monotonic()
     progress = RoleProgress(output, check=check, diff=diff, tasks=not verbose)
     result = environment.converge(
@@ -111,8 +111,8 @@ class RoleProgress:
             self._output.event("task", **asdict(event))
             return
         if event.state == "begins":
-            words = ["converge", event.role, event.task.rpartition(" : ")[2]]
-            self._unprinted = ": ".join(filter(None, words)) if self._tasks else ""
+            parts = ["converge", event.role, event.task.rpartition(" : ")[2]]
+            self._unprinted = ": ".join(filter(None, parts)) if self._tasks else ""
             self._output.show_running(self._unprinted)
             return
         if self._unprinted:
@@ -121,7 +121,7 @@ class RoleProgress:
         if event.state in ("failed", "unreachable"):
             self._output.event("failure", text=f"{event.node}: {event.role}: {event.task}: {event.state}")
         elif event.state == "changed" and (self._check or self._diff):
-            does = "would change" if self._check else "changed"
-            self._output.event("change", text=f"{event.node}: {event.role}: {event.task}: {does} something")
+            outcome = "would change" if self._check else "changed"
+            self._output.event("change", text=f"{event.node}: {event.role}: {event.task}: {outcome}")
             if self._diff and event.diff:
                 self._output.print(Text(event.diff))

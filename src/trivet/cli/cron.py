@@ -21,22 +21,22 @@ app = typer.Typer(no_args_is_help=True, help="List, run, pause and resume the ap
 
 @app.command("list")
 def list_crons(env: OnlyInner, json: Json = False) -> None:
-    """Show the crons, the node that runs them, and what runs now.
+    """List the crons, their next run and the node that runs them.
 
     Example: trivet cron list production
     """
     environment = Environment.locate(env)
     output = output_for(json)
-    found = environment.crons.list()
+    status = environment.crons.list()
     if json:
-        output.data(found)
+        output.data(status)
         return
     table = Table("cron", "next", "command", title=f"crons of {environment.name}")
-    for item in found["crons"]:
+    for item in status["crons"]:
         table.add_row(item["name"], _moment(item["next"]), item["command"])
     output.print(table)
     output.print(
-        f"run by {found['node'] or 'no node yet'}" + (f"; paused by {found['paused']}" if found["paused"] else "")
+        f"run by {status['node'] or 'no node yet'}" + (f"; paused by {status['paused']}" if status["paused"] else "")
     )
 
 
@@ -47,12 +47,12 @@ def _moment(at: float | None) -> str:
 @app.command("run")
 def run(
     env: Inner,
-    name: Annotated[str, typer.Argument(metavar="CRON", help="One that `trivet cron list` shows.")],
+    name: Annotated[str, typer.Argument(metavar="CRON", help="Cron name.")],
     json: Json = False,
 ) -> None:
-    """Run a cron now, beside its schedule, and show what it says. Exit code 1 when it fails.
+    """Run a cron now and print its output.
 
-    It runs on the node that runs all crons. It is not kept from running beside a run of the schedule.
+    It may overlap with a scheduled run.
 
     Example: trivet cron run production NAME
     """
@@ -65,20 +65,20 @@ def run(
         output.data({"event": "done", "cron": name, "code": code})
     if code != 0:
         if not json:
-            output.event("failed", text=f"{name} ended with status code {code}")
+            output.event("failed", text=f"{name} exited with code {code}")
         raise typer.Exit(FAILED)
 
 
 @app.command("pause")
 def pause(
     env: OnlyInner,
-    length: Annotated[str, typer.Option("--for", help="Until they resume by themselves: 30m, 2h, 1w.")] = "1d",
-    stop: Annotated[
-        bool, typer.Option("--stop", help="Also stop running crons, and the consumers they started.")
-    ] = False,
+    length: Annotated[str, typer.Option("--for", help="Duration: 30m, 2h, 1w.")] = "1d",
+    stop: Annotated[bool, typer.Option("--stop", help="Also stop running crons and their consumers.")] = False,
     json: Json = False,
 ) -> None:
-    """Start no cron for a time. The pause outlasts deploys and reboots. Workers keep running.
+    """Pause the crons.
+
+    The pause survives deploys and reboots. Workers keep running.
 
     Example: trivet cron pause production --for 2h
     """
@@ -93,7 +93,9 @@ def pause(
 
 @app.command("resume")
 def resume(env: OnlyInner, json: Json = False) -> None:
-    """End a pause. Each cron that became due during its last day runs once, within a minute.
+    """Resume the crons.
+
+    Each cron that was due in the last day of the pause runs once, within a minute.
 
     Example: trivet cron resume production
     """

@@ -23,22 +23,20 @@ from trivet.errors import InputError
 MIB = 1024 * 1024
 TOLD_EVERY_SECONDS = 5.0
 
-app = typer.Typer(no_args_is_help=True, help="The application's database: SQL, dumps and loads.")
+app = typer.Typer(no_args_is_help=True, help="Query, dump and load the application's database.")
 
-Relationship = Annotated[
-    str, typer.Option("--relationship", "-r", metavar="NAME", help="Which one, by its name in the application's file.")
-]
+Relationship = Annotated[str, typer.Option("--relationship", "-r", metavar="NAME", help="Database relationship.")]
 
 
 @app.command("sql")
 def sql(
     env: Inner,
-    query: Annotated[str, typer.Argument(metavar="[QUERY]", help="Run this; else type, or pipe SQL in.")] = "",
+    query: Annotated[str, typer.Argument(metavar="[QUERY]", help="Default: read standard input.")] = "",
     relationship: Relationship = "database",
     node: NodeName = "",
     application: ApplicationName = "",
 ) -> None:
-    """Open a client of the database, with the application's own account.
+    """Open a database client as the application's user.
 
     Example: trivet db sql production "SELECT COUNT(*) FROM sales_order"
     """
@@ -51,22 +49,22 @@ def dump(
     env: Inner,
     file: Annotated[
         Path | None,
-        typer.Option("--file", "-f", metavar="FILE", help="Where to; `-` is standard output, *.gz is compressed."),
+        typer.Option("--file", "-f", metavar="FILE", help="Output file; `-` is stdout, *.gz is compressed."),
     ] = None,
     table: Annotated[
-        list[str] | None, typer.Option("--table", metavar="NAME", help="Only this one, or `sales_*`; repeatable.")
+        list[str] | None, typer.Option("--table", metavar="NAME", help="Only this table or pattern. Repeatable.")
     ] = None,
     exclude_table: Annotated[
-        list[str] | None, typer.Option("--exclude-table", metavar="NAME", help="Not this one; repeatable.")
+        list[str] | None, typer.Option("--exclude-table", metavar="NAME", help="Skip this table. Repeatable.")
     ] = None,
-    schema_only: Annotated[bool, typer.Option("--schema-only", help="The tables without their rows.")] = False,
-    packed: Annotated[bool, typer.Option("--gzip", "-z", help="Compress it, whatever it is called.")] = False,
+    schema_only: Annotated[bool, typer.Option("--schema-only", help="Omit the rows.")] = False,
+    packed: Annotated[bool, typer.Option("--gzip", "-z", help="Always compress.")] = False,
     relationship: Relationship = "database",
     node: NodeName = "",
     application: ApplicationName = "",
     json: Json = False,
 ) -> None:
-    """Write the database as SQL: one snapshot of it, read beside customers and without a lock on the writer.
+    """Dump a consistent snapshot without locking the writer.
 
     Example: trivet db dump production --exclude-table 'report_*' --file shop.sql.gz
     """
@@ -95,26 +93,21 @@ def dump(
 @app.command("load")
 def load(
     env: Inner,
-    file: Annotated[
-        Path, typer.Argument(metavar="[FILE]", help="A dump, also by gzip or zstd; `-` is standard input.")
-    ] = Path("-"),
-    replace: Annotated[
-        bool, typer.Option("--replace", help="Also remove the tables that the dump does not have.")
-    ] = False,
-    partial: Annotated[bool, typer.Option("--partial", help="Take a dump that lacks its last lines.")] = False,
+    file: Annotated[Path, typer.Argument(metavar="[FILE]", help="SQL, gzip or zstd file; `-` is stdin.")] = Path("-"),
+    replace: Annotated[bool, typer.Option("--replace", help="Also drop tables that are not in the dump.")] = False,
+    partial: Annotated[bool, typer.Option("--partial", help="Accept a truncated dump.")] = False,
     relationship: Relationship = "database",
     node: NodeName = "",
     application: ApplicationName = "",
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Load a dump: each of its tables replaces the table of that name.
+    """Load a dump, replacing tables of the same name.
 
-    It is loaded into a scratch database, verified, and swapped in at once. A failure changes nothing. What it
-    replaces is kept: see `trivet db previous`. SQL that creates and drops no table runs in the database itself.
+    The dump is verified in a scratch database and swapped in atomically. `trivet db previous` restores the replaced
+    tables. SQL that neither creates nor drops a table runs directly in the database.
 
-    A truncated dump is refused. A dump of another server is translated: definers, database name, collations, engines.
-    Production needs --yes.
+    Definers, database name, collations and engines are adapted. Production requires --yes.
 
     Example: trivet db load staging shop.sql.gz --replace
     """
@@ -125,9 +118,9 @@ def load(
         raise InputError(f"{file} is not a file")
     database = Database(environment, relationship, node=node, application=application)
     name = f"the database {database.name} of {environment.name}"
-    what = f"{'all ' if replace else ''}tables in {name}"
+    tables = f"{'all ' if replace else ''}tables in {name}"
     if not yes:
-        _require_prompt(environment, f"replace {what}", can_ask=from_file and not json)
+        _require_prompt(environment, f"replace {tables}", can_ask=from_file and not json)
     unit = f"of {file.stat().st_size / MIB:.0f} MiB" if from_file else "MiB"
     started, progress = time.monotonic(), _Progress(output, {"check": f"{unit} checked", "load": unit})
 
@@ -136,7 +129,7 @@ def load(
         if not yes:
             for line in warnings:
                 output.print(line)
-            typer.confirm(f"Replace {what} by those of {file}?", abort=True)
+            typer.confirm(f"Replace {tables} with those of {file}?", abort=True)
         started = time.monotonic()
 
     source = file if from_file else sys.stdin.buffer
@@ -156,7 +149,7 @@ def load(
 
 def _require_prompt(environment: Environment, action: str, *, can_ask: bool) -> None:
     if is_production(environment.description):
-        raise InputError(f"this would {action}, which is production", "add --yes if you mean it")
+        raise InputError(f"this would {action}, which is production", "add --yes to confirm")
     if not can_ask or not sys.stdin.isatty():
         raise InputError(f"there is no terminal to confirm that this should {action}", "add --yes")
 
@@ -164,21 +157,21 @@ def _require_prompt(environment: Environment, action: str, *, can_ask: bool) -> 
 @app.command("previous")
 def previous(
     env: Inner,
-    restore: Annotated[bool, typer.Option("--restore", help="Swap it with the tables that replaced it.")] = False,
-    remove: Annotated[bool, typer.Option("--remove", help="Drop it, to free its disk space.")] = False,
+    restore: Annotated[bool, typer.Option("--restore", help="Swap them back in.")] = False,
+    remove: Annotated[bool, typer.Option("--remove", help="Drop them.")] = False,
     relationship: Relationship = "database",
     application: ApplicationName = "",
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Show, restore or remove what the last `db load` has replaced.
+    """Show, restore or remove the tables that the last load replaced.
 
-    It is kept until you remove it, or until the next load has been verified. A second --restore undoes the first.
+    They are kept until the next load is verified. A second --restore undoes the first.
 
     Example: trivet db previous staging --restore
     """
     if restore and remove:
-        raise InputError("--restore and --remove exclude each other")
+        raise InputError("--restore and --remove are mutually exclusive")
     environment, output = Environment.locate(env), output_for(json)
     database = Database(environment, relationship, application=application)
     if restore or remove:
@@ -187,16 +180,16 @@ def previous(
             _require_prompt(environment, action, can_ask=not json)
             typer.confirm(f"{action[0].upper()}{action[1:]}?", abort=True)
         (database.restore_previous if restore else database.remove_previous)()
-    found = database.previous()
+    saved = database.previous()
     if json:
-        output.data({"previous": found and asdict(found)})
-    elif found is None:
+        output.data({"previous": saved and asdict(saved)})
+    elif saved is None:
         output.print(f"{environment.name} has no previous database")
     elif restore:
-        output.print(f"restored; {found.database} now has the loaded tables\nnext: trivet redeploy {env}")
+        output.print(f"restored; {saved.database} now has the loaded tables\nnext: trivet redeploy {env}")
     else:
-        size = f"{len(found.tables)} tables, about {found.size_bytes / MIB:.0f} MiB"
-        output.print(f"{found.database}: {size}, replaced at {found.replaced_at or 'an unknown time'}")
+        size = f"{len(saved.tables)} tables, about {saved.size_bytes / MIB:.0f} MiB"
+        output.print(f"{saved.database}: {size}, replaced at {saved.replaced_at or 'an unknown time'}")
         output.print(f"next: trivet db previous {env} --restore, or --remove")
 
 
@@ -204,7 +197,7 @@ class _Progress:
     """Prints log lines, and every few seconds the size that a step has processed.
 
     Args:
-        units: What follows that size, by step. Other steps are not printed.
+        units: The text printed after the size, by step. Other steps are not printed.
     """
 
     def __init__(self, output: Output, units: dict[str, str]) -> None:

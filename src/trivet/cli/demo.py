@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``bin/demo``: from nothing to a production cluster that is made larger while customers keep buying."""
+"""``bin/demo``: create a production-like lab, then resize it and deploy to it under load."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ import typer
 from trivet.api import Environment, load_environment
 from trivet.changes.report.summary import customers
 from trivet.cli import demo_integration, demo_project
+from trivet.cli.arguments import Json
 from trivet.cli.converge import converge_environment
 from trivet.cli.demo_steps import bearable_rate, deploy_shop, resize, wait_healthy
 from trivet.cli.main import report_errors
@@ -29,7 +30,7 @@ from trivet.results import leave as leave_result
 RATE = 35.0
 FAILED = 1
 BEGAN_VARIABLE = "TRIVET_DEMO_BEGAN"
-"""When bin/demo began, in epoch seconds: the Python environment is made before this program runs."""
+"""Start time of bin/demo in epoch seconds. The script sets up the Python environment before it runs this module."""
 
 app = typer.Typer(pretty_exceptions_enable=False, add_completion=False)
 
@@ -37,31 +38,31 @@ app = typer.Typer(pretty_exceptions_enable=False, add_completion=False)
 @app.command()
 def demo(
     context: typer.Context,
-    down: Annotated[bool, typer.Option("--down", help="Remove the demo's lab and nothing else.")] = False,
-    name: Annotated[str, typer.Option(help="Name of the lab.")] = "demo",
-    release: Annotated[str | None, typer.Option(help="Debian of the nodes: trixie, the default, or bookworm.")] = None,
-    size: Annotated[str, typer.Option(help="Size to go to from 6.")] = "12",
+    down: Annotated[bool, typer.Option("--down", help="Only remove the demo's lab.")] = False,
+    name: Annotated[str, typer.Option(help="Lab name.")] = "demo",
+    release: Annotated[str | None, typer.Option(help="Debian release: trixie (default) or bookworm.")] = None,
+    size: Annotated[str, typer.Option(help="Size to resize to, from 6.")] = "12",
     rate: Annotated[
-        float, typer.Option(help=f"Requests per second of the probe; with --project, {demo_project.RATE:g} by default.")
+        float, typer.Option(help=f"Probe requests per second. Default with --project: {demo_project.RATE:g}.")
     ] = RATE,
     integration: Annotated[
-        bool, typer.Option("--integration", help="Show how a change goes from a branch to production instead.")
+        bool, typer.Option("--integration", help="Demonstrate the branch workflow instead.")
     ] = False,
-    json: Annotated[bool, typer.Option("--json", help="JSON lines instead of text.")] = False,
+    json: Json = False,
     project: Annotated[
         Path | None, typer.Option(metavar="DIR", help="Install this Magento repository instead of the demo shop.")
     ] = None,
 ) -> None:
-    """Make a lab like production from nothing, put the shop on it, make it larger and deploy under load.
+    """Create a lab, install the shop, then resize and deploy under load.
 
-    With --project: your own Magento, with sample products. COMPOSER_AUTH is passed to its build.
-    With --integration: one node and a grid machine; push, branch, change, merge to staging, and to production.
-    Exit code 0 only with zero failed requests and zero lost orders.
+    With --project: install your own Magento, with sample products. COMPOSER_AUTH is passed to its build.
+    With --integration: create one node and a grid machine, then push, branch and merge to staging and production.
+    Exits with 0 only if no request failed and no order was lost.
     """
     if integration and release:
-        raise InputError("--release is for the demo of a production cluster, without --integration")
+        raise InputError("--release and --integration are mutually exclusive")
     if integration and project:
-        raise InputError("--project is for the demo of a production cluster, without --integration")
+        raise InputError("--project and --integration are mutually exclusive")
     if not rate > 0:
         raise InputError(f"--rate must be above 0, not {rate:g}")
     output = output_for(json)
@@ -72,7 +73,7 @@ def demo(
             0 if demo_project.run(name, project, output, release=release, size=size, rate=rate) else FAILED
         )
     warm = CACHE_DIRECTORY.exists()
-    began = float(os.environ.get(BEGAN_VARIABLE) or time.time())
+    started = float(os.environ.get(BEGAN_VARIABLE) or time.time())
     with output.task("lab") as progress:
         Lab(name).down(progress)
         if down:
@@ -82,10 +83,10 @@ def demo(
     with output.task("lab") as progress:
         like = load_environment(str(inventories_directory() / "production"))
         release = Lab(name).up(like, release=release, progress=progress).release
-    lab_made = time.time()
+    lab_created = time.time()
     environment = load_environment(name)
     converge_environment(Environment(environment), output)
-    # With the secrets that the first converge has generated.
+    # Reload to get the secrets that the first converge generated.
     environment = load_environment(name)
     wait_healthy(environment, output)
     rate = bearable_rate(environment, rate, output)
@@ -93,22 +94,22 @@ def demo(
     converged = time.time()
     report = resize(environment, size, output, rate)
     upscaled = time.time()
-    with tempfile.TemporaryDirectory() as folder:
-        deployed = deploy_shop(environment, shop_for(release, Path(folder) / "shop"), output, rate)
-    figures = {
-        "seconds": round(time.time() - began),
-        "lab_seconds": round(lab_made - began),
-        "converge_seconds": round(converged - lab_made),
+    with tempfile.TemporaryDirectory() as directory:
+        deployed = deploy_shop(environment, shop_for(release, Path(directory) / "shop"), output, rate)
+    timings = {
+        "seconds": round(time.time() - started),
+        "lab_seconds": round(lab_created - started),
+        "converge_seconds": round(converged - lab_created),
         "upscale_seconds": round(upscaled - converged),
         "deploy_seconds": round(time.time() - upscaled),
         "deploy_requests": deployed.total.requests,
         "deploy_failed": deployed.total.failures,
         "warm": warm,
     }
-    leave_result(ResultKind.DEMO, {**figures, **customers(report)})
+    leave_result(ResultKind.DEMO, {**timings, **customers(report)})
     if not json:
-        output.print("the shop: " + "  ".join(Lab(name).status().urls))
-        output.print(f"look around: bin/trivet status {name}    remove it: bin/demo --down")
+        output.print("shop: " + "  ".join(Lab(name).status().urls))
+        output.print(f"status: bin/trivet status {name}    remove it: bin/demo --down")
     raise typer.Exit(0 if report.ok and deployed.ok else FAILED)
 
 

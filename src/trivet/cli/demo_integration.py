@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``bin/demo --integration``: a change on its way from a branch to production, by what a developer types."""
+"""``bin/demo --integration``: take a change from a branch to production with a developer's commands."""
 
 from __future__ import annotations
 
@@ -30,60 +30,52 @@ PAGE, FILE = "/assets/story.txt", "pub/assets/story.txt"
 
 
 def tell(name: str, rate: float, output: Output) -> ProbeReport:
-    """Make a lab of one node with a grid machine, and have a change go from a branch to production on it.
+    """Create a lab with one node and a grid machine, and take a change from a branch to production.
 
-    Args:
-        name: of the lab.
-        rate: requests per second of the probe, beside the last merge.
-
-    Returns:
-        what customers of production saw.
-
-    Raises:
-        TrivetError: a step failed.
+    Return the report of the probe, which sends ``rate`` requests per second during the last merge.
     """
     with output.task("lab") as progress:
         Lab(name).up(load_environment("integration"), grid=1, integration=True, progress=progress)
     converge_environment(api.Environment.load(name), output)
     environment = load_environment(name)
-    with tempfile.TemporaryDirectory(prefix="trivet-demo-") as folder:
-        desk = _Desk(environment, Path(folder) / PROJECT, output)
-        desk.chapter("Push the shop to main: it gets an environment, with services of its own")
-        desk.changes("the first version")
-        desk.git("push", "trivet", "main")
-        desk.shows("main")
-        desk.chapter("Branch it, with all its data")
-        desk.grid("branch", "feature/offer", "main")
-        desk.shows("feature/offer")
-        desk.chapter("Change the branch: main stays as it is")
-        desk.git("fetch", "--quiet", "trivet")
-        desk.git("checkout", "--quiet", "-B", "feature/offer", "trivet/feature/offer")
-        desk.changes("a better offer")
-        desk.git("push", "trivet", "feature/offer")
-        desk.shows("feature/offer")
-        desk.shows("main")
-        desk.chapter("Make staging of main, and merge the branch into it")
-        desk.grid("branch", "staging", "main")
-        desk.grid("environment", "merge", "feature/offer", "staging")
-        desk.shows("staging")
-        desk.chapter("Bring production what main has, then merge staging into it, while customers buy")
-        desk.git("push", "trivet", "trivet/main:refs/heads/production")
-        report, _none = measured(
+    with tempfile.TemporaryDirectory(prefix="trivet-demo-") as directory:
+        workstation = _Desk(environment, Path(directory) / PROJECT, output)
+        workstation.chapter("Push the shop to main, which gets an environment with its own services")
+        workstation.changes("the first version")
+        workstation.git("push", "trivet", "main")
+        workstation.shows("main")
+        workstation.chapter("Create a branch with a copy of the data")
+        workstation.grid("branch", "feature/offer", "main")
+        workstation.shows("feature/offer")
+        workstation.chapter("Change the branch without affecting main")
+        workstation.git("fetch", "--quiet", "trivet")
+        workstation.git("checkout", "--quiet", "-B", "feature/offer", "trivet/feature/offer")
+        workstation.changes("a better offer")
+        workstation.git("push", "trivet", "feature/offer")
+        workstation.shows("feature/offer")
+        workstation.shows("main")
+        workstation.chapter("Create staging from main, and merge the branch into it")
+        workstation.grid("branch", "staging", "main")
+        workstation.grid("environment", "merge", "feature/offer", "staging")
+        workstation.shows("staging")
+        workstation.chapter("Deploy main to production, then merge staging into it under load")
+        workstation.git("push", "trivet", "trivet/main:refs/heads/production")
+        report, _result = measured(
             environment,
             rate,
-            lambda _listener: desk.grid("environment", "merge", "staging", "production"),
+            lambda _listener: workstation.grid("environment", "merge", "staging", "production"),
             patience=PATIENCE_SECONDS,
-            partial=lambda figures: show_figures(output, figures),
+            partial=lambda partial_report: show_figures(output, partial_report),
         )
-        desk.says("production", environment.public_addresses[0], environment.domain)
+        workstation.says("production", environment.public_addresses[0], environment.domain)
         show_figures(output, report)
-        desk.chapter("Who did what")
-        desk.grid("activity", "list", "staging")
+        workstation.chapter("List the activities")
+        workstation.grid("activity", "list", "staging")
     return report
 
 
 class _Desk:
-    """A developer's: a clone of the shop, and a key that opens no machine."""
+    """A developer's workstation: a clone of the shop, and a push key without shell access."""
 
     def __init__(self, environment: Environment, folder: Path, output: Output) -> None:
         assert environment.grid is not None, "the lab has a grid machine"
@@ -91,15 +83,15 @@ class _Desk:
         self._folder = folder
         self._machine = environment.grid.address
         keys = Path(str(environment.grid.variables["ansible_ssh_private_key_file"])).parent
-        known = f"UserKnownHostsFile={keys / 'known_hosts'}"
-        options = [part for item in (known, "IdentitiesOnly=yes", "BatchMode=yes") for part in ("-o", item)]
+        known_hosts = f"UserKnownHostsFile={keys / 'known_hosts'}"
+        options = [part for item in (known_hosts, "IdentitiesOnly=yes", "BatchMode=yes") for part in ("-o", item)]
         self._ssh = ["ssh", "-q", "-i", str(keys / "push_ed25519"), *options]
         shutil.copytree(shop_directory(), folder)
         self._done(["git", "init", "--quiet", "-b", "main"], "")
         self._done(["git", "remote", "add", "trivet", f"git@{self._machine}:{PROJECT}.git"], "")
 
     def chapter(self, title: str) -> None:
-        """Begin a part of the story."""
+        """Print a section heading."""
         self._output.event("chapter", text=title, style="bold")
 
     def changes(self, text: str) -> None:
@@ -109,37 +101,33 @@ class _Desk:
         self.git("commit", "--quiet", "--message", text)
 
     def git(self, *words: str) -> None:
-        """Type a command of Git."""
-        who = ["-c", "user.name=Demo", "-c", "user.email=demo@example.org"]
-        self._done(["git", *who, *words], shlex.join(["git", *words]))
+        """Run a Git command."""
+        identity = ["-c", "user.name=Demo", "-c", "user.email=demo@example.org"]
+        self._done(["git", *identity, *words], shlex.join(["git", *words]))
 
     def grid(self, *words: str) -> None:
-        """Ask the grid machine for something."""
-        asked = f"git@{self._machine}"
-        self._done([*self._ssh, asked, *words], shlex.join(["ssh", asked, *words]))
+        """Run a command on the grid machine over SSH."""
+        destination = f"git@{self._machine}"
+        self._done([*self._ssh, destination, *words], shlex.join(["ssh", destination, *words]))
 
     def shows(self, branch: str) -> None:
-        """Ask for the page of a branch, as a browser does."""
-        words = [*self._ssh, f"git@{self._machine}", "environment", "info", branch, "--json"]
-        told = subprocess.run(words, capture_output=True, text=True, check=True, timeout=120).stdout
-        self.says(branch, self._machine, told.partition('"host": "')[2].partition('"')[0])
+        """Print the demo page of a branch environment."""
+        argv = [*self._ssh, f"git@{self._machine}", "environment", "info", branch, "--json"]
+        info = subprocess.run(argv, capture_output=True, text=True, check=True, timeout=120).stdout
+        self.says(branch, self._machine, info.partition('"host": "')[2].partition('"')[0])
 
     def says(self, what: str, address: str, host: str) -> None:
-        """Tell what a host answers."""
+        """Request the demo page from a host and print it."""
         connection = http.client.HTTPConnection(address, timeout=60)
         connection.request("GET", PAGE, headers={"Host": host})
         text = connection.getresponse().read().decode(errors="replace").strip()
         self._output.event("page", text=f"  {what} shows “{text}”  ({host})")
 
     def _done(self, command: list[str], shown: str) -> None:
-        """Run a command and tell what it says.
-
-        Raises:
-            ChangeHalted: it failed.
-        """
+        """Run a command, and raise ChangeHalted if it fails. Unless ``shown`` is empty, print it and the output."""
         if shown:
             self._output.event("typed", text=f"$ {shown}", style="cyan")
-        began = time.monotonic()
+        started = time.monotonic()
         environment = {**os.environ, "GIT_SSH_COMMAND": shlex.join(self._ssh)}
         with subprocess.Popen(
             command,
@@ -156,4 +144,4 @@ class _Desk:
                 if shown:
                     self._output.event("line", text=f"    {line.rstrip()}")
         if process.returncode != 0:
-            raise ChangeHalted(f"`{shown or shlex.join(command)}` failed after {time.monotonic() - began:.0f} s")
+            raise ChangeHalted(f"`{shown or shlex.join(command)}` failed after {time.monotonic() - started:.0f} s")

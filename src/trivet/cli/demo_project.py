@@ -32,18 +32,16 @@ ADMINISTRATOR = {"ADMIN_EMAIL": "admin@example.com", "ADMIN_USERNAME": "admin", 
 
 
 def run(name: str, project: Path, output: Output, *, release: str | None, size: str, rate: float) -> bool:
-    """Replace the lab by one with the project's Magento. Return whether no request failed and no order was lost.
+    """Recreate the lab with the project's Magento. Return whether no request failed and no order was lost.
 
-    Raises:
-        InputError: The project cannot be deployed; nothing was created or removed.
-        TrivetError: A step failed.
+    A project that cannot be deployed is rejected before anything is created or removed.
     """
     lab, credentials = Lab(name), build_variables(os.environ)
     size_named(size)
-    with tempfile.TemporaryDirectory(prefix="trivet-demo-") as folder:
+    with tempfile.TemporaryDirectory(prefix="trivet-demo-") as directory:
         settings = inventory_settings(project, release=release)
         output.event("settings", text=", ".join(f"{key}: {value}" for key, value in settings.items()))
-        like = lab_inventory(Path(folder) / "shop", settings)
+        like = lab_inventory(Path(directory) / "shop", settings)
         require_deployable(check_before_lab(like, project, credentials), project)
         with output.task("lab") as progress:
             lab.down(progress)

@@ -28,7 +28,7 @@ from trivet.probe import ProbeReport
 
 HEALTHY_SECONDS = 300
 TRIALS = (1.0, 1.0, 0.5, 0.25, 0.125)
-"""Shares of the rate that is wanted."""
+"""The fraction of the requested rate for each trial."""
 TRIAL_SECONDS, TRIAL_P95_MS = 9.0, 500.0
 
 
@@ -36,14 +36,14 @@ def resize(environment: Environment, size: str, output: Output, rate: float) -> 
     """Resize the nodes under load, and return the probe's report."""
     change = Change.resize(environment, size)
     with stoppable(output) as stop:
-        report, rotation = measured(
+        report, rollout = measured(
             environment,
             rate,
             lambda listener: Rotations(environment, listener, stop).apply(change),
             listener=lambda event: tell(output, event),
-            partial=lambda figures: show_figures(output, figures),
+            partial=lambda partial_report: show_figures(output, partial_report),
         )
-    show_times(output, rotation)
+    show_times(output, rollout)
     show_figures(output, report)
     return report
 
@@ -52,16 +52,18 @@ def deploy_shop(environment: Environment, project: Path, output: Output, rate: f
     """Deploy a project under the probe, and return the probe's report."""
     with (
         Deploys(environment) as deploys,
-        ready(environment, deploys, Source.named(str(project)), lambda line: output.event("log", text=line)) as made,
+        ready(
+            environment, deploys, Source.named(str(project)), lambda line: output.event("log", text=line)
+        ) as prepared,
         stoppable(output, after_step=True) as stop,
     ):
         report, deployed = measured(
             environment,
             rate,
-            lambda listener: deploys.bound(listener, stop).apply(made.plan, made.composed, made.release),
+            lambda listener: deploys.bound(listener, stop).apply(prepared.plan, prepared.composed, prepared.release),
             patience=PATIENCE_SECONDS,
             listener=lambda event: tell(output, event),
-            partial=lambda figures: show_figures(output, figures),
+            partial=lambda partial_report: show_figures(output, partial_report),
         )
     show_deploy_times(output, deployed)
     show_figures(output, report)
@@ -69,45 +71,40 @@ def deploy_shop(environment: Environment, project: Path, output: Output, rate: f
 
 
 def bearable_rate(environment: Environment, rate: float, output: Output, p95_ms: float = TRIAL_P95_MS) -> float:
-    """The rate at which the unchanged shop answers well. A cold one gets a second trial, a busy machine half the rate.
+    """Return a rate that the shop can sustain, or raise ChangeHalted.
 
-    Raises:
-        ChangeHalted: there is none.
+    The first trial is repeated in case the caches were cold. Each further trial halves the rate.
     """
     for number, share in enumerate(TRIALS):
         if share < 1:
             busy = f"this machine is busy (load {os.getloadavg()[0]:.0f} on {os.cpu_count()} cores)"
             output.event("waiting", text=f"{busy}: trying {rate * share:.1f} requests/s")
-        report, is_whole = probe.run(at_entrances(environment, rate * share, TRIAL_SECONDS), live_progress(output))
-        if not is_whole:
+        report, is_complete = probe.run(at_entrances(environment, rate * share, TRIAL_SECONDS), live_progress(output))
+        if not is_complete:
             raise KeyboardInterrupt
         if report.ok and report.total.latency_ms.p95 <= p95_ms:
             return rate * share
         if number == len(TRIALS) - 1:
             show_figures(output, report)
     raise ChangeHalted(
-        f"the shop does not answer well even at {rate * TRIALS[-1]:.1f} requests/s; nothing was changed yet",
-        f"end what else runs on this machine, or see trivet status {environment.label}",
+        f"the shop cannot sustain even {rate * TRIALS[-1]:.1f} requests/s; nothing was changed",
+        f"stop other workloads on this machine, or see trivet status {environment.label}",
     )
 
 
 def wait_healthy(environment: Environment, output: Output, *, show: bool = True) -> None:
-    """Wait until the verdict is healthy, and show it.
-
-    Raises:
-        ChangeHalted: when it is not in time.
-    """
+    """Wait until the environment is healthy, and print its status. Raise ChangeHalted on timeout."""
     deadline = time.monotonic() + HEALTHY_SECONDS
     with closing(watch(environment, 3)) as reports:
-        for verdict in reports:
-            if verdict.state == State.HEALTHY or time.monotonic() > deadline:
+        for health in reports:
+            if health.state == State.HEALTHY or time.monotonic() > deadline:
                 break
-            finding = next(f for f in verdict.findings if f.state != State.HEALTHY)
+            finding = next(f for f in health.findings if f.state != State.HEALTHY)
             output.event("waiting", text=f"waiting: {finding.node or 'cluster'}: {finding.service}: {finding.reason}")
-    if not output.json and (show or verdict.state != State.HEALTHY):
-        output.print(shown(environment, verdict))
-    if verdict.state != State.HEALTHY:
+    if not output.json and (show or health.state != State.HEALTHY):
+        output.print(shown(environment, health))
+    if health.state != State.HEALTHY:
         raise ChangeHalted(
-            f"{environment.name} is not healthy {HEALTHY_SECONDS} s after it was converged",
+            f"{environment.name} is still unhealthy {HEALTHY_SECONDS} s after the converge",
             f"trivet status {environment.label}",
         )

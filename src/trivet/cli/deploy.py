@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet deploy``, ``rollback`` and ``releases``: an application goes live while customers go on."""
+"""``trivet deploy``, ``redeploy``, ``rollback`` and ``release list``."""
 
 from __future__ import annotations
 
@@ -19,33 +19,26 @@ from trivet.cli.output import Output, output_for
 from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate, beside_probe
 from trivet.cli.progress import lines, tell
 from trivet.errors import InputError
+from trivet.model.labels import label
 
 Full = Annotated[
     bool,
-    typer.Option(
-        "--full", help="Have ece-tools run setup:upgrade and make static content in any case. Requests wait meanwhile."
-    ),
+    typer.Option("--full", help="Make ece-tools run setup:upgrade and deploy static content. Holds requests."),
 ]
 
 
 def deploy(
     env: Env,
     what: Annotated[
-        str, typer.Argument(metavar="[DIR|REF]", help="Folder of the project, or a commit of the repository here.")
+        str, typer.Argument(metavar="[DIR|REF]", help="Project directory, or commit of this repository.")
     ] = ".",
-    application: Annotated[
-        str, typer.Option(help="One application of the project alone. By default all of them go live together.")
-    ] = "",
-    release: Annotated[
-        str, typer.Option(metavar="ID", help="Deploy this release of `trivet release build`; nothing is built.")
-    ] = "",
+    application: Annotated[str, typer.Option(help="Only this application.")] = "",
+    release: Annotated[str, typer.Option(metavar="ID", help="Deploy this existing release.")] = "",
     leave_data: Annotated[
         bool,
-        typer.Option(
-            "--leave-data", help="Deploy although databases or mounts of the release that serves stay behind."
-        ),
+        typer.Option("--leave-data", help="Deploy even if databases or mounts of the active release become unused."),
     ] = False,
-    resume: Annotated[bool, typer.Option("--resume", help="Go on with the deploy that was broken off.")] = False,
+    resume: Annotated[bool, typer.Option("--resume", help="Resume an interrupted deploy.")] = False,
     full: Full = False,
     plan: PlanOnly = False,
     yes: Yes = False,
@@ -53,27 +46,26 @@ def deploy(
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Build a release of your project and bring it live on every node without a failed request.
+    """Build a release and deploy it without downtime.
 
-    Your four files stay as they are; `trivet project check` tells what is wrong with them. The build runs once for a
-    tree. The new release starts and is warmed beside the old one. Requests wait only when the new release says that its
-    deploy hook changes the database. Until the switch, whatever fails is undone and the old release goes on serving.
+    The new release is started and warmed up alongside the active one. Requests are held only if the deploy hook changes
+    the database. A failure before the switch is rolled back.
 
-    Example: trivet deploy production ~/shop --probe 20 --contract pages
+    Example: trivet deploy production ~/shop --probe 20 --workload pages
     """
     environment = Environment.load(env)
     output = output_for(json)
-    beside = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
+    probe_options = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not (plan or yes or resume):
-        raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
+        raise InputError("--json disables prompts: add --yes, or --plan to preview")
     if resume:
         environment.check_interrupted_deploy()
-        _run(environment, output, environment.resume_deploy, beside)
+        _run(environment, output, environment.resume_deploy, probe_options)
         return
     with environment.prepare_deploy(
         what, application=application, release=release, full=full, leave_data=leave_data, listener=lines(output, "log")
     ) as prepared:
-        _confirm_and_apply(environment, output, prepared, beside, plan=plan, yes=yes)
+        _confirm_and_apply(environment, output, prepared, probe_options, plan=plan, yes=yes)
 
 
 def redeploy(
@@ -85,19 +77,19 @@ def redeploy(
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Deploy the release that serves once more: its hooks run again, with the variables as they are now.
+    """Deploy the active release again, with the current variables.
 
-    Nothing is built. The release comes from this machine, or from the grid machine if a push built it.
+    Runs the hooks, but no build.
 
-    Example: trivet variable set production env:LOG_LEVEL debug; trivet redeploy production
+    Example: trivet redeploy production
     """
     environment = Environment.load(env)
     output = output_for(json)
-    beside = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
+    probe_options = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not (plan or yes):
-        raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
+        raise InputError("--json disables prompts: add --yes, or --plan to preview")
     with environment.prepare_deploy(None, full=full, listener=lines(output, "log")) as prepared:
-        _confirm_and_apply(environment, output, prepared, beside, plan=plan, yes=yes)
+        _confirm_and_apply(environment, output, prepared, probe_options, plan=plan, yes=yes)
 
 
 def _confirm_and_apply(
@@ -107,54 +99,54 @@ def _confirm_and_apply(
         show_plan(output, prepared.plan)
     if plan:
         raise typer.Exit(REFUSED if prepared.plan.refusals else 0)
-    # Before a probe places orders.
+    # Fail before the probe places orders.
     refuse(prepared.plan)
     if not yes:
-        typer.confirm(beside.question(environment, "Do this?"), abort=True)
+        typer.confirm(beside.question(environment, "Proceed?"), abort=True)
     _run(environment, output, prepared.apply, beside)
 
 
 def rollback(
     env: Env,
-    instance: Annotated[str, typer.Argument(metavar="[INSTANCE]", help="One that `trivet release list` lists.")] = "",
+    instance: Annotated[str, typer.Argument(metavar="[INSTANCE]", help="Instance from `trivet release list`.")] = "",
     yes: Yes = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Go back to the release that served before. A deploy that was broken off is taken back.
+    """Activate the previous release, or undo an interrupted deploy.
 
-    No hook runs: the database stays as it is. The switch is the same as that of a deploy.
+    No hook runs, and the database is not changed.
 
-    Example: trivet rollback production --probe 20 --contract pages
+    Example: trivet rollback production --probe 20 --workload pages
     """
     environment = Environment.load(env)
     output = output_for(json)
-    beside = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
+    probe_options = ProbeOptions(probe, contract, DEPLOY_TIMEOUT_SECONDS)
     if json and not yes:
-        raise InputError("with --json nobody can be asked: add --yes")
+        raise InputError("--json disables prompts: add --yes")
     if not yes:
-        question = f"Have {environment.name} serve {instance or 'the release before'}?"
-        typer.confirm(beside.question(environment, question), abort=True)
-    _run(environment, output, partial(environment.rollback, instance), beside)
+        question = f"Roll {environment.name} back to {instance or 'the previous release'}?"
+        typer.confirm(probe_options.question(environment, question), abort=True)
+    _run(environment, output, partial(environment.rollback, instance), probe_options)
 
 
 def list_releases(env: OnlyEnv, json: Json = False) -> None:
-    """Show the releases of each node, and which one serves.
+    """List the releases on each node.
 
     Example: trivet release list production
     """
     environment = Environment.load(env)
     output = output_for(json)
-    found = environment.releases()
+    releases = environment.releases()
     if json:
-        output.data({"nodes": found})
+        output.data({"nodes": releases})
         return
     table = Table("node", "instance", "state", title=f"releases of {environment.name}")
-    for node, item in found.items():
-        for name, runs in sorted(item["instances"].items()):
-            serves = name == item["current"]
-            table.add_row(node, name, "serves" if serves else "runs" if runs else "kept")
+    for node, item in releases.items():
+        for name, is_running in sorted(item["instances"].items()):
+            is_active = name == item["current"]
+            table.add_row(node, name, "active" if is_active else "running" if is_running else "stopped")
         if not item["instances"]:
             table.add_row(node, "-", "none yet")
     output.print(table)
@@ -173,28 +165,26 @@ def _run(environment: Environment, output: Output, work: Callable[..., DeployRep
 
 
 def show_plan(output: Output, plan: DeployPlan) -> None:
-    """The plan as text or JSON."""
     if output.json:
         output.data(plan.to_dict())
         return
     output.print(f"{plan.environment}: {plan.purpose} on {', '.join(plan.nodes)}, hooks on {plan.hook_node}:")
     for step in plan.steps:
-        output.print(f"  {step.value:<12} {DEPLOY_STEPS[step]}")
+        output.print(f"  {label(step):<17} {DEPLOY_STEPS[step]}")
     for warning in plan.warnings:
         output.print(f"note: {warning}")
     show_refusals(output, plan.refusals)
 
 
 def show_times(output: Output, report: DeployReport) -> None:
-    """What was done, and how long each step took."""
     if output.json:
         output.data({"event": "done", **report.to_dict()})
         return
     table = Table("step", "seconds", title=f"{report.plan.purpose} ({report.seconds:.0f} s)")
     for step, seconds in report.steps.items():
-        table.add_row(step, f"{seconds:.1f}")
+        table.add_row(label(step), f"{seconds:.1f}")
     output.print(table)
-    waited = "no request had to wait" if report.held_seconds is None else f"requests waited {report.held_seconds:.1f} s"
-    output.print(f"{report.plan.instance} serves; {waited}")
-    for node, why in report.lost.items():
-        output.print(f"note: {node} was lost meanwhile ({why}): it takes the release when it is back")
+    held = "no requests were held" if report.held_seconds is None else f"held requests for {report.held_seconds:.1f} s"
+    output.print(f"{report.plan.instance} is active; {held}")
+    for node, reason in report.lost.items():
+        output.print(f"note: {node} became unreachable ({reason}); it will activate the release when it is back")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet destroy``: gives rented machines back."""
+"""``trivet destroy``: delete an environment's resources at the provider."""
 
 from __future__ import annotations
 
@@ -20,43 +20,46 @@ from trivet.errors import InputError
 def destroy(
     env: Env,
     plan: PlanOnly = False,
-    confirm: Annotated[
-        str | None, typer.Option(metavar="NAME", help="The name of the environment, instead of being asked for it.")
-    ] = None,
+    confirm: Annotated[str | None, typer.Option(metavar="NAME", help="Environment name, to skip the prompt.")] = None,
     json: Json = False,
 ) -> None:
-    """Remove all that Trivet has rented for an environment: servers, volumes, addresses, load balancer. Data is lost.
+    """Delete an environment's machines and data at the provider.
 
-    Only what has the label of this inventory is removed. Asks for the name of the environment. The inventory folder and
-    backups in a store elsewhere stay. If something is left, run it again.
+    Deletes the servers, volumes, addresses and load balancer that carry this inventory's label. The inventory and
+    external backups are kept. Run it again if anything remains.
 
     Example: trivet destroy shop --plan
     """
     output = output_for(json)
     if confirm is None and not plan and (json or not sys.stdin.isatty()):
-        raise InputError("nobody can be asked for the name here: add --confirm NAME, or --plan to look only")
+        raise InputError("cannot prompt for the environment name: add --confirm NAME, or --plan to preview")
     environment = Environment.load(env)
     if confirm is not None:
         _check_name(confirm, environment.name)
     prepared = environment.prepare_destroy(listener=task(output, "hetzner"))
-    things, refusals = prepared.resources, prepared.refusals
-    listed = [asdict(thing) for thing in things]
+    resources, refusals = prepared.resources, prepared.refusals
+    listed = [asdict(resource) for resource in resources]
     if json:
         reasons = [{"reason": reason, "next_command": None} for reason in refusals]
         output.event("plan", environment=environment.name, things=listed, refusals=reasons)
     else:
-        output.print(f"{environment.name}: {'removed for good are' if things else 'nothing of it is at Hetzner'}")
-        for line in (*(f"  {item.kind} {item.name}" for item in things), *(f"refused: {why}" for why in refusals)):
+        output.print(f"{environment.name}: {'will permanently delete' if resources else 'no resources at Hetzner'}")
+        for line in (
+            *(f"  {item.kind} {item.name}" for item in resources),
+            *(f"refused: {reason}" for reason in refusals),
+        ):
             output.print(line)
     if plan:
         raise typer.Exit(REFUSED if refusals else 0)
     prepared.check()
     if confirm is None:
-        _check_name(typer.prompt("The shop and its data go. Type the name of the environment"), environment.name)
+        _check_name(typer.prompt("This deletes the shop and its data. Type the environment name"), environment.name)
     prepared.apply()
-    output.event("destroyed", environment=environment.name, things=listed, text=f"removed: {len(things)}; left: 0")
+    output.event(
+        "destroyed", environment=environment.name, things=listed, text=f"deleted: {len(resources)}; remaining: 0"
+    )
 
 
 def _check_name(said: str, name: str) -> None:
     if said.strip() != name:
-        raise InputError(f"the environment is called {name}, not {said!r}; nothing was touched")
+        raise InputError(f"the environment is named {name}, not {said!r}; nothing was changed")

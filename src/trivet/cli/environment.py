@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet environment create`` and ``trivet environment``: a branch of a project as an environment of its own."""
+"""``trivet environment``: manage branch environments."""
 
 from __future__ import annotations
 
@@ -13,60 +13,49 @@ from rich.table import Table
 
 from trivet.api import Branch, Environment, Grid
 from trivet.api._cli import qualified_branch, serve_waker
-from trivet.cli.arguments import Yes
+from trivet.cli.arguments import Json, Yes
 from trivet.cli.grid_proxy import done_there
 from trivet.cli.output import Output, output_for
 from trivet.cli.progress import lines
 from trivet.errors import InputError
+from trivet.model.labels import label
 
 app = typer.Typer(
     no_args_is_help=True,
-    help="Branch environments: a running application with services and data for each branch, on the grid machine.\n\n"
-    "BRANCH is one of the project, or PROJECT:BRANCH. On the controller name the project by its environment, such as "
-    "production:feature/checkout: its grid machine is asked by SSH. `trivet ssh`, `logs`, `relationships`, `db`, "
-    "`mount`, `cron`, `variable` and `activity` take PROJECT:BRANCH as well.",
+    help="Create and manage branch environments.\n\n"
+    "On the controller, write BRANCH as ENV:BRANCH, such as production:feature/checkout. The command then runs on the "
+    "grid machine over SSH.",
 )
 
 
 class SyncScope(StrEnum):
-    """What a branch gets from its parent."""
+    """What a branch can sync from its parent."""
 
     CODE = "code"
     DATA = "data"
 
 
-snapshots = typer.Typer(no_args_is_help=True, help="All data of a branch, kept under a name.")
+snapshots = typer.Typer(no_args_is_help=True, help="Create, list and restore snapshots of a branch's data.")
 app.add_typer(snapshots, name="snapshot")
 
-SnapshotName = Annotated[str, typer.Argument(metavar="SNAPSHOT", help="Its name: lower-case letters, digits, dashes.")]
-BranchName = Annotated[
-    str, typer.Argument(metavar="BRANCH", help="Name of the branch, as Git has it; or PROJECT:BRANCH.")
-]
+SnapshotName = Annotated[str, typer.Argument(metavar="SNAPSHOT", help="Lower-case letters, digits, dashes.")]
+BranchName = Annotated[str, typer.Argument(metavar="BRANCH", help="BRANCH or PROJECT:BRANCH.")]
 ProjectName = Annotated[
     str,
-    typer.Option(
-        "--project",
-        "-p",
-        metavar="NAME",
-        help="Which project, or the environment that it goes to; not needed with one.",
-    ),
+    typer.Option("--project", "-p", metavar="NAME", help="Project or ENV, if ambiguous."),
 ]
-Json = Annotated[bool, typer.Option("--json", help="JSON lines instead of text.")]
 
 
 def branch(
     name: BranchName,
-    parent: Annotated[
-        str, typer.Argument(metavar="[PARENT]", help="The branch whose code and data it begins with.")
-    ] = "main",
+    parent: Annotated[str, typer.Argument(metavar="[PARENT]", help="Branch to copy.")] = "main",
     project: ProjectName = "",
     json: Json = False,
 ) -> None:
-    """Make the environment of a branch, with the code and the data of another one as they are now.
+    """Create a branch with a copy of its parent's code and data.
 
-    Database, caches, search index and files are copied on write, all of the same moment: the parent's application
-    stands still for a fraction of a second. The release of the parent is brought live in the copy, with its deploy
-    hook. Git has the branch as well, at the parent's commit. Push to change it.
+    The parent is frozen for under a second to get a consistent copy. The deploy hook then runs in the copy. The Git
+    branch is created at the parent's commit.
 
     Example: trivet environment create feature/checkout main
     """
@@ -76,17 +65,15 @@ def branch(
 
 @app.command("push")
 def push(
-    what: Annotated[str, typer.Argument(metavar="DIR|REF", help="Folder of the project, or a commit of it.")],
+    what: Annotated[str, typer.Argument(metavar="DIR|REF", help="Project directory or commit.")],
     name: BranchName,
     project: ProjectName = "",
-    application: Annotated[
-        str, typer.Option(help="Which application of the project; needed when it has several.")
-    ] = "",
+    application: Annotated[str, typer.Option(help="Application, if there are several.")] = "",
     json: Json = False,
 ) -> None:
-    """Build a release and bring it live in the environment of a branch, which is made when there is none.
+    """Build a release and deploy it to a branch environment.
 
-    A new environment has empty services. What fails before the switch leaves the release before serving.
+    A missing environment is created with empty services.
 
     Example: trivet environment push ~/shop main --project shop
     """
@@ -96,55 +83,56 @@ def push(
 
 @app.command("list")
 def list_environments(project: ProjectName = "", json: Json = False) -> None:
-    """Show the environments: branch, state, where they come from, and where they answer.
+    """List the branch environments.
 
     Example: trivet environment list
     """
     done_there("", project)
     output = output_for(json)
-    found = Grid(project).environments()
+    listing = Grid(project).environments()
     if json:
-        output.data(found)
+        output.data(listing)
         return
-    environments = found["environments"]
+    environments = listing["environments"]
     has_machines = any(item["machine"] for item in environments)
-    table = Table("project", "branch", "state", "parent", "release", "since", "host", *["machine"] * has_machines)
+    table = Table("project", "branch", "state", "parent", "release", "created", "host", *["machine"] * has_machines)
     for item in environments:
-        state = "lost" if item["lost"] else "asleep" if item["asleep"] else item["state"]
+        state = "lost" if item["lost"] else "paused" if item["asleep"] else label(item["state"])
         cells = (item["project"], item["branch"], state, item["parent"] or "", item["release"])
         table.add_row(*cells, _moment(item["created"]), item["host"], *[item["machine"]] * has_machines)
     output.print(table)
-    for why in found["warnings"]:
-        output.print(f"W: {why}")
+    for warning in listing["warnings"]:
+        output.print(f"W: {warning}")
     for name in sorted({item["member"] for item in environments if item["lost"]}):
-        output.print(f"{name} does not answer. To have its environments elsewhere: trivet grid evacuate {name}")
+        output.print(f"{name} is unreachable. To move its environments: trivet grid evacuate {name}")
 
 
 @app.command("info")
 def info(name: BranchName, project: ProjectName = "", json: Json = False) -> None:
-    """Show an environment: what it serves, where it answers, and the state of each container.
+    """Show an environment's release, URL and containers.
 
     Example: trivet environment info feature/checkout
     """
     output = output_for(json)
-    found = _branch(name, project).info()
+    details = _branch(name, project).info()
     if json:
-        output.data(found)
+        output.data(details)
         return
-    output.print(f"{found['branch']} of {found['project']}: {found['state']}, serves {found['release'] or 'nothing'}")
-    output.print(f"{found['url']} (Host: {found['host']})")
-    if found["login"]:
-        output.print(f"  log in as {found['login']}")
-    if found["machine"]:
-        copied = f"; last copy of its data: {_moment(found['replicated'])}" if found["replicated"] else ""
-        output.print(f"  lives on {found['machine']}{', which does not answer' if found['lost'] else ''}{copied}")
-    for container, state in found["containers"].items():
+    state, release = label(details["state"]), details["release"] or "none"
+    output.print(f"{details['branch']} of {details['project']}: {state}, release {release}")
+    output.print(f"{details['url']} (Host: {details['host']})")
+    if details["login"]:
+        output.print(f"  log in as {details['login']}")
+    if details["machine"]:
+        replicated = f"; last replicated: {_moment(details['replicated'])}" if details["replicated"] else ""
+        output.print(f"  runs on {details['machine']}{', which is unreachable' if details['lost'] else ''}{replicated}")
+    for container, state in details["containers"].items():
         output.print(f"  {container}: {state}")
 
 
 @app.command("url")
 def url(name: BranchName, project: ProjectName = "") -> None:
-    """Show the address at which an environment answers on this machine.
+    """Print an environment's URL.
 
     Example: trivet environment url feature/checkout
     """
@@ -154,25 +142,25 @@ def url(name: BranchName, project: ProjectName = "") -> None:
 @app.command("ssh")
 def ssh(
     name: BranchName,
-    words: Annotated[list[str] | None, typer.Argument(metavar="[-- COMMAND...]", help="A command to run.")] = None,
+    words: Annotated[list[str] | None, typer.Argument(metavar="[-- COMMAND...]", help="Command to run.")] = None,
     project: ProjectName = "",
 ) -> None:
-    """Open a shell in the application of a branch, or run a command in it; wake it when it sleeps.
+    """Open a shell or run a command in a branch's application.
 
-    You are its account, in /app, with its variables, mounts and PHP settings. The exit code is the command's.
+    Resumes a paused environment.
 
     Example: trivet environment ssh main -- php bin/magento cache:status
     """
     done_there(name, project)
-    chosen = qualified_branch(name, project)
-    given = list(words or [])
-    terminal = sys.stdin.isatty() and (not given or sys.stdout.isatty())
-    Environment.locate(chosen).exec(given, terminal=terminal)
+    qualified_name = qualified_branch(name, project)
+    argv = list(words or [])
+    terminal = sys.stdin.isatty() and (not argv or sys.stdout.isatty())
+    Environment.locate(qualified_name).exec(argv, terminal=terminal)
 
 
 @app.command("activate")
 def activate(name: BranchName, project: ProjectName = "", json: Json = False) -> None:
-    """Make the containers of an inactive branch anew: its own release, with the data that its parent has now.
+    """Recreate an inactive environment with its parent's current data.
 
     Example: trivet environment activate feature/checkout
     """
@@ -182,7 +170,7 @@ def activate(name: BranchName, project: ProjectName = "", json: Json = False) ->
 
 @app.command("redeploy")
 def redeploy(name: BranchName, project: ProjectName = "", json: Json = False) -> None:
-    """Bring the release of a branch live again, with its hooks and the variables that it has now.
+    """Deploy a branch's release again, with the current variables.
 
     Example: trivet environment redeploy feature/checkout
     """
@@ -193,16 +181,13 @@ def redeploy(name: BranchName, project: ProjectName = "", json: Json = False) ->
 @app.command("merge")
 def merge(
     name: BranchName,
-    target: Annotated[
-        str, typer.Argument(metavar="[TARGET]", help="The branch that gets it; without it, the parent.")
-    ] = "",
+    target: Annotated[str, typer.Argument(metavar="[TARGET]", help="Default: the parent.")] = "",
     project: ProjectName = "",
     json: Json = False,
 ) -> None:
-    """Merge a branch into its parent, or into another one such as production, which is deployed as by a push.
+    """Merge a branch into another one and deploy the result.
 
-    Git moves the target on, or makes a merge commit. The target stays where it is when the two conflict, or when what
-    they make together does not go live.
+    The target is unchanged if the merge conflicts or the deploy fails.
 
     Example: trivet environment merge feature/checkout staging
     """
@@ -211,36 +196,35 @@ def merge(
     if json:
         output.data({"event": "done", **result})
         return
-    output.print(f"{result['target']} has {result['branch']}, and serves {result['commit'][:7]}")
+    output.print(f"merged {result['branch']} into {result['target']} and deployed {result['commit'][:7]}")
 
 
 @app.command("sync")
 def sync(
     name: BranchName,
-    what: Annotated[
-        list[SyncScope], typer.Argument(metavar="code|data...", help="What comes from the parent; or both.")
-    ],
+    what: Annotated[list[SyncScope], typer.Argument(metavar="code|data...", help="One or both.")],
     project: ProjectName = "",
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Bring what the parent has now into a branch.
+    """Update a branch with its parent's code or data.
 
-    `code` merges the parent's branch in Git and deploys the result, as by a push. `data` replaces all data of the
-    branch by the parent's; it goes on with its own release.
+    `code` merges the parent and deploys the result. `data` replaces all of the branch's data.
 
     Example: trivet environment sync feature/checkout data
     """
     output = output_for(json)
-    chosen = _branch(name, project)
+    selected = _branch(name, project)
     if SyncScope.DATA in what:
-        _confirm(f"Replace all data of {name} by those of its parent?", yes)
-    _show(output, chosen.sync(code=SyncScope.CODE in what, data=SyncScope.DATA in what, listener=lines(output, "line")))
+        _confirm(f"Replace all data of {name} with its parent's data?", yes)
+    _show(
+        output, selected.sync(code=SyncScope.CODE in what, data=SyncScope.DATA in what, listener=lines(output, "line"))
+    )
 
 
 @snapshots.command("create")
 def create_snapshot(name: BranchName, snapshot: SnapshotName, project: ProjectName = "", json: Json = False) -> None:
-    """Keep all data of a branch under a name: database, caches, search index and files of one moment.
+    """Snapshot a branch's database, caches, search index and files.
 
     Example: trivet environment snapshot create feature/checkout before-the-import
     """
@@ -249,23 +233,23 @@ def create_snapshot(name: BranchName, snapshot: SnapshotName, project: ProjectNa
     if json:
         output.data({"event": "done", **result})
         return
-    output.print(f"{name} is kept as {snapshot}; it stood still for {result['still_seconds']:.1f} s")
+    output.print(f"created snapshot {snapshot} of {name}, which was frozen for {result['still_seconds']:.1f} s")
 
 
 @snapshots.command("list")
 def list_snapshots(name: BranchName, project: ProjectName = "", json: Json = False) -> None:
-    """Show the snapshots of a branch.
+    """List a branch's snapshots.
 
     Example: trivet environment snapshot list feature/checkout
     """
     output = output_for(json)
-    found = _branch(name, project).snapshots()
+    created_at = _branch(name, project).snapshots()
     if json:
-        output.data({"snapshots": found})
+        output.data({"snapshots": created_at})
         return
-    table = Table("snapshot", "made")
-    for snapshot, made in found.items():
-        table.add_row(snapshot, made)
+    table = Table("snapshot", "created")
+    for snapshot, created in created_at.items():
+        table.add_row(snapshot, created)
     output.print(table)
 
 
@@ -273,83 +257,88 @@ def list_snapshots(name: BranchName, project: ProjectName = "", json: Json = Fal
 def restore_snapshot(
     name: BranchName, snapshot: SnapshotName, project: ProjectName = "", yes: Yes = False, json: Json = False
 ) -> None:
-    """Have all data of a branch as a snapshot has them. Its release is brought live on them, with its hooks.
+    """Restore a branch's data from a snapshot and redeploy it.
 
     Example: trivet environment snapshot restore feature/checkout before-the-import
     """
     output = output_for(json)
-    chosen = _branch(name, project)
-    chosen.snapshots()  # Fails before the prompt if there is no such branch.
-    _confirm(f"Replace all data of {name} by those of {snapshot}?", yes)
-    _show(output, chosen.restore_snapshot(snapshot, listener=lines(output, "line")))
+    selected = _branch(name, project)
+    selected.snapshots()  # Fails before the prompt if there is no such branch.
+    _confirm(f"Replace all data of {name} with the snapshot {snapshot}?", yes)
+    _show(output, selected.restore_snapshot(snapshot, listener=lines(output, "line")))
 
 
-@app.command("sleep")
-def sleep(name: BranchName, project: ProjectName = "") -> None:
-    """Stop the containers of a branch; what is in them stays. The next request, or `wake`, starts them.
+@app.command("sleep", hidden=True)
+@app.command("pause")
+def pause(name: BranchName, project: ProjectName = "") -> None:
+    """Stop a branch's containers until the next request.
 
-    Example: trivet environment sleep feature/checkout
+    Example: trivet environment pause feature/checkout
     """
     _branch(name, project).pause()
 
 
-@app.command("wake")
-def wake(
-    name: Annotated[str, typer.Argument(metavar="[BRANCH]", help="Name of the branch, as Git has it.")] = "",
+@app.command("wake", hidden=True)
+@app.command("resume")
+def resume(
+    name: Annotated[str, typer.Argument(metavar="[BRANCH]", help="BRANCH or PROJECT:BRANCH.")] = "",
     everyone: Annotated[
-        bool, typer.Option("--all", help="Every branch that nobody put to sleep: for a start of the machine.")
+        bool, typer.Option("--all", help="All branches that were not paused, as after a reboot.")
     ] = False,
     project: ProjectName = "",
     json: Json = False,
 ) -> None:
-    """Start the containers of a branch that do not run.
+    """Start a branch's stopped containers.
 
-    Example: trivet environment wake feature/checkout
+    Example: trivet environment resume feature/checkout
     """
     output = output_for(json)
     if bool(name) == everyone:
-        raise InputError("name a branch, or --all", "trivet environment list")
+        raise InputError("specify either a branch or --all", "trivet environment list")
     if everyone:
-        woken = Grid().resume_all(listener=lines(output, "line"))["environments"]
+        resumed = Grid().resume_all(listener=lines(output, "line"))["environments"]
     else:
-        woken = [_branch(name, project).resume()]
+        resumed = [_branch(name, project).resume()]
     if json:
-        output.data({"event": "done", "environments": woken})
+        output.data({"event": "done", "environments": resumed})
 
 
 @app.command("serve", hidden=True)
 def serve(
-    port: Annotated[int, typer.Option(help="Of this machine itself, where the router finds it.")],
-    idle_minutes: Annotated[int, typer.Option(help="After so long one sleeps; 0 for never.", min=0)] = 0,
+    port: Annotated[int, typer.Option(help="Local port that the router connects to.")],
+    idle_minutes: Annotated[int, typer.Option(help="Idle time before a pause; 0 disables it.", min=0)] = 0,
     cron_minutes: Annotated[
-        int, typer.Option(help="One sleeps at least so long before its crons wake it; 0 for never.", min=0)
+        int, typer.Option(help="Minimum pause before crons resume an environment; 0 disables it.", min=0)
     ] = 0,
 ) -> None:
-    """Wake environments that are asked for or have crons, and put idle ones to sleep. A service runs this."""
+    """Pause idle environments, and resume them for requests and crons.
+
+    A systemd service runs this.
+    """
     serve_waker(idle_minutes * 60.0, cron_minutes * 60.0, port)
 
 
 @app.command("deactivate")
 def deactivate(name: BranchName, project: ProjectName = "", yes: Yes = False) -> None:
-    """Remove the containers of a branch with all their data. `activate` makes them anew, and so does a push.
+    """Remove a branch's containers and data until it is activated again.
 
     Example: trivet environment deactivate feature/checkout
     """
-    chosen = _branch(name, project)
+    selected = _branch(name, project)
     _confirm(f"Remove the containers and all data of {name}?", yes)
-    chosen.deactivate()
+    selected.deactivate()
 
 
 @app.command("delete")
 def delete(name: BranchName, project: ProjectName = "", yes: Yes = False) -> None:
-    """Remove the environment of a branch: containers, data, network. The branch itself stays in Git.
+    """Delete a branch environment and its data, but keep the Git branch.
 
     Example: trivet environment delete feature/checkout
     """
-    chosen = _branch(name, project)
-    chosen.snapshots()  # Fails before the prompt if there is no such branch.
-    _confirm(f"Remove the environment {name} with all its data?", yes)
-    chosen.delete()
+    selected = _branch(name, project)
+    selected.snapshots()  # Fails before the prompt if there is no such branch.
+    _confirm(f"Delete the environment {name} and all its data?", yes)
+    selected.delete()
 
 
 def _moment(seconds: float) -> str:
@@ -357,7 +346,7 @@ def _moment(seconds: float) -> str:
 
 
 def _branch(name: str, project: str) -> Branch:
-    """On a controller this does not return: the grid machine runs the whole command, with its prompts."""
+    """Return the branch. On a controller this does not return: the grid machine runs the command and its prompts."""
     done_there(name, project)
     return Branch(name, project)
 
@@ -366,7 +355,7 @@ def _confirm(question: str, yes: bool) -> None:
     if yes:
         return
     if not sys.stdin.isatty():
-        raise InputError("nobody can be asked here", "add --yes")
+        raise InputError("cannot prompt for confirmation without a terminal", "add --yes")
     typer.confirm(question, abort=True)
 
 
@@ -374,4 +363,4 @@ def _show(output: Output, found: dict[str, Any]) -> None:
     if output.json:
         output.data({"event": "done", **found})
         return
-    output.print(f"{found['branch']} serves {found['release']}: {found['url']} (Host: {found['host']})")
+    output.print(f"{found['branch']} runs {found['release']}: {found['url']} (Host: {found['host']})")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet lock run``: a program of the operator's under the environment's lease."""
+"""``trivet lock run``: run a program under the environment's lease."""
 
 from __future__ import annotations
 
@@ -15,17 +15,13 @@ from trivet.signals import ended_by_signals
 
 def exclusive(
     env: Env,
-    command: Annotated[list[str], typer.Argument(metavar="-- COMMAND…", help="The program and its arguments.")],
-    purpose: Annotated[str, typer.Option(help="What for. Shown to whoever is refused meanwhile.")] = "",
-    hands_off: Annotated[
-        bool, typer.Option("--hands-off", help="Stop the agents' repairs too: for a program that works on the nodes.")
-    ] = False,
+    command: Annotated[list[str], typer.Argument(metavar="-- COMMAND…", help="Program and arguments.")],
+    purpose: Annotated[str, typer.Option(help="Reason, shown when a change is refused.")] = "",
+    hands_off: Annotated[bool, typer.Option("--pause-repairs", help="Also pause the agents' repairs.")] = False,
 ) -> None:
-    """Run a program, such as a backup, while nothing changes the environment.
+    """Run a program while holding the environment's lease.
 
-    Refuses to start while a change runs; refuses every change until the program ends. The agents go on repairing,
-    unless you say --hands-off. The program ends with the lease, with Ctrl-C, SIGTERM, or your terminal.
-    Exit code: the program's; 2 when it was refused or lost the lease, 130 when a signal ended it.
+    Changes are refused until it exits. The program is stopped if the lease is lost. Exits with the program's code.
 
     Example: trivet lock run production --purpose "nightly backup" -- /usr/local/bin/backup --full
     """

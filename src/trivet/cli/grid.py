@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet grid``: the machines that branch environments live on."""
+"""``trivet grid``: manage the machines that host branch environments."""
 
 from __future__ import annotations
 
@@ -12,40 +12,33 @@ from rich.table import Table
 
 from trivet.api import Grid
 from trivet.api.types import DataLossError
-from trivet.cli.arguments import Yes
+from trivet.cli.arguments import Json, Yes
 from trivet.cli.grid_proxy import done_there
 from trivet.cli.output import output_for
 from trivet.cli.progress import lines
 
 FAILED = 1
 
-app = typer.Typer(
-    no_args_is_help=True,
-    help="The machines that branch environments live on. On the controller name one of the environments that the grid "
-    "machine deploys to: `--env production`.",
-)
+app = typer.Typer(no_args_is_help=True, help="Manage the machines that host branch environments.")
 
-Machine = Annotated[str, typer.Argument(metavar="MACHINE", help="Its name in the inventory.")]
-Through = Annotated[
-    str, typer.Option("--env", "-e", metavar="ENV", help="An environment of the grid; not needed on its machine.")
-]
-Json = Annotated[bool, typer.Option("--json", help="JSON lines instead of text.")]
+Machine = Annotated[str, typer.Argument(metavar="MACHINE", help="Inventory name.")]
+Through = Annotated[str, typer.Option("--env", "-e", metavar="ENV", help="Selects the grid, on the controller.")]
 
 
 @app.command("list")
 def list_machines(env: Through = "", json: Json = False) -> None:
-    """Show the machines: whether they answer, their memory, and how many environments live there.
+    """List the grid machines and their free memory.
 
     Example: trivet grid list
     """
     done_there("", env)
     output = output_for(json)
-    found = Grid(env).machines()
+    machines = Grid(env).machines()
     if json:
-        output.data({"machines": found})
+        output.data({"machines": machines})
         return
     table = Table("machine", "state", "memory", "free", "environments")
-    for item in found:
+    for item in machines:
         memory = [f"{item[name]} MiB" for name in ("memory_mib", "free_mib")]
         table.add_row(item["name"], item["state"], *memory, str(item["environments"]))
     output.print(table)
@@ -53,10 +46,9 @@ def list_machines(env: Through = "", json: Json = False) -> None:
 
 @app.command("evacuate")
 def evacuate(machine: Machine, env: Through = "", yes: Yes = False, json: Json = False) -> None:
-    """Have every environment of a machine live on another one, and have it take no more until `restore`.
+    """Move all environments off a grid machine.
 
-    Each environment is stopped for as long as it takes to send what changed last. When the machine is lost, they start
-    elsewhere with the data of their last copy, whose moment you are told.
+    Each one is stopped while its last changes are sent. If the machine is lost, they start from their last replica.
 
     Example: trivet grid evacuate grid-2
     """
@@ -67,13 +59,15 @@ def evacuate(machine: Machine, env: Through = "", yes: Yes = False, json: Json =
     except DataLossError:
         if not sys.stdin.isatty():
             raise
-        typer.confirm(f"{machine} is lost. Have its environments go on with the data of their last copy?", abort=True)
+        typer.confirm(f"{machine} is lost. Start its environments from their last replicated data?", abort=True)
         Grid(env).evacuate(machine, accept_data_loss=True, listener=listener)
 
 
 @app.command("restore")
 def restore(machine: Machine, env: Through = "") -> None:
-    """Have a machine take environments again after `evacuate`. What it has of those that went is removed.
+    """Allow an evacuated machine to host environments again.
+
+    Deletes its copies of the environments that were moved.
 
     Example: trivet grid restore grid-2
     """
@@ -83,9 +77,9 @@ def restore(machine: Machine, env: Through = "") -> None:
 
 @app.command("replicate")
 def replicate(env: Through = "", json: Json = False) -> None:
-    """Have another machine keep a copy of the data of every environment. A timer of the grid machine runs this.
+    """Replicate each environment's data to another grid machine.
 
-    Only what changed since the last copy is sent.
+    Incremental. A timer runs this.
 
     Example: trivet grid replicate
     """
@@ -97,25 +91,27 @@ def replicate(env: Through = "", json: Json = False) -> None:
 @app.command("certificate")
 def certificate(
     env: Through = "",
-    retry: Annotated[bool, typer.Option("--retry", help="Do not wait for the hour after a failed order.")] = False,
+    retry: Annotated[bool, typer.Option("--retry", help="Skip the one-hour wait after a failure.")] = False,
     json: Json = False,
 ) -> None:
-    """Show the certificate of branch environments, and order one if it is due. A timer of the grid machine runs this.
+    """Show the grid's TLS certificate, and renew it if due.
 
-    It needs `grid_acme`. Exit code 1 when the order has failed; the former certificate serves meanwhile.
+    Requires grid_acme. A timer runs this.
 
     Example: trivet grid certificate --retry
     """
     done_there("", env)
-    output, found = output_for(json), Grid(env).renew_certificate(retry=retry)
+    output, status = output_for(json), Grid(env).renew_certificate(retry=retry)
     if json:
-        output.data(found)
+        output.data(status)
     else:
-        ends = (
-            time.strftime("good until %Y-%m-%d %H:%M UTC", time.gmtime(found["ends"])) if found["ends"] else "none yet"
+        validity = (
+            time.strftime("valid until %Y-%m-%d %H:%M UTC", time.gmtime(status["ends"]))
+            if status["ends"]
+            else "none yet"
         )
-        output.print(f"{', '.join(found['names'])}: {ends}")
-        if found["failure"]:
-            output.print(f"not renewed: {found['failure']}")
-    if found["failure"]:
+        output.print(f"{', '.join(status['names'])}: {validity}")
+        if status["failure"]:
+            output.print(f"not renewed: {status['failure']}")
+    if status["failure"]:
         raise typer.Exit(FAILED)

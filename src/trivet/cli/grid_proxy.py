@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Commands for branch environments, typed on the controller: the grid machine does them."""
+"""Forward commands for branch environments from the controller to the grid machine."""
 
 from __future__ import annotations
 
@@ -9,11 +9,9 @@ from trivet.api._cli import passed_on
 
 
 def done_there(name: str, project: str = "") -> None:
-    """Become this very command on the grid machine of a project, by SSH. Returns where this machine does it itself.
+    """Replace this process with the same command on the project's grid machine, over SSH.
 
-    Args:
-        name: of a branch, or ENV.
-        project: which one, when the name does not say it.
+    Return if the command must run locally. ``name`` is a branch or ENV.
     """
     command = passed_on(name, project, sys.argv[1:], terminal=sys.stdin.isatty() and sys.stdout.isatty())
     if command is not None:

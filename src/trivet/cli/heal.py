@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet agent``, ``trivet activity events``, ``trivet recover``: the environment that repairs itself, and its operator."""
+"""``trivet agent``, ``trivet activity events`` and ``trivet recover``: control and inspect automatic repairs."""
 
 from __future__ import annotations
 
@@ -13,48 +13,46 @@ from rich.text import Text
 from trivet.api import Environment
 from trivet.api._cli import RECOVERABLE_SERVICES, run_owner
 from trivet.api.types import AgentsResult, Recovery, RecoveryPlan, Timeline
-from trivet.cli.arguments import Env, OnlyEnv
+from trivet.cli.arguments import Env, Json, OnlyEnv
 from trivet.cli.output import Output, output_for
 from trivet.errors import TrivetError
+from trivet.model.labels import label
 from trivet.user_input import duration
 
-Json = Annotated[bool, typer.Option("--json", help="JSON instead of text.")]
 LEFT_EXIT_CODE = 1
 
-app = typer.Typer(no_args_is_help=True, help="The agents that repair an environment: pause and resume them.")
+app = typer.Typer(no_args_is_help=True, help="Pause and resume automatic repairs.")
 
 
 @app.command()
 def pause(
     env: OnlyEnv,
-    length: Annotated[str, typer.Option("--for", help="Until they resume by themselves: 90s, 15m, 2h, 1d.")] = "1h",
-    owner: Annotated[str | None, typer.Option(help="Who pauses; by default you and this machine.")] = None,
+    length: Annotated[str, typer.Option("--for", help="Duration: 90s, 15m, 2h, 1d.")] = "1h",
+    owner: Annotated[str | None, typer.Option(help="Default: your user and host.")] = None,
     json: Json = False,
 ) -> None:
-    """Have the agents repair nothing for a time, before you work on the nodes by hand. They go on to watch.
+    """Pause automatic repairs before manual work on the nodes.
+
+    Health checks continue.
 
     Example: trivet agent pause production --for 30m
     """
     output = output_for(json)
-    answer = Environment.load(env).pause_agents(owner or run_owner(), duration(length))
-    _show_answer(output, answer, "paused")
+    result = Environment.load(env).pause_agents(owner or run_owner(), duration(length))
+    _show_answer(output, result, "paused")
 
 
 @app.command()
 def resume(env: OnlyEnv, json: Json = False) -> None:
-    """Have the agents repair again.
+    """Resume automatic repairs.
 
     Example: trivet agent resume production
     """
-    _show_answer(output_for(json), Environment.load(env).resume_agents(run_owner()), "repairs again")
+    _show_answer(output_for(json), Environment.load(env).resume_agents(run_owner()), "resumed")
 
 
 def _show_answer(output: Output, answer: AgentsResult, word: str) -> None:
-    """What the agents said.
-
-    Raises:
-        TrivetError: not all did it.
-    """
+    """Print each agent's result, and fail if any of them failed."""
     if output.json:
         output.data(answer.to_dict())
     for name, until in answer.done.items() if not output.json else ():
@@ -65,12 +63,10 @@ def _show_answer(output: Output, answer: AgentsResult, word: str) -> None:
 
 def events(
     env: OnlyEnv,
-    since: Annotated[str, typer.Option(help="How far back: 90s, 15m, 2h, 7d.")] = "1d",
+    since: Annotated[str, typer.Option(help="Period: 90s, 15m, 2h, 7d.")] = "1d",
     json: Json = False,
 ) -> None:
-    """Show one timeline of all nodes: failures, what the agents decided and did, and the steps of rolling changes.
-
-    Exit code 0; 2 when a node did not answer: then its events are missing.
+    """Show a timeline of failures, repairs and rollout steps.
 
     Example: trivet activity events production --since 2h
     """
@@ -79,16 +75,20 @@ def events(
     if json:
         output.data(timeline.to_dict())
     else:
-        output.print(_timeline(timeline) if timeline.events else f"nothing happened in the last {since}")
+        output.print(_timeline(timeline) if timeline.events else f"no events in the last {since}")
     if timeline.silent:
         raise TrivetError("events are missing: " + "; ".join(timeline.silent.values()))
 
 
 def _timeline(timeline: Timeline) -> Table:
-    table = Table("at (UTC)", "node", "what")
+    table = Table("time (UTC)", "node", "event")
     table.add_column("", overflow="fold")
     for event in timeline.events:
-        cells = (_moment(float(event["at"])), str(event["node"]), str(event["kind"]), str(event["text"]))
+        text = str(event["text"])
+        if "journal" in event:
+            step, colon, message = text.partition(": ")
+            text = f"{label(step)}{colon}{message}"
+        cells = (_moment(float(event["at"])), str(event["node"]), str(event["kind"]), text)
         table.add_row(*map(Text, cells))
     return table
 
@@ -96,29 +96,27 @@ def _timeline(timeline: Timeline) -> Table:
 def recover(
     env: Env,
     service: Annotated[
-        str | None, typer.Argument(metavar="|".join(RECOVERABLE_SERVICES), help="One service; all by default.")
+        str | None, typer.Argument(metavar="|".join(RECOVERABLE_SERVICES), help="Default: all services.")
     ] = None,
-    plan: Annotated[bool, typer.Option("--plan", help="Only show what would be done, with the evidence.")] = False,
+    plan: Annotated[bool, typer.Option("--plan", help="Only show the plan and its evidence.")] = False,
     json: Json = False,
 ) -> None:
-    """Repair now what the agents would repair, by their rules, under the environment's lease.
-
-    Exit code 0: nothing is left to repair; 1: with --plan, there is something; 2: a human has to decide, or it failed.
+    """Run the agents' repair rules now, under the lease.
 
     Example: trivet recover production database --plan
     """
     output = output_for(json)
     environment = Environment.load(env)
     if plan:
-        found = environment.plan_recovery(service)
-        _show_plan(output, found)
-        if found.silent:
-            raise TrivetError("; ".join(f"{name}: {why}" for name, why in found.silent.items()))
-        raise typer.Exit(LEFT_EXIT_CODE if found.steps else 0)
-    done = environment.recover(service, tell=lambda text: output.event("progress", text=text))
-    _show_done(output, done)
-    if done.left:
-        first = next((step for step in done.left if step.next_command), done.left[0])
+        recovery_plan = environment.plan_recovery(service)
+        _show_plan(output, recovery_plan)
+        if recovery_plan.silent:
+            raise TrivetError("; ".join(f"{name}: {reason}" for name, reason in recovery_plan.silent.items()))
+        raise typer.Exit(LEFT_EXIT_CODE if recovery_plan.steps else 0)
+    recovery = environment.recover(service, tell=lambda text: output.event("progress", text=text))
+    _show_done(output, recovery)
+    if recovery.left:
+        first = next((step for step in recovery.left if step.next_command), recovery.left[0])
         raise TrivetError(f"{first.node}: {first.reason}", first.next_command or f"trivet status {env}")
 
 
@@ -129,8 +127,10 @@ def _show_plan(output: Output, found: RecoveryPlan) -> None:
     if not found.steps:
         output.print(f"{found.environment}: nothing to recover")
     for step in found.steps:
-        does = " ".join(("trivet-agent", *step.order)) if step.order else "waits" if step.waits else "a human decides"
-        output.print(Text(f"{step.node}: {step.reason.splitlines()[0]}: {does}"))
+        action = (
+            " ".join(("trivet-agent", *step.order)) if step.order else "waiting" if step.waits else "needs an operator"
+        )
+        output.print(Text(f"{step.node}: {step.reason.splitlines()[0]}: {action}"))
         if step.next_command and not step.order:
             output.print(Text(f"  next: {step.next_command}"))
     if found.election:
@@ -142,7 +142,7 @@ def _show_done(output: Output, done: Recovery) -> None:
     if output.json:
         output.event("recovered", **done.to_dict())
         return
-    for line in done.done or ("nothing was to be done",):
+    for line in done.done or ("nothing to repair",):
         output.print(Text(line))
     output.print(", ".join(f"{service}: {state}" for service, state in done.states.items()))
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet init``: an inventory folder of the operator's own."""
+"""``trivet init``: create an inventory directory."""
 
 from __future__ import annotations
 
@@ -27,116 +27,98 @@ SEARCH_FOLDER, SEARCH_KEY = "search_repository_local_directory", "search_reposit
 
 
 class Provider(StrEnum):
-    """The providers that make a whole environment."""
+    """The providers that can provision a complete environment."""
 
     HETZNER = "hetzner"
 
 
 def init(
-    folder: Annotated[Path, typer.Argument(metavar="DIR", help="The folder to write; its name becomes ENV.")],
-    kind: Annotated[
-        EnvironmentKind, typer.Option(help="Which environment of the platform: integration has one node.")
-    ] = (EnvironmentKind.PRODUCTION),
+    folder: Annotated[Path, typer.Argument(metavar="DIR", help="Directory to create. Its name becomes ENV.")],
+    kind: Annotated[EnvironmentKind, typer.Option(help="An integration environment has one node.")] = (
+        EnvironmentKind.PRODUCTION
+    ),
     node: Annotated[
         list[str] | None,
         typer.Option(
             metavar="HOST[=PRIVATE]",
-            help="Where SSH reaches a machine, and its private IPv4 address where that is another. Once for each.",
+            help="SSH host, and private IPv4 address if different. One per node.",
         ),
     ] = None,
     gateway: Annotated[
         list[str] | None,
-        typer.Option(metavar="ADDRESS", help="A free address of the machines' network. As many as machines."),
+        typer.Option(metavar="ADDRESS", help="Unused address in the nodes' network. One per node."),
     ] = None,
-    domain: Annotated[
-        list[str] | None, typer.Option(metavar="NAME", help="A host name of the shop, the main one first.")
-    ] = None,
-    size: Annotated[str, typer.Option(help="CPU total of the nodes: 6, 12, 24, 48 or 96.")] = "6",
-    user: Annotated[str, typer.Option(help="The login. One that is not root becomes root by sudo.")] = "root",
-    port: Annotated[int | None, typer.Option(help="Port of SSH, when it is not 22.")] = None,
-    key: Annotated[str, typer.Option(metavar="FILE", help="Private key, when SSH does not find it by itself.")] = "",
-    jump: Annotated[str, typer.Option(metavar="HOST", help="The bastion, as `ssh -J` takes it.")] = "",
-    shop: Annotated[Shop, typer.Option(help="What the environment serves: your Magento, or the demo shop.")] = (
-        Shop.MAGENTO
-    ),
+    domain: Annotated[list[str] | None, typer.Option(metavar="NAME", help="Shop domain, the main one first.")] = None,
+    size: Annotated[str, typer.Option(help="Total CPUs: 6, 12, 24, 48 or 96.")] = "6",
+    user: Annotated[str, typer.Option(help="SSH user: root, or one with sudo.")] = "root",
+    port: Annotated[int | None, typer.Option(help="SSH port.")] = None,
+    key: Annotated[str, typer.Option(metavar="FILE", help="SSH private key.")] = "",
+    jump: Annotated[str, typer.Option(metavar="HOST", help="Bastion host, as for `ssh -J`.")] = "",
+    shop: Annotated[Shop, typer.Option(help="Application to run.")] = (Shop.MAGENTO),
     search_packages: Annotated[
         Path | None,
-        typer.Option(metavar="FOLDER", help="Folder of this machine with the search engine's package."),
+        typer.Option(metavar="DIR", help="Local directory with the search engine package."),
     ] = None,
     mail_relay: Annotated[
         str | None,
-        typer.Option(
-            metavar="HOST[:PORT]", help="The mail server that takes the shop's messages. Without it none leaves."
-        ),
+        typer.Option(metavar="HOST[:PORT]", help="SMTP relay. Without one, no mail is sent."),
     ] = None,
     mail_user: Annotated[
-        str, typer.Option(metavar="NAME", help="Its login. The password is asked, or read from standard input.")
+        str, typer.Option(metavar="NAME", help="Relay user. The password is read from a prompt or stdin.")
     ] = "",
     json: Json = False,
     balancer: Annotated[
         list[str] | None,
-        typer.Option(metavar="ADDRESS", help="Where customers reach your load balancer; instead of --gateway."),
+        typer.Option(metavar="ADDRESS", help="Your load balancer's address, instead of --gateway."),
     ] = None,
     balancer_network: Annotated[
-        list[str] | None, typer.Option(metavar="CIDR", help="Where that load balancer connects to the machines from.")
+        list[str] | None, typer.Option(metavar="CIDR", help="Source network of that load balancer.")
     ] = None,
     search_key: Annotated[
         Path | None,
-        typer.Option(metavar="FILE", help="Key of the search engine's vendor; instead of --search-packages."),
+        typer.Option(metavar="FILE", help="Vendor's signing key, instead of --search-packages."),
     ] = None,
-    search_fingerprint: Annotated[
-        str, typer.Option(metavar="HEX", help="Fingerprint of that key, as the vendor publishes it.")
-    ] = "",
-    provider: Annotated[
-        Provider | None, typer.Option(help="Rent the machines there, and set them up. This costs money.")
-    ] = None,
-    location: Annotated[
-        str | None, typer.Option(metavar="NAME", help="With --provider: where, such as fsn1 or ash.")
-    ] = None,
-    dedicated: Annotated[
-        bool, typer.Option("--dedicated", help="With --provider: cores that no other customer has.")
-    ] = False,
+    search_fingerprint: Annotated[str, typer.Option(metavar="HEX", help="Published fingerprint of that key.")] = "",
+    provider: Annotated[Provider | None, typer.Option(help="Create the machines there. This costs money.")] = None,
+    location: Annotated[str | None, typer.Option(metavar="NAME", help="Provider location, such as fsn1.")] = None,
+    dedicated: Annotated[bool, typer.Option("--dedicated", help="With --provider: use dedicated CPUs.")] = False,
     volume_gb: Annotated[
-        int | None, typer.Option(help=f"With --provider: room for the shared files; {VOLUME_GB} by default.")
+        int | None, typer.Option(help=f"With --provider: shared volume size. Default: {VOLUME_GB}.")
     ] = None,
     network: Annotated[
-        str | None, typer.Option(metavar="CIDR", help=f"With --provider: the private network; {NETWORK} by default.")
+        str | None, typer.Option(metavar="CIDR", help=f"With --provider: private network. Default: {NETWORK}.")
     ] = None,
-    plan: Annotated[bool, typer.Option("--plan", help="With --provider: only say the price.")] = False,
+    plan: Annotated[bool, typer.Option("--plan", help="With --provider: only show the price.")] = False,
     yes: Yes = False,
     project: Annotated[
         Path | None,
         typer.Option(metavar="DIR", help="Choose Debian, PHP, MariaDB and OpenSearch for this repository."),
     ] = None,
     release: Annotated[
-        str | None, typer.Option(metavar="NAME", help="Debian of the machines: trixie (13) or bookworm (12).")
+        str | None, typer.Option(metavar="NAME", help="Debian release: trixie (13) or bookworm (12).")
     ] = None,
     backup_store: Annotated[
         str | None,
         typer.Option(
             metavar="STORE",
-            help="Where backups go: s3:https://HOST/BUCKET, rest:https://HOST/, or a machine as HOST[=PRIVATE]. "
-            "The keys of S3 are asked, or read from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY.",
+            help="s3:https://HOST/BUCKET, rest:https://HOST/ or HOST[=PRIVATE]. "
+            "S3 keys are read from a prompt, or from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY.",
         ),
     ] = None,
 ) -> None:
-    """Write an inventory folder of your own: machines, settings, README. Touches no machine, unless you rent them.
+    """Create the inventory of a new environment.
 
-    Asks for the machines, gateway addresses, domain and search package that no option names, and for Production's mail
-    relay and backup store. Staging sends no mail unless you name a relay.
-
-    With --provider it asks for a token and a location instead of machines, and says the monthly price. Then it makes
-    the machines and a load balancer, and converges. Run it again to go on after an error or Ctrl-C. The token may be in
-    $HCLOUD_TOKEN, or the first line of standard input.
+    Prompts for missing values. With --provider, also shows the monthly price, creates the machines and a load balancer,
+    and converges them; run it again to resume. The API token is read from $HCLOUD_TOKEN, a prompt or stdin.
 
     Example: trivet init shop --project ~/project --user admin --jump bastion.example.com
     --node 10.0.0.11 --node 10.0.0.12 --node 10.0.0.13
     --gateway 10.0.0.21 --gateway 10.0.0.22 --gateway 10.0.0.23 --domain shop.example.com
     """
     output = output_for(json)
-    asks = sys.stdin.isatty() and not json
+    interactive = sys.stdin.isatty() and not json
     platform = inventory_settings(project, release=release)
-    given = InventoryRequest(
+    from_options = InventoryRequest(
         kind=kind,
         name=folder.absolute().name,
         nodes=node or (),
@@ -153,25 +135,42 @@ def init(
         balancer_networks=balancer_network or (),
     )
 
-    def completed() -> InventoryRequest:
-        answers = _with_shop(given if provider else _with_machines(given, asks), asks, mail_relay, mail_user)
-        answers = replace(answers, backup=_backup_store(backup_store, asks, answers.kind))
-        if provider and answers.backup.machine:
-            raise InputError("with --provider, the backup store must be an S3 bucket or a REST server")
-        if provider and (warning := blocked_port(provider, answers.variables)):
+    def complete_request() -> InventoryRequest:
+        request = _with_shop(
+            from_options if provider else _with_machines(from_options, interactive), interactive, mail_relay, mail_user
+        )
+        request = replace(request, backup=_backup_store(backup_store, interactive, request.kind))
+        if provider and request.backup.machine:
+            raise InputError("with --provider, the backup repository must be an S3 bucket or a REST server")
+        if provider and (warning := blocked_port(provider, request.variables)):
             output.event("warning", text=f"warning: {warning}")
-        return _with_search_source(answers, asks, needed=not plan) if provider else answers
+        return _with_search_source(request, interactive, needed=not plan) if provider else request
 
     if provider:
-        of_own = {"--node": node, "--gateway": gateway, "--balancer": balancer, "--balancer-network": balancer_network}
-        _refuse({**of_own, "--user": user != "root", "--port": port, "--jump": jump}, "is for machines that you have")
-        order = Order(folder, ProvisionRequest(location, network, volume_gb, dedicated), output, asks, plan, yes)
-        order.carry_out(given, completed, lambda answers: _password(asks, answers))
+        own_machine_options = {
+            "--node": node,
+            "--gateway": gateway,
+            "--balancer": balancer,
+            "--balancer-network": balancer_network,
+        }
+        _refuse(
+            {**own_machine_options, "--user": user != "root", "--port": port, "--jump": jump},
+            "cannot be used with --provider",
+        )
+        provisioning = Order(
+            folder, ProvisionRequest(location, network, volume_gb, dedicated), output, interactive, plan, yes
+        )
+        provisioning.carry_out(from_options, complete_request, lambda request: _password(interactive, request))
         return
-    of_rented = {"--location": location, "--network": network, "--volume-gb": volume_gb, "--dedicated": dedicated}
-    _refuse({**of_rented, "--plan": plan}, "needs --provider")
-    answers = completed()
-    environment = create_inventory(folder, answers, mail_password=_password(asks, answers))
+    provider_options = {
+        "--location": location,
+        "--network": network,
+        "--volume-gb": volume_gb,
+        "--dedicated": dedicated,
+    }
+    _refuse({**provider_options, "--plan": plan}, "requires --provider")
+    request = complete_request()
+    environment = create_inventory(folder, request, mail_password=_password(interactive, request))
     files = sorted(str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file())
     if json:
         output.data({"environment": environment.label, "folder": str(folder.absolute()), "files": files})
@@ -179,90 +178,82 @@ def init(
     output.print(f"wrote {folder}: {', '.join(files)}")
     if project is not None:
         output.print(Text(f"chosen for {project}: {', '.join(f'{name}: {item}' for name, item in platform.items())}"))
-    if kind is EnvironmentKind.PRODUCTION and not answers.backup.variables:
-        output.print("note: Production has no backups until you name a store: docs/how-to/backups.md")
+    if kind is EnvironmentKind.PRODUCTION and not request.backup.variables:
+        output.print("note: production has no backups until you configure a repository: docs/how-to/backups.md")
     output.print(f"next: trivet doctor {environment.label}")
 
 
 def _refuse(options: Mapping[str, object], why: str) -> None:
-    """Refuse options that would have no effect.
-
-    Raises:
-        InputError: names the first one that is given.
-    """
+    """Reject the first of these options that is set, because it would have no effect."""
     for option, value in options.items():
         if value:
             raise InputError(f"{option} {why}", "trivet init --help")
 
 
 def _with_machines(answers: InventoryRequest, asks: bool) -> InventoryRequest:
-    """With the machines, and the way of customers to them, that no option names."""
+    """Prompt for the nodes and gateway addresses that the options omit."""
     count = answers.kind.node_count
-    question = "Machine {}: where SSH reaches it (HOST, or HOST=PRIVATE)"
+    question = "SSH host of machine {} (HOST or HOST=PRIVATE)"
     answers = replace(answers, nodes=answers.nodes or _asked(asks, "--node", count, question))
     if answers.gateways or answers.balancers or answers.balancer_networks:
         return answers
-    question = "Gateway address {}: free, in the machines' network"
+    question = "Gateway address {} (unused, in the machines' network)"
     return replace(answers, gateways=_asked(asks, "--gateway", count, question))
 
 
 def _with_shop(answers: InventoryRequest, asks: bool, relay: str | None, user: str) -> InventoryRequest:
-    """With the domain, the folder of the search package and the mail relay that no option names."""
-    domains = answers.domains or _asked(asks, "--domain", 1, "Host name of the shop")
+    """Prompt for the domain, search package directory and mail relay that the options omit."""
+    domains = answers.domains or _asked(asks, "--domain", 1, "Shop domain")
     search = answers.variables
     if asks and not search.keys() & {SEARCH_FOLDER, SEARCH_KEY}:
-        question = "Folder with the search engine's package (empty: you take it from its vendor)"
-        said = typer.prompt(question, default="", show_default=False)
-        search = {**search, **_search_source(Path(said) if said else None)}
+        question = "Directory with the search engine package (empty: use the vendor's repository)"
+        entered = typer.prompt(question, default="", show_default=False)
+        search = {**search, **_search_source(Path(entered) if entered else None)}
     if relay is None:
         relay, user = _asked_relay(asks and answers.kind is EnvironmentKind.PRODUCTION, user)
     return replace(answers, domains=domains, variables={**search, **relay_variables(relay, user)})
 
 
 def _search_source(folder: Path | None, key: Path | None = None, fingerprint: str = "") -> dict[str, str]:
-    """Where the search engine's package comes from; nothing where that is set later.
-
-    Raises:
-        InputError: the options do not fit together.
-    """
+    """Return the inventory variables for the source of the search engine package, if one is given."""
     if bool(key) != bool(fingerprint) or (folder and key):
-        raise InputError("give --search-packages, or --search-key with --search-fingerprint", "trivet init --help")
+        raise InputError(
+            "use either --search-packages, or --search-key with --search-fingerprint", "trivet init --help"
+        )
     if key:
         return {SEARCH_KEY: str(key.expanduser().absolute()), "search_repository_key_fingerprint": fingerprint}
     return {SEARCH_FOLDER: str(folder.expanduser().absolute())} if folder else {}
 
 
 def _with_search_source(answers: InventoryRequest, asks: bool, *, needed: bool) -> InventoryRequest:
-    """With a source that is there: the converge that follows at once needs it, and the machines are billed by then.
-
-    Raises:
-        InputError: there is none.
-    """
+    """Require an existing package source, because the converge needs it after billing has started."""
     if not needed:
         return answers
     variables = dict(answers.variables)
     if asks and not variables.keys() & {SEARCH_FOLDER, SEARCH_KEY}:
-        key = Path(typer.prompt("File with the key of the search engine's vendor"))
-        variables |= _search_source(None, key, typer.prompt("Its fingerprint, as the vendor publishes it"))
+        key = Path(typer.prompt("File with the search engine vendor's signing key"))
+        variables |= _search_source(None, key, typer.prompt("Published fingerprint of that key"))
     source = variables.get(SEARCH_FOLDER) or variables.get(SEARCH_KEY)
     if not source or not Path(source).exists():
-        wrong = f"{source} does not exist" if source else "--search-packages or --search-key is needed"
-        raise InputError(f"{wrong}: Debian has no search engine", "see docs/how-to/set-up.md#search-packages")
+        problem = f"{source} does not exist" if source else "--search-packages or --search-key is required"
+        raise InputError(
+            f"{problem}: Debian does not package the search engine", "see docs/how-to/set-up.md#search-packages"
+        )
     return replace(answers, variables=variables)
 
 
 def _asked_relay(asks: bool, user: str) -> tuple[str, str]:
-    """The mail relay and its user; nothing where nobody is to be asked."""
+    """Prompt for the mail relay and its user, if prompting is possible."""
     if not asks:
         return "", user
-    server = _valid_answer("Mail server that takes the shop's messages (empty: none leaves)", relay_variables)
+    server = _valid_answer("SMTP relay (empty: send no mail)", relay_variables)
     if server and not user:
-        user = typer.prompt("Your login there (empty: none)", default="", show_default=False)
+        user = typer.prompt("Relay user (empty: none)", default="", show_default=False)
     return server, user
 
 
 def _valid_answer(question: str, parse: Callable[[str], object]) -> str:
-    """Ask until the answer is valid, so that a typo does not lose the earlier answers."""
+    """Prompt until the input is valid, so that a typo does not discard the earlier answers."""
     while True:
         answer: str = typer.prompt(question, "", show_default=False).strip()
         try:
@@ -274,46 +265,34 @@ def _valid_answer(question: str, parse: Callable[[str], object]) -> str:
 
 
 def _backup_store(given: str | None, asks: bool, kind: EnvironmentKind) -> BackupStore:
-    """The store with its credentials; Production is asked for one.
-
-    Raises:
-        InputError: It is not valid, or a credential is missing.
-    """
+    """Return the backup repository with its credentials. For production, prompt if none is given."""
     if given is None and asks and kind is EnvironmentKind.PRODUCTION:
-        question = "Where backups go: s3:https://HOST/BUCKET, rest:https://HOST/, or a machine (empty: no backups)"
+        question = "Backup repository: s3:https://HOST/BUCKET, rest:https://HOST/, or a machine (empty: no backups)"
         given = _valid_answer(question, BackupStore.parse)
     store, credentials = BackupStore.parse(given or ""), {}
     for name in store.needed_credentials:
-        # The variables of an interactive shell are often those of another account.
+        # Prefer the prompt: an interactive shell often has the variables of another account.
         value = typer.prompt(name, hide_input=True) if asks else os.environ.get(name, "")
         if not (value := trimmed(value)):
-            raise InputError(f"the backup store needs ${name}", "trivet init --help")
+            raise InputError(f"the backup repository requires ${name}", "trivet init --help")
         credentials[name] = value
     return replace(store, credentials=credentials)
 
 
 def _password(asks: bool, answers: InventoryRequest) -> str:
-    """The password of the relay's user; empty where there is no such user.
-
-    Raises:
-        InputError: none is given.
-    """
+    """Read the relay user's password. Return an empty string if there is no such user."""
     user = relay_user(answers.variables)
     if not user:
         return ""
-    said: str = typer.prompt(f"Password of {user}", hide_input=True) if asks else secret_line(sys.stdin.buffer)
-    if not said:
-        raise InputError(f"the mail user {user} needs a password: give it on standard input", "trivet init --help")
-    return said
+    entered: str = typer.prompt(f"Password of {user}", hide_input=True) if asks else secret_line(sys.stdin.buffer)
+    if not entered:
+        raise InputError(f"the mail user {user} needs a password: pass it on standard input", "trivet init --help")
+    return entered
 
 
 def _asked(asks: bool, option: str, count: int, question: str) -> list[str]:
-    """Answers of the operator.
-
-    Raises:
-        InputError: there is nobody to ask.
-    """
+    """Prompt for ``count`` values of a missing option."""
     if not asks:
         times = f"{count} times" if count > 1 else "once"
-        raise InputError(f"{option} is needed {times}, since nobody can be asked here", "trivet init --help")
+        raise InputError(f"{option} is required {times} in non-interactive mode", "trivet init --help")
     return [typer.prompt(question.format(number)) for number in range(1, count + 1)]

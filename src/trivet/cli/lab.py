@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet lab``: the embedded lab."""
+"""``trivet lab``: test environments in local containers."""
 
 from __future__ import annotations
 
@@ -12,47 +12,42 @@ from rich.table import Table
 
 from trivet.api import Lab
 from trivet.api.types import LabStatus
-from trivet.cli.arguments import Yes
+from trivet.cli.arguments import Json, Yes
 from trivet.cli.output import Output, output_for
 from trivet.cli.progress import task
 
-app = typer.Typer(no_args_is_help=True, help="An environment's topology as system containers on this machine.")
+app = typer.Typer(no_args_is_help=True, help="Run a test environment in containers on this machine.")
 
-Name = Annotated[str, typer.Argument(help="Name of the lab; its nodes are called NAME-1, NAME-2, NAME-3.")]
-Json = Annotated[bool, typer.Option("--json", help="Print JSON instead of text.")]
+Name = Annotated[str, typer.Argument(help="Lab name.")]
 
 
 @app.command()
 def up(
     name: Name = "lab",
-    like: Annotated[str, typer.Option(help="The environment whose topology the lab gets.")] = "production",
+    like: Annotated[str, typer.Option(help="Environment to copy the topology from.")] = "production",
     scale: Annotated[
         float | None,
-        typer.Option(help="Factor on every size of the table (0 < scale ≤ 1); by default what fits this machine."),
+        typer.Option(help="Size factor (0 < scale ≤ 1). Default: fit this machine."),
     ] = None,
     release: Annotated[
         str | None,
-        typer.Option(help="Debian of the nodes, bookworm or trixie; by default that of the environment."),
+        typer.Option(help="Debian release: bookworm or trixie. Default: that of --like."),
     ] = None,
-    grid: Annotated[
-        bool, typer.Option("--grid", help="Make a grid machine NAME-grid beside the nodes: it takes `git push`.")
-    ] = False,
+    grid: Annotated[bool, typer.Option("--grid", help="Add a grid machine, which accepts `git push`.")] = False,
     grid_machines: Annotated[
         int,
-        typer.Option(metavar="N", help="Make N of them, NAME-grid, NAME-grid-2 …, on which branch environments live."),
+        typer.Option(metavar="N", help="Add N grid machines for branch environments."),
     ] = 0,
     balancer: Annotated[
         bool,
-        typer.Option("--balancer", help="Put a load balancer NAME-balancer in front, instead of gateway addresses."),
+        typer.Option("--balancer", help="Use a load balancer instead of gateway addresses."),
     ] = False,
-    edges: Annotated[
-        int, typer.Option(metavar="N", help="Make N edges, NAME-edge-1 …: caches in front of the nodes' own.")
-    ] = 0,
+    edges: Annotated[int, typer.Option(metavar="N", help="Add N edge caches.")] = 0,
     json: Json = False,
 ) -> None:
-    """Bring a lab up, or repair a half-made one. Harmless when it is up.
+    """Create a lab, or complete a partly created one.
 
-    Installs what it needs (Incus, mmdebstrap, …) on Debian 12 or 13, with or without systemd as PID 1.
+    Idempotent. Installs Incus and other prerequisites on Debian 12 or 13.
 
     Example: trivet lab up --like staging --release bookworm
     """
@@ -71,15 +66,13 @@ def up(
 
 @app.command()
 def down(name: Name = "lab", yes: Yes = False, json: Json = False) -> None:
-    """Remove a lab: its nodes, network, routes and files. Leaves nothing behind; harmless when there is none.
-
-    Asks first when you are at a terminal.
+    """Remove a lab with its nodes, network and files.
 
     Example: trivet lab down --yes
     """
     output = output_for(json)
     if sys.stdin.isatty() and not (yes or json):
-        typer.confirm(f"Remove the lab {name} and all that is in it?", abort=True)
+        typer.confirm(f"Remove the lab {name} and all its data?", abort=True)
     Lab(name).down(listener=task(output, f"lab {name} down"))
     if json:
         output.data({"removed": name})
@@ -87,7 +80,7 @@ def down(name: Name = "lab", yes: Yes = False, json: Json = False) -> None:
 
 @app.command()
 def status(name: Name = "lab", json: Json = False) -> None:
-    """Show the nodes, gateway addresses and shop addresses of a lab.
+    """Show a lab's nodes and addresses.
 
     Example: trivet lab status
     """

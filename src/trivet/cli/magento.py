@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet magento``: the keys and the domains of a shop that moves in."""
+"""``trivet magento``: set the encryption keys and domains of a migrated shop."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ from trivet.user_input import NoTextError, value_of
 
 UNREADABLE = 1
 
-app = typer.Typer(no_args_is_help=True, help="A Magento that moves in: its encryption key and its domains.")
+app = typer.Typer(no_args_is_help=True, help="Set the encryption key and domains of a migrated Magento.")
 
-Meant = Annotated[bool, typer.Option("--yes", "-y", help="Change production, too.")]
+Meant = Annotated[bool, typer.Option("--yes", "-y", help="Required for production.")]
 
 
 @app.command("key")
@@ -32,18 +32,17 @@ def key(
     env: Env,
     file: Annotated[
         Path | None,
-        typer.Argument(metavar="[FILE]", help="The old shop's env.php, or its keys alone; `-` is standard input."),
+        typer.Argument(metavar="[FILE]", help="The old env.php, or only its keys; `-` is stdin."),
     ] = None,
-    force: Annotated[bool, typer.Option("--force", help="Set keys that do not fit the database.")] = False,
+    force: Annotated[bool, typer.Option("--force", help="Set keys that cannot decrypt the database.")] = False,
     application: ApplicationName = "",
     yes: Meant = False,
     json: Json = False,
 ) -> None:
-    """Give the shop the encryption key of its old place, with all rotated ones, before or after its first deploy.
+    """Import or check Magento's encryption keys.
 
-    The keys are tried on the database's encrypted settings first. They go into the vault as CRYPT_KEY, and into
-    app/etc/env.php, of which a copy is kept. Without FILE the present keys are tried, and the exit code is 1 when a
-    setting cannot be read.
+    Tests the keys, including rotated ones, against the encrypted settings. Then stores them in the vault as CRYPT_KEY
+    and in app/etc/env.php, which is backed up. Without FILE, only tests the current keys.
 
     Example: trivet magento key staging old-env.php
     """
@@ -52,31 +51,29 @@ def key(
     output = output_for(json)
     if keys:
         _need_meant(environment, "encryption key", yes=yes)
-        found = Magento(environment, application=application).set_keys(keys, force=force)
+        result = Magento(environment, application=application).set_keys(keys, force=force)
     else:
-        found = Magento(environment, application=application).check_keys()
+        result = Magento(environment, application=application).check_keys()
     if json:
-        output.data(asdict(found))
+        output.data(asdict(result))
     else:
-        _show_keys(output, environment, found)
-    if found.unreadable and not keys:
+        _show_keys(output, environment, result)
+    if result.unreadable and not keys:
         raise typer.Exit(UNREADABLE)
 
 
 @app.command("domains")
 def domains(
     env: Inner,
-    moves: Annotated[
-        list[str] | None, typer.Argument(metavar="[OLD=NEW]...", help="Host names; without any, nothing is changed.")
-    ] = None,
+    moves: Annotated[list[str] | None, typer.Argument(metavar="[OLD=NEW]...", help="Host names to replace.")] = None,
     application: ApplicationName = "",
     yes: Meant = False,
     json: Json = False,
 ) -> None:
-    """Show the base URLs in the shop's database, or give their hosts new names, in every website and store.
+    """Show or replace the host names in Magento's base URLs.
 
-    A cookie domain that no longer fits is emptied. What env.php, config.php or a CONFIG__ variable sets is not
-    changed, and Magento prefers it.
+    Clears cookie domains that no longer match. Values in env.php, config.php or CONFIG__ variables are not changed,
+    and take precedence.
 
     Example: trivet magento domains staging www.example.com=staging.example.com
     """
@@ -84,17 +81,17 @@ def domains(
     output = output_for(json)
     if moves:
         _need_meant(environment, "base URLs", yes=yes)
-    found = Magento(environment, application=application).domains(moves or ())
+    settings = Magento(environment, application=application).domains(moves or ())
     if json:
-        output.data([asdict(item) for item in found])
+        output.data([asdict(item) for item in settings])
         return
     columns = (Column(name, overflow="fold") for name in ("scope", "setting", "value", "note"))
-    table = Table(*columns, title=f"addresses in the database of {environment.name}")
-    for item in found:
-        note = f"was {item.was}" if item.was != item.value else "leads elsewhere" if item.elsewhere else ""
+    table = Table(*columns, title=f"URLs in the database of {environment.name}")
+    for item in settings:
+        note = f"was {item.was}" if item.was != item.value else "points to another host" if item.elsewhere else ""
         table.add_row(item.scope, item.path, item.value, note)
     output.print(table)
-    if any(item.was != item.value for item in found):
+    if any(item.was != item.value for item in settings):
         output.print(f"next: trivet ssh {env} -- php bin/magento cache:flush")
 
 
@@ -109,28 +106,29 @@ def _keys_in(file: Path, *, force: bool) -> tuple[str, ...]:
     except NoTextError as error:
         raise InputError(f"{name}, {error}") from error
     except OSError as error:
-        # Without its name: somebody may have typed the key itself.
-        raise InputError(f"FILE cannot be read: {error.strerror}", "name a file with the key, not the key") from error
+        # Omit the file name: the user may have passed the key itself.
+        raise InputError(
+            f"FILE cannot be read: {error.strerror}", "pass a file that contains the key, not the key itself"
+        ) from error
 
 
 def _need_meant(environment: Environment, what: str, *, yes: bool) -> None:
     if is_production(environment.description) and not yes:
         raise InputError(
-            f"this would change the {what} of {environment.name}, which is production", "add --yes if you mean it"
+            f"this would change the {what} of {environment.name}, which is production", "add --yes to confirm"
         )
 
 
 def _show_keys(output: Output, environment: Environment, found: EncryptionKeys) -> None:
-    has = f"{environment.name} has {found.keys} {'key' if found.keys == 1 else 'keys'}"
+    summary = f"{environment.name} has {found.keys} {'key' if found.keys == 1 else 'keys'}"
     if not found.serves:
-        output.print(f"{has} for its first deploy\nnext: trivet deploy {environment.label} DIR")
+        output.print(f"{summary} for its first deploy\nnext: trivet deploy {environment.label} DIR")
     elif found.encrypted:
-        output.print(
-            f"{has}, and reads {found.encrypted - len(found.unreadable)} of {found.encrypted} encrypted settings"
-        )
+        readable = found.encrypted - len(found.unreadable)
+        output.print(f"{summary}, and can decrypt {readable} of {found.encrypted} encrypted settings")
     else:
-        output.print(f"{has}, untried: its database has no encrypted setting")
+        output.print(f"{summary}, not tested: its database has no encrypted settings")
     for name in found.unreadable:
-        output.print(f"unreadable: {name}")
+        output.print(f"cannot decrypt: {name}")
     if found.kept:
-        output.print(f"the former keys are in {found.kept}\nnext: trivet redeploy {environment.label}")
+        output.print(f"the previous keys are in {found.kept}\nnext: trivet redeploy {environment.label}")

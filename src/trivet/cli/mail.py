@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet mail``: whether messages leave the shop."""
+"""``trivet test mail``."""
 
 from __future__ import annotations
 
@@ -12,28 +12,29 @@ from trivet.cli.arguments import Json, OnlyEnv
 from trivet.cli.output import output_for
 
 FAILED = 1
+STATE_LABELS = {"taken": "accepted", "waits": "deferred", "refused": "rejected"}
 
 
 def send_test_mail(
     env: OnlyEnv,
-    to: Annotated[str, typer.Option(metavar="ADDRESS", help="Who gets the messages: you.")],
-    node: Annotated[str, typer.Option(metavar="NODE", help="From this machine alone, and not from each.")] = "",
+    to: Annotated[str, typer.Option(metavar="ADDRESS", help="Recipient.")],
+    node: Annotated[str, typer.Option(metavar="NODE", help="Only from this node.")] = "",
     json: Json = False,
 ) -> None:
-    """Send a message from every machine, as the shop does, and show what the relay answers.
+    """Send a test mail from every node and show the relay's response.
 
-    Exit code 1 when the relay has not taken one. A message that waits is tried again for five days.
+    A deferred message is retried for five days.
 
     Example: trivet test mail production --to you@example.com
     """
     environment = Environment.load(env)
     output = output_for(json)
-    found = environment.send_test_mail(to, node=node)
+    results = environment.send_test_mail(to, node=node)
     if json:
-        output.data([item.to_dict() for item in found])
+        output.data([item.to_dict() for item in results])
     else:
-        for item in found:
-            by = f" by {item.relay}" if item.relay else ""
-            output.print(f"{item.node}: {item.state}{by}: {item.said}")
-    if not all(item.ok for item in found):
+        for item in results:
+            via = f" via {item.relay}" if item.relay else ""
+            output.print(f"{item.node}: {STATE_LABELS.get(item.state, item.state)}{via}: {item.said}")
+    if not all(item.ok for item in results):
         raise typer.Exit(FAILED)

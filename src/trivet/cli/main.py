@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Entry point of ``trivet``: the command that is asked for, and errors as one clear message."""
+"""Entry point of ``trivet``: loads the requested command and reports errors."""
 
 from __future__ import annotations
 
@@ -24,16 +24,14 @@ from trivet.version import trivet_version
 
 UNEXPECTED = 3
 BROKEN_PIPE = 141
-"""As a shell has it for a program that SIGPIPE ended."""
+"""The exit code that shells report for SIGPIPE."""
 
 HELP = (
-    "Run a shop on three redundant machines of your own. Deploy it, back it up, and change any machine while "
-    "customers keep buying.\n\n"
-    "ENV is an inventory folder, here or in inventories/, or the name of a lab. If you omit it, $TRIVET_ENV is "
-    "used.\n\n"
-    "First steps on machines of your own: trivet init shop; trivet doctor shop; trivet converge shop\n\n"
-    "First steps on rented ones: trivet init shop --provider hetzner\n\n"
-    "First steps without any: trivet lab up; trivet converge lab; trivet status lab; trivet upscale lab --size 12"
+    "Run Magento on three redundant machines, without downtime.\n\n"
+    "ENV is an inventory directory, here or in inventories/, or the name of a lab. It defaults to $TRIVET_ENV.\n\n"
+    "First steps on your own machines: trivet init shop; trivet doctor shop; trivet converge shop\n\n"
+    "At a provider: trivet init shop --provider hetzner\n\n"
+    "In local containers: trivet lab up; trivet converge lab; trivet status lab"
 )
 
 
@@ -48,11 +46,11 @@ def options(
         bool, typer.Option("--version", callback=_print_version, is_eager=True, help="Print the version and exit.")
     ] = False,
 ) -> None:
-    """Options of the command as a whole."""
+    """Declare the global options."""
 
 
 def application(words: Sequence[str] | None = None) -> typer.Typer:
-    """The command line, with as much of it as these words need; without them all of it."""
+    """Build the Typer app with only the commands that the arguments need, or with all of them for None."""
     app = typer.Typer(
         cls=PlainGroup,
         callback=options,
@@ -64,14 +62,14 @@ def application(words: Sequence[str] | None = None) -> typer.Typer:
     if words and words[0] in COMMANDS:
         add(app, *words[:2])
         return app
-    only_listed = words is not None and set(words) <= {"-h", "--help", "--version"}
+    summaries_only = words is not None and set(words) <= {"-h", "--help", "--version"}
     for name in COMMANDS:
-        (add_summary if only_listed else add)(app, name)
+        (add_summary if summaries_only else add)(app, name)
     return app
 
 
 def __getattr__(name: str) -> typer.Typer:
-    """``app`` is the whole command line, for the manual and the tests."""
+    """Provide ``app``, with all commands, for the manual and the tests."""
     if name != "app":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return application()
@@ -79,24 +77,24 @@ def __getattr__(name: str) -> typer.Typer:
 
 @contextmanager
 def report_errors() -> Iterator[None]:
-    """Turn an error into one message on standard error and its exit code; no kind of it ends in a traceback."""
+    """Print any error as one message on standard error, without a traceback, and exit with its code."""
     try:
         yield
     except TrivetError as error:
         _tell(error.message, error.next_command)
         sys.exit(error.exit_code)
     except BrokenPipeError:
-        # Who read the output has enough, as `head` does. Python would complain when it closes the stream.
+        # The reader, such as `head`, closed the pipe. Redirect stdout so that Python's final flush does not fail.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         sys.exit(BROKEN_PIPE)
     except Exception as error:
         log = _write_log(error)
         if isinstance(error, OSError) and error.filename:
-            # A full disk, a folder that nobody may write to: the machine's own words say it.
-            _tell(f"{error.filename}: {error.strerror}", f"look into {log} for what was to be done with it")
+            # For example a full disk or a missing permission, which the system's message explains.
+            _tell(f"{error.filename}: {error.strerror}", f"see {log} for details")
         else:
-            what = f"unexpected: {type(error).__name__}: {error}"
-            _tell(what, f"look into {log}; it is a defect of Trivet: report it")
+            message = f"unexpected error: {type(error).__name__}: {error}"
+            _tell(message, f"this is a bug in Trivet; please report it with {log}")
         sys.exit(UNEXPECTED)
 
 
@@ -108,10 +106,10 @@ def _tell(message: str, next_command: str | None) -> None:
 
 
 def _write_log(error: Exception) -> Path:
-    """The file with what a developer needs of an unexpected error. Arguments are left out: one may be a secret."""
-    words = [word for word in sys.argv[1:3] if word.replace("-", "").isalpha()]
-    about = f"{time.strftime('%Y-%m-%d %H:%M:%S %z')} trivet {trivet_version()}, Python {sys.version.split()[0]}"
-    text = f"{about}: {' '.join(words)}\n{''.join(traceback.format_exception(error))}"
+    """Write the traceback to a log file and return its path. Omit the arguments, which may contain secrets."""
+    command = [word for word in sys.argv[1:3] if word.replace("-", "").isalpha()]
+    header = f"{time.strftime('%Y-%m-%d %H:%M:%S %z')} trivet {trivet_version()}, Python {sys.version.split()[0]}"
+    text = f"{header}: {' '.join(command)}\n{''.join(traceback.format_exception(error))}"
     name = f"{time.strftime('%Y-%m-%d-%H%M%S')}-{os.getpid()}.log"
     try:
         log = made(state_directory() / "errors", 0o700) / name
@@ -125,7 +123,7 @@ def _write_log(error: Exception) -> Path:
 def main() -> None:
     """Run the command line."""
     with report_errors():
-        # A shell that asks for completions gives its words by variables.
+        # Shell completion passes the arguments in environment variables.
         application(None if "_TRIVET_COMPLETE" in os.environ else sys.argv[1:])(standalone_mode=True)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet metrics``, ``errors``, ``trace`` and ``profile``: how fast the shop is, and why."""
+"""``trivet metrics`` and ``trivet debug``: performance data, errors, traces and profiles."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ from trivet.cli.output import Output, output_for
 from trivet.errors import InputError
 from trivet.user_input import duration
 
-Since = Annotated[str, typer.Option(metavar="DURATION", help="How far back: 15m, 2h, 7d, 400d.")]
+Since = Annotated[str, typer.Option(metavar="DURATION", help="Period: 15m, 2h, 7d, 400d.")]
 Flame = Annotated[
     Path | None,
-    typer.Option(metavar="FILE", help="Write the profile: a flame graph to FILE.svg, else collapsed stacks."),
+    typer.Option(metavar="FILE", help="Write a flame graph (*.svg) or collapsed stacks."),
 ]
 
 
 class Export(StrEnum):
-    """What other tools take."""
+    """The export formats."""
 
     GRAFANA = "grafana"
     PROMETHEUS = "prometheus"
@@ -36,21 +36,24 @@ class Export(StrEnum):
 def metrics(
     env: OnlyEnv,
     since: Since = "1h",
-    route: Annotated[str, typer.Option(metavar="ROUTE", help="Why this one is slow: profile, statements.")] = "",
+    route: Annotated[str, typer.Option(metavar="ROUTE", help="Show this route's profile and slow SQL.")] = "",
     flame: Flame = None,
-    query: Annotated[str, typer.Option(metavar="PROMQL", help="Only the values of this query, now.")] = "",
-    export: Annotated[Export | None, typer.Option(help="Only print a dashboard, or the alert rules.")] = None,
+    query: Annotated[str, typer.Option(metavar="PROMQL", help="Run an instant query.")] = "",
+    export: Annotated[Export | None, typer.Option(help="Print a dashboard or alert rules.")] = None,
     json: Json = False,
 ) -> None:
-    """Show how fast the shop is: charts, the routes that take the most time, slow statements.
+    """Show performance charts, the slowest routes and slow SQL.
 
-    A route is a kind of page, such as catalog_product_view. "Waiting" is the part of its time without the processor:
-    for the database, the search, or a service elsewhere. The environment needs metrics_enabled.
+    A route is a page type. "Waiting" is time spent on the database, search or external services. Requires
+    metrics_enabled.
 
     Example: trivet metrics production --route catalog_product_view --flame product.svg
     """
     if sum(map(bool, (route, query, export))) > 1 or (flame and not route):
-        raise InputError("give one of --route, --query and --export; --flame needs --route", "trivet metrics --help")
+        raise InputError(
+            "--route, --query and --export are mutually exclusive, and --flame requires --route",
+            "trivet metrics --help",
+        )
     seconds, output = int(duration(since)), output_for(json)
     _check_writable(flame)
     environment = Environment.load(env)
@@ -62,18 +65,18 @@ def metrics(
     elif query:
         _show(output, environment.metrics.query(query), text.series)
     else:
-        found = environment.metrics.summary(seconds, route=route)
-        _show(output, found, text.route if route else text.overview)
-        if found["routes"] and not (route or json):
-            first = shlex.quote(found["routes"][0]["route"])
+        result = environment.metrics.summary(seconds, route=route)
+        _show(output, result, text.route if route else text.overview)
+        if result["routes"] and not (route or json):
+            first = shlex.quote(result["routes"][0]["route"])
             output.print(f"next: trivet metrics {environment.label} --since {since} --route {first}")
-        _write(flame, found)
+        _write(flame, result)
 
 
 def errors(env: OnlyEnv, since: Since = "1d", json: Json = False) -> None:
-    """Show the application's errors with their stacks. Those that are new since the last deploy come first.
+    """Show PHP fatal errors and Magento exceptions.
 
-    These are PHP's fatal errors, and what Magento writes to exception.log. Errors of one class and line are a group.
+    Errors are grouped by class and line. Those new since the last deploy come first.
 
     Example: trivet debug errors production --since 2h
     """
@@ -82,43 +85,42 @@ def errors(env: OnlyEnv, since: Since = "1d", json: Json = False) -> None:
 
 def trace(
     env: Env,
-    request: Annotated[str, typer.Argument(metavar="ID", help="The header X-Request-Id of an answer.")],
+    request: Annotated[str, typer.Argument(metavar="ID", help="X-Request-Id header of a response.")],
     flame: Flame = None,
     json: Json = False,
 ) -> None:
-    """Follow one request from HAProxy through nginx and PHP to its slow statements.
+    """Trace a request through HAProxy, nginx, PHP and the database.
 
-    Logs are searched for a day back. PHP's record is kept of requests that were slow, failed or profiled. Exit code 1
-    when nothing is found.
+    Searches the last day's logs. PHP records only slow, failed and profiled requests.
 
     Example: trivet debug trace production 0f8fad5b-d9cb-469f-a165-70867728950e
     """
     _check_writable(flame)
-    found = Environment.load(env).metrics.trace(request)
-    _show(output_for(json), found, text.request)
-    if not (found["lines"] or found["requests"]):
+    result = Environment.load(env).metrics.trace(request)
+    _show(output_for(json), result, text.request)
+    if not (result["lines"] or result["requests"]):
         raise typer.Exit(1)
-    _write(flame, found)
+    _write(flame, result)
 
 
 def profile(
     env: Env,
-    url: Annotated[str, typer.Argument(metavar="URL", help="An address, or a path of the main domain by HTTPS.")],
+    url: Annotated[str, typer.Argument(metavar="URL", help="URL, or path on the main domain.")],
     flame: Flame = None,
     json: Json = False,
 ) -> None:
-    """Request a page once as a guest, past every cache, and show where PHP spends its time.
+    """Profile one guest request, bypassing the caches.
 
-    It takes a stack every millisecond, which makes that request slower by up to a quarter.
+    Sampling every millisecond slows the request by up to 25%.
 
     Example: trivet debug profile production /sale.html --flame sale.svg
     """
     _check_writable(flame)
-    found, output = Environment.load(env).metrics.profile(url), output_for(json)
-    _show(output, found, text.request)
+    result, output = Environment.load(env).metrics.profile(url), output_for(json)
+    _show(output, result, text.request)
     if not (flame or json):
-        output.print(f"next: trivet debug trace {found['environment']} {found['id']} --flame page.svg")
-    _write(flame, found)
+        output.print(f"next: trivet debug trace {result['environment']} {result['id']} --flame page.svg")
+    _write(flame, result)
 
 
 def _show(output: Output, found: Any, as_text: text.Writer) -> None:
@@ -131,7 +133,7 @@ def _show(output: Output, found: Any, as_text: text.Writer) -> None:
 
 def _check_writable(file: Path | None) -> None:
     if file and (file.is_dir() or not file.parent.is_dir()):
-        raise InputError(f"--flame {file}: it takes a file in a folder that is there")
+        raise InputError(f"--flame {file}: must be a file in an existing directory")
 
 
 def _write(file: Path | None, found: dict[str, Any]) -> None:
@@ -139,7 +141,7 @@ def _write(file: Path | None, found: dict[str, Any]) -> None:
         return
     if not (stacks := found["profile"]["stacks"]):
         raise InputError(
-            f"{file} was not written: there is no profile", f"trivet debug profile {found['environment']} URL makes one"
+            f"{file} was not written: there is no profile", f"trivet debug profile {found['environment']} URL"
         )
     collapsed = (f"{stack} {milliseconds}\n" for stack, milliseconds in stacks.items())
     try:

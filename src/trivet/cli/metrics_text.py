@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Metrics as lines and tables for a terminal."""
+"""Format metrics as text and tables for a terminal."""
 
 from __future__ import annotations
 
@@ -22,29 +22,29 @@ Writer = Callable[[Any], Parts]
 
 
 def overview(found: Data) -> Parts:
-    """Of all routes."""
+    """Format the summary of all routes."""
     yield from _figures(found, found["environment"])
     yield from _statements(found["statements"], "Slow statements")
     if found["errors"]:
         new = sum(item["new"] for item in found["errors"])
         yield ""
-        yield f"kinds of errors: {len(found['errors'])}, {new} of them new: trivet debug errors {found['environment']}"
+        yield f"error groups: {len(found['errors'])}, {new} of them new: trivet debug errors {found['environment']}"
     yield from _problems(found)
 
 
 def route(found: Data) -> Parts:
-    """Of one."""
+    """Format the details of one route."""
     yield from _figures(found, f"{found['route']} on {found['environment']}")
     yield from _profile(found["profile"])
     yield from _statements(found["statements"], "Slow statements during its slow requests, matched by time")
     if found["requests"]:
-        yield from _heading(f"Slow or failed requests; trivet debug trace {found['environment']} ID follows one")
+        yield from _heading(f"Slow or failed requests; for details: trivet debug trace {found['environment']} ID")
         yield _requests(found["requests"][:SHOWN])
     yield from _problems(found)
 
 
 def request(found: Data) -> Parts:
-    """Of one request."""
+    """Format the trace of one request."""
     if found.get("location"):
         yield f"{found['url']} only redirects to {found['location']}"
     yield from (f"{line['log']} on {line['node']}: {line['line']}" for line in found["lines"])
@@ -52,15 +52,15 @@ def request(found: Data) -> Parts:
         yield _requests(found["requests"])
         yield from _profile(found["profile"])
     elif found["lines"]:
-        yield "PHP has kept no record: the request was neither slow, failed nor profiled, or PHP did not answer it"
+        yield "no PHP record: the request was not slow, failed or profiled, or PHP did not handle it"
     else:
-        yield f"nothing is known of {found['id']}; a request of the last seconds may not be in the logs yet"
-    yield from _statements(found["statements"], "Slow statements of that time, which may be another request's")
+        yield f"request {found['id']} was not found; a very recent request may not be in the logs yet"
+    yield from _statements(found["statements"], "Slow statements at that time, possibly from other requests")
     yield from _problems(found)
 
 
 def errors(found: Data) -> Parts:
-    """Each group with the stack of its last error."""
+    """Format each error group with the stack of its latest error."""
     for item in found["errors"]:
         yield Text(f"{'NEW ' if item['new'] else ''}{item['kind']}: {item['message']}", "bold")
         request_id = f", request {item['request']}" if item["request"] else ""
@@ -72,7 +72,7 @@ def errors(found: Data) -> Parts:
 
 
 def series(found: Sequence[Data]) -> Parts:
-    """The answer to a query."""
+    """Format the result of a PromQL query."""
     for item in found:
         yield " ".join([f"{item['value']:g}", *(f"{name}={value}" for name, value in item["labels"].items())])
     if not found:
@@ -81,20 +81,20 @@ def series(found: Sequence[Data]) -> Parts:
 
 def _figures(found: Data, subject: str) -> Parts:
     yield Text(f"{subject}, {period(found['seconds'])}", "bold")
-    table = Table("", "", "", _right("last"), _right("most"), box=None, pad_edge=False)
+    table = Table("", "", "", _right("last"), _right("max"), box=None, pad_edge=False)
     for chart in found["charts"]:
-        lines = {name: line for name, line in chart["lines"].items() if any(one is not None for one in line)}
+        lines = {name: line for name, line in chart["lines"].items() if any(point is not None for point in line)}
         for index, (name, line) in enumerate(lines.items()):
             known = [value for value in line if value is not None]
-            told = (amount(value, chart["unit"]) for value in (known[-1], max(known)))
-            table.add_row("" if index else chart["title"], name, _bars(line, max(known)), *told)
+            amounts = (amount(value, chart["unit"]) for value in (known[-1], max(known)))
+            table.add_row("" if index else chart["title"], name, _bars(line, max(known)), *amounts)
     yield table if table.rows else "nothing was recorded in this period"
     yield from (f"{_utc(mark['began'])}: {mark['what']}" for mark in reversed(found["marks"][:SHOWN]))
     if found["routes"]:
         routes = Table(Column("route", overflow="fold"), *map(_right, ROUTE_COLUMNS), box=None, pad_edge=False)
         for item in found["routes"][:SHOWN_ROUTES]:
             routes.add_row(item["route"], *route_cells(item))
-        yield from _heading(f"Routes of {period(found['routes_seconds'])}, by their time")
+        yield from _heading(f"Routes of {period(found['routes_seconds'])}, by total time")
         yield routes
 
 
@@ -106,9 +106,9 @@ def _bars(line: Sequence[float | None], top: float) -> str:
 
 def _profile(profile: Data) -> Parts:
     if not profile["hot_spots"]:
-        yield from _heading("No profile with a stack yet")
+        yield from _heading("No profile samples yet")
         return
-    yield from _heading(f"Where the time goes; requests with a profile: {profile['requests']}")
+    yield from _heading(f"Hot spots; profiled requests: {profile['requests']}")
     for spot in profile["hot_spots"]:
         yield f"{amount(spot['share'], 'ratio'):>6}  {spot['function']}" + (
             f"  for {spot['for']}" if spot["for"] else ""
@@ -125,7 +125,7 @@ def _statements(statements: Sequence[Data], title: str) -> Parts:
 
 def _requests(requests: Sequence[Data]) -> Table:
     folded = (Column(name, overflow="fold") for name in ("id", "path"))
-    table = Table(*folded, "route", "node", "status", "time", "processor", "began", box=None, pad_edge=False)
+    table = Table(*folded, "route", "node", "status", "time", "CPU", "started", box=None, pad_edge=False)
     for item in requests:
         names = (str(item[key]) for key in ("id", "path", "route", "node", "status"))
         table.add_row(*names, *(amount(item[key], "seconds") for key in ("seconds", "cpu_seconds")), _utc(item["at"]))
@@ -133,7 +133,7 @@ def _requests(requests: Sequence[Data]) -> Table:
 
 
 def _problems(found: Data) -> Parts:
-    yield from (Text(f"without: {problem}", "yellow") for problem in found["problems"])
+    yield from (Text(f"incomplete: {problem}", "yellow") for problem in found["problems"])
 
 
 def _heading(title: str) -> Parts:

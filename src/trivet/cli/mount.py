@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet mount``: the folders of the application that stay writable."""
+"""``trivet mount``: the application's writable directories."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from trivet.cli.progress import event_line
 
 TOLD_EVERY_SECONDS = 2.0
 
-app = typer.Typer(no_args_is_help=True, help="The application's mounts: list, download, upload.")
+app = typer.Typer(no_args_is_help=True, help="List mounts, and download or upload their files.")
 
-MountName = Annotated[str, typer.Argument(metavar="MOUNT", help="One that `trivet mount list` shows.")]
+MountName = Annotated[str, typer.Argument(metavar="MOUNT", help="Mount path.")]
 
 
 @app.command("list")
 def list_mounts(env: OnlyInner, node: NodeName = "", application: ApplicationName = "", json: Json = False) -> None:
-    """Show the mounts of the application that serves.
+    """List the mounts of the active release.
 
     Example: trivet mount list production
     """
@@ -36,9 +36,9 @@ def list_mounts(env: OnlyInner, node: NodeName = "", application: ApplicationNam
     if json:
         output.data([{"path": path, "shared": shared} for path, shared in mounts.items()])
         return
-    table = Table("mount", "of", title=f"mounts of {environment.name}")
+    table = Table("mount", "scope", title=f"mounts of {environment.name}")
     for path, shared in mounts.items():
-        table.add_row(path, "all nodes" if shared else "each node")
+        table.add_row(path, "shared" if shared else "per node")
     output.print(table)
 
 
@@ -46,62 +46,63 @@ def list_mounts(env: OnlyInner, node: NodeName = "", application: ApplicationNam
 def download(
     env: Inner,
     mount: MountName,
-    target: Annotated[Path, typer.Argument(metavar="DIR", help="Where to; made when it is not there.")],
+    target: Annotated[Path, typer.Argument(metavar="DIR", help="Destination. Created if missing.")],
     exclude: Annotated[
-        list[str] | None, typer.Option(metavar="PATTERN", help="Leave these out; may be given again.")
+        list[str] | None, typer.Option(metavar="PATTERN", help="Skip matching files. Repeatable.")
     ] = None,
     node: NodeName = "",
     application: ApplicationName = "",
     json: Json = False,
 ) -> None:
-    """Bring the files of a mount here. What is here of the same name is replaced; nothing is removed.
+    """Download the files of a mount.
+
+    Overwrites files of the same name, and deletes nothing.
 
     Example: trivet mount download production pub/media media --exclude 'cache'
     """
     environment = Environment.locate(env)
     output = output_for(json)
     mounts = Mounts(environment, node=node, application=application)
-    number = mounts.download(mount, target, exclude=exclude or (), listener=_Progress(output))
+    count = mounts.download(mount, target, exclude=exclude or (), listener=_Progress(output))
     if json:
-        output.data({"from": mount, "to": str(target), "files": number})
+        output.data({"from": mount, "to": str(target), "files": count})
     else:
-        output.print(f"{number} files: {mount} to {target}")
+        output.print(f"{count} files: {mount} to {target}")
 
 
 @app.command("upload")
 def upload(
     env: Inner,
     mount: MountName,
-    source: Annotated[Path, typer.Argument(metavar="DIR", help="Its contents go into the mount.")],
+    source: Annotated[Path, typer.Argument(metavar="DIR", help="Source directory.")],
     exclude: Annotated[
         list[str] | None,
-        typer.Option(metavar="PATTERN", help="Leave these out, as rsync does: /NAME is at the top. Repeatable."),
+        typer.Option(metavar="PATTERN", help="Skip files, as in rsync. Repeatable."),
     ] = None,
     node: NodeName = "",
     application: ApplicationName = "",
     json: Json = False,
 ) -> None:
-    """Bring files into a mount. What is there of the same name is replaced; nothing is removed.
+    """Upload files to a mount.
 
-    Only files of another size or time are sent: run it again after Ctrl-C, or to catch up. That needs rsync on this
-    machine; without it all are sent.
+    Overwrites files of the same name, and deletes nothing. If rsync is installed locally, unchanged files are skipped.
 
     Example: trivet mount upload production pub/media media --exclude /catalog/product/cache
     """
     environment = Environment.locate(env)
     output = output_for(json)
     mounts = Mounts(environment, node=node, application=application)
-    began = time.monotonic()
-    done = mounts.upload(mount, source, exclude=exclude or (), listener=_Progress(output))
-    seconds = round(time.monotonic() - began, 1)
+    started = time.monotonic()
+    result = mounts.upload(mount, source, exclude=exclude or (), listener=_Progress(output))
+    seconds = round(time.monotonic() - started, 1)
     if json:
-        output.data({"from": str(source), "to": mount, "files": done.files, "sent": done.sent, "seconds": seconds})
+        output.data({"from": str(source), "to": mount, "files": result.files, "sent": result.sent, "seconds": seconds})
     else:
-        output.print(f"{done.files} files: {source} to {mount}; {done.sent} sent in {seconds:.0f} s")
+        output.print(f"{result.files} files: {source} to {mount}; {result.sent} sent in {seconds:.0f} s")
 
 
 class _Progress:
-    """Tells now and then which file it is."""
+    """Prints the file count and the current file every few seconds."""
 
     def __init__(self, output: Output) -> None:
         self._output = output

@@ -12,6 +12,7 @@ import typer
 from trivet.api import Environment, measure_capacity, measured, reported, run_probe
 from trivet.api._cli import CONTRACTS, DEFAULT_CONTRACT, PAGES, REQUEST_TIMEOUT_SECONDS, contract_named, mix_of
 from trivet.api.types import Capacity, CapacityStep, Event, Listener, ProbeProgress, ProbeReport, ProbeSettings
+from trivet.cli.arguments import Json
 from trivet.cli.output import Output, output_for
 from trivet.cli.progress import event_line
 from trivet.errors import InputError
@@ -22,32 +23,27 @@ ProbeRate = Annotated[
     typer.Option(
         "--probe",
         metavar="RATE",
-        help="Send RATE test requests per second during the change and report failures. Places real orders, unless the "
-        "contract reads only. 0 (default) disables it.",
+        help="Send RATE requests/s during the change. May place real orders.",
     ),
 ]
 ProbeContract = Annotated[
     str | None,
     typer.Option(
-        "--contract",
+        "--workload",
         metavar="NAME",
-        help=f"What the probe asks: {', '.join(CONTRACTS)}. `pages` only reads. "
-        f"Default: `probe` of the environment's application, else {DEFAULT_CONTRACT}.",
+        help=f"Probe workload: {', '.join(CONTRACTS)}. Only `pages` is read-only.",
     ),
 ]
 
 
 @dataclass(frozen=True, slots=True)
 class ProbeOptions:
-    """The probe beside a change.
+    """Settings of the probe that runs during a change.
 
     Attributes:
-        rate: Requests per second; 0: no probe.
-        contract: What is asked; None: what the environment's application names.
-        patience: Seconds after which a customer gives up.
-
-    Raises:
-        InputError: There is no such contract.
+        rate: Requests per second; 0 disables the probe.
+        contract: The workload; None selects that of the environment's application.
+        patience: Request timeout in seconds.
     """
 
     rate: float = 0.0
@@ -62,10 +58,10 @@ class ProbeOptions:
         return bool(self.rate)
 
     def question(self, environment: Environment, question: str) -> str:
-        """A confirmation prompt, with a warning if the probe will place orders."""
+        """Return the confirmation prompt, with a warning if the probe will place orders."""
         if not self or (self.contract or environment.description.probe_contract) == PAGES.name:
             return question
-        warning = f"The probe will place real orders in {environment.name}; with --contract pages it only reads."
+        warning = f"The probe will place real orders in {environment.name}; --workload pages is read-only."
         return f"{warning}\n{question}"
 
 
@@ -74,38 +70,32 @@ Result = TypeVar("Result")
 
 
 def probe(
-    urls: Annotated[list[str], typer.Argument(metavar="URL…", help="Base URLs of the shop, asked in turn.")],
-    rate: Annotated[float, typer.Option(help="Requests per second, all URLs together.")] = 50.0,
-    duration: Annotated[float, typer.Option(help="Seconds until the load ends by itself.")] = 60.0,
-    verify: Annotated[str, typer.Option(metavar="URL,…", help="Where the orders are looked up; default: URLs.")] = "",
+    urls: Annotated[list[str], typer.Argument(metavar="URL…", help="Base URLs, used round-robin.")],
+    rate: Annotated[float, typer.Option(help="Total requests per second.")] = 50.0,
+    duration: Annotated[float, typer.Option(help="Duration in seconds.")] = 60.0,
+    verify: Annotated[str, typer.Option(metavar="URL,…", help="Where to verify orders. Default: URLs.")] = "",
     insecure: Annotated[bool, typer.Option(help="Do not verify certificates.")] = False,
-    host: Annotated[str | None, typer.Option(help="Host header, where the URLs are bare addresses.")] = None,
+    host: Annotated[str | None, typer.Option(help="Host header.")] = None,
     contract: Annotated[
-        str, typer.Option(metavar="NAME", help=f"What is asked: {', '.join(CONTRACTS)}. `pages` only reads.")
+        str, typer.Option("--workload", metavar="NAME", help=f"One of {', '.join(CONTRACTS)}.")
     ] = DEFAULT_CONTRACT,
-    json: Annotated[bool, typer.Option("--json", help="Print the whole report as JSON.")] = False,
-    mix: Annotated[
-        str, typer.Option(help="Weights such as home=10,product=30; or toolkit, for contract magento.")
-    ] = "",
+    json: Json = False,
+    mix: Annotated[str, typer.Option(help="Weights such as home=10,product=30, or `toolkit` for magento.")] = "",
     capacity: Annotated[
-        bool, typer.Option("--capacity", help="Repeat with a quarter more each time, until p95 is above a second.")
+        bool, typer.Option("--capacity", help="Raise the rate in 25% steps until p95 exceeds 1 s. Overloads the shop.")
     ] = False,
     cores: Annotated[
-        float | None, typer.Option(min=0.1, help="With --capacity: the cores of the shop, for a figure by core.")
+        float | None, typer.Option(min=0.1, help="With --capacity: core count, for a per-core result.")
     ] = None,
 ) -> None:
-    """Send requests at a constant rate, without retries, and report what failed.
+    """Send requests at a constant rate and report failures.
 
-    Half of the clients keep their connection, half use each for one request. Press Ctrl-C to end the load and get the
-    report. Exit code 0: nothing failed; 1: something did.
+    Requests are not retried. Half of the clients use keep-alive. Ctrl-C ends the load and prints the report.
 
-    The contract says what is asked. `demo`: the demo shop, with carts, orders and uploads. `magento`: a Magento 2, with
-    guest carts and orders by REST. `pages`: any site, by GET alone; safe in production. Where a contract places orders,
-    each node must have every acknowledged order exactly once.
+    The workloads `demo` and `magento` place real orders, and verify that every node has each one exactly once. `pages`
+    sends only GET requests, and is safe in production.
 
-    --capacity overloads the shop in its last step. Exit code 1 then means that even the first step was too much.
-
-    Example: trivet test probe https://shop.example --contract pages --rate 5
+    Example: trivet test probe https://shop.example --workload pages --rate 5
     """
     output = output_for(json)
     settings = ProbeSettings(
@@ -119,7 +109,7 @@ def probe(
         weights=mix_of(mix, contract),
     )
     if cores and not capacity:
-        raise InputError("--cores is for --capacity", "add --capacity, or leave --cores out")
+        raise InputError("--cores requires --capacity", "add --capacity, or omit --cores")
     if capacity:
         raise typer.Exit(0 if _capacity(settings, cores, output).best else FAILED)
     report = run_probe(settings, listener=live_progress(output))
@@ -131,7 +121,7 @@ def probe(
 
 
 def live_progress(output: Output) -> Listener:
-    """A listener that prints the counts of a running probe."""
+    """Return a listener that prints the counts of a running probe."""
 
     def show(event: Event) -> None:
         if isinstance(event, ProbeProgress):
@@ -143,20 +133,20 @@ def live_progress(output: Output) -> Listener:
 
 
 def _capacity(settings: ProbeSettings, cores: float | None, output: Output) -> Capacity:
-    def tell(step: CapacityStep) -> None:
-        figures = f"{step.failures} of {step.requests} failed, p95 {step.p95_ms:.0f} ms"
-        output.event("step", text=f"{step.rate:.1f} requests/s {'passed' if step.passed else 'is too much'}: {figures}")
+    def print_step(step: CapacityStep) -> None:
+        summary = f"{step.failures} of {step.requests} failed, p95 {step.p95_ms:.0f} ms"
+        output.event("step", text=f"{step.rate:.1f} requests/s {'passed' if step.passed else 'failed'}: {summary}")
 
-    found = measure_capacity(settings, cores=cores, listener=live_progress(output), on_step=tell)
+    capacity = measure_capacity(settings, cores=cores, listener=live_progress(output), on_step=print_step)
     if output.json:
-        output.data(found.to_json())
-    elif best := found.best:
-        each = f", {found.to_json()['orders_an_hour_and_core']} for each core" if cores else ""
-        orders = f": {best.orders_an_hour} orders an hour{each}" if best.orders_an_hour else ""
-        output.print(f"{'' if found.found_limit else 'at least '}{best.rate:.1f} requests/s at p95 ≤ 1 s{orders}")
+        output.data(capacity.to_json())
+    elif best := capacity.best:
+        per_core = f", {capacity.to_json()['orders_an_hour_and_core']} per core" if cores else ""
+        orders = f": {best.orders_an_hour} orders per hour{per_core}" if best.orders_an_hour else ""
+        output.print(f"{'' if capacity.found_limit else 'at least '}{best.rate:.1f} requests/s at p95 ≤ 1 s{orders}")
     else:
-        output.print("no step passed; next: begin with a lower --rate")
-    return found
+        output.print("no step passed; next: start with a lower --rate")
+    return capacity
 
 
 def beside_probe(
@@ -168,16 +158,12 @@ def beside_probe(
     listener: Listener,
     show: Callable[[Output, Result], None],
 ) -> None:
-    """Make a change, with the probe beside it unless the rate is 0, and show what both did.
+    """Run a change, under the probe unless its rate is 0, and print both results. Exit with 1 if a request failed.
 
     Args:
-        probe: its rate and contract.
-        work: makes the change; takes the listener that its events must go to.
-        listener: shows an event of the change or of the probe.
-        show: shows what the change did.
-
-    Raises:
-        typer.Exit: with 1 when the probe saw a failure.
+        work: Runs the change, and sends its events to the listener that it is passed.
+        listener: Prints the events of the change and the probe.
+        show: Prints the result of the change.
     """
     if not probe:
         show(output, reported(environment.description, work, listener=listener))
@@ -189,7 +175,7 @@ def beside_probe(
         contract=probe.contract,
         patience=probe.patience,
         listener=listener,
-        partial=lambda figures: show_figures(output, figures),
+        partial=lambda partial_report: show_figures(output, partial_report),
     )
     show(output, result)
     show_figures(output, report)
@@ -198,7 +184,7 @@ def beside_probe(
 
 
 def show_figures(output: Output, report: ProbeReport) -> None:
-    """The figures of a probe beside a change: as text, or as one JSON line, the event ``probe report``."""
+    """Print the report of a probe that ran during a change, as text or as the JSON event ``probe report``."""
     if output.json:
         output.data({"event": "probe report", **report.to_json()})
     else:
@@ -206,18 +192,18 @@ def show_figures(output: Output, report: ProbeReport) -> None:
 
 
 def show_report(output: Output, report: ProbeReport) -> None:
-    """The figures of a report as a few lines of text."""
+    """Print a probe report as text."""
     total = report.total
     output.print(f"requests {total.requests}   failed {total.failures}   {_kinds(total.failures_by_kind)}")
     output.print(f"longest gap {report.longest_gap.seconds:.2f} s")
-    for phase, figures in report.phases.items():
-        latency = figures.latency_ms
+    for phase, statistics in report.phases.items():
+        latency = statistics.latency_ms
         output.print(
-            f"{phase}: {figures.requests} requests, {figures.failures} failed, "
+            f"{phase}: {statistics.requests} requests, {statistics.failures} failed, "
             f"p50 {latency.p50:.0f} ms, p99 {latency.p99:.0f} ms, longest {latency.maximum:.0f} ms"
         )
     if (orders := report.orders) is not None and not orders.verified:
-        output.print(f"{report.contract.orders} acknowledged {orders.acknowledged}   not looked for on every node")
+        output.print(f"{report.contract.orders} acknowledged {orders.acknowledged}   not verified on every node")
         for node in orders.nodes:
             counted = f"found {node.found}   missing {len(node.missing)}   duplicates {len(node.duplicates)}"
             output.print(f"  {node.url}: {node.error or counted}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a change tells, and the probe beside it: as a line for people, or as JSON."""
+"""Print the events of a change and its probe, as text or JSON."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ from trivet.api.types import (
     Transferred,
 )
 from trivet.cli.output import Output
+from trivet.model.labels import label
 
 
 def tell(output: Output, event: Event) -> None:
-    """Show an event."""
     if output.json:
         values = event.to_dict()
         output.event(values.pop("event"), **values)
@@ -32,30 +32,29 @@ def tell(output: Output, event: Event) -> None:
 
 
 def lines(output: Output, kind: str) -> Listener:
-    """A listener that prints each line of a log as an event of this kind."""
+    """Return a listener that prints each log line as an event of this kind."""
     return lambda event: output.event(kind, text=event_line(event))
 
 
 def task(output: Output, name: str) -> Listener:
-    """A listener that prints each line of a log as progress of a named task."""
+    """Return a listener that prints each log line as progress of a named task."""
     return lambda event: output.event("progress", task=name, text=f"{name}: {event_line(event)}")
 
 
 def event_line(event: Event) -> str:
-    """An event in a line."""
     match event:
         case RunStarted():
             return f"{event.summary}; journal {event.journal}"
         case Replanned():
-            return f"planned anew: {event.reason}"
+            return f"replanned: {event.reason}"
         case StepStarted():
-            return f"{_of(event.node)}{event.step} …"
+            return f"{_of(event.node)}{label(event.step)} …"
         case StepEnded():
-            return f"{_of(event.node)}{event.step} done in {event.seconds:.1f} s"
+            return f"{_of(event.node)}{label(event.step)} done in {event.seconds:.1f} s"
         case Progressed():
             return f"{event.node}:   {event.text}"
         case ProbeStarted():
-            load = f"{event.rate:g} requests/s of contract {event.contract}"
+            load = f"{event.rate:g} requests/s of workload {event.contract}"
             return f"probe: {load} on {', '.join(event.urls)}; events in {event.events}"
         case ProbeProgress():
             return f"  probe: {event.requests} requests, {event.failures} failed, p99 {event.p99_ms} ms"

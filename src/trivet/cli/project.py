@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet project``: a shop's repository, before anything is built of it."""
+"""``trivet project``: check and set up a shop's repository."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from rich.text import Text
 from trivet import model
 from trivet.api import Grid, Project, ProjectFinding, check_project, init_project, load_environment, recipe_files
 from trivet.api._cli import own_environment
+from trivet.cli.arguments import Json
 from trivet.cli.grid_proxy import done_there
 from trivet.cli.output import output_for
 
@@ -30,60 +31,48 @@ def project() -> None:
 def webhook(
     name: Annotated[
         str,
-        typer.Argument(metavar="[PROJECT]", help="Its name, or an environment that it goes to."),
+        typer.Argument(metavar="[PROJECT]", help="Project, or one of its environments."),
     ] = "",
-    json: Annotated[bool, typer.Option("--json", help="Print one JSON document.")] = False,
+    json: Json = False,
 ) -> None:
-    """Show what GitHub or GitLab need so that pushes there are deployed: address, secret, deploy key.
+    """Show the webhook settings for GitHub or GitLab.
 
     Example: trivet project webhook production
     """
     done_there("", name)
-    found = Grid(name).webhook()
+    settings = Grid(name).webhook()
     output = output_for(json)
     if json:
-        output.data(found)
+        output.data(settings)
         return
-    table = Table(show_header=False, title=f"webhook of {found['project']}, for {found['origin']}")
-    table.add_row("address", found["address"])
+    table = Table(show_header=False, title=f"webhook of {settings['project']}, for {settings['origin']}")
+    table.add_row("URL", settings["address"])
     table.add_row("content type", "application/json")
-    table.add_row("events", "pushes alone")
-    table.add_row("secret", found["secret"])
-    table.add_row("deploy key, to read", found["deploy_key"])
+    table.add_row("events", "push only")
+    table.add_row("secret", settings["secret"])
+    table.add_row("deploy key (read-only)", settings["deploy_key"])
     output.print(table)
 
 
 @app.command()
 def check(
     context: typer.Context,
-    directory: Annotated[Path, typer.Argument(metavar="DIR", help="The root of the repository.")] = Path(),
+    directory: Annotated[Path, typer.Argument(metavar="DIR", help="Repository root.")] = Path(),
     environment: Annotated[
         str,
-        typer.Option(
-            help="Check against this environment of yours, as a deploy does. Any other name only resolves the routes."
-        ),
+        typer.Option(help="Also run the pre-build checks of a deploy to it. An unknown name only resolves the routes."),
     ] = "production",
     domain: Annotated[
         list[str] | None,
-        typer.Option(metavar="HOST", help="Host name of the environment, the main one first. Repeat it."),
+        typer.Option(metavar="HOST", help="Domain, the main one first. Repeatable."),
     ] = None,
-    json: Annotated[bool, typer.Option("--json", help="Print one JSON document.")] = False,
+    json: Json = False,
 ) -> None:
-    """Check a repository, and report every error at once with its file, line and key.
+    """Check a repository and report all errors.
 
-    Accepts a plain Magento or Mage-OS repository, or a project with .magento.app.yaml or .platform.app.yaml. Shows the
-    PHP and MariaDB that it needs. With --environment, also runs every check that a deploy runs before its build, and
-    may query the nodes for the active release. Writes nothing.
+    Accepts a plain Magento or Mage-OS repository, or a project with .magento.app.yaml or .platform.app.yaml.
 
-    Exit code 0: the project can be deployed. 2: it cannot, or DIR cannot be read.
-
-    Examples:
-
-      trivet project check
-
-      trivet project check ~/project --environment shop
-
-      trivet project check ~/project --domain shop.example.com --domain shop.example.de --json
+    Example: trivet project check ~/project --environment shop
     """
     checked = check_project(directory, environment=_environment(context, environment), domains=domain or ())
     output = output_for(json)
@@ -96,14 +85,14 @@ def check(
 
 @app.command()
 def init(
-    directory: Annotated[Path, typer.Argument(metavar="DIR", help="The root of the repository.")] = Path(),
-    environment: Annotated[str, typer.Option(help="Write the PHP version that a deploy to it would choose.")] = "",
-    show: Annotated[bool, typer.Option("--print", help="Print the files and write nothing.")] = False,
-    json: Annotated[bool, typer.Option("--json", help="Print one JSON document.")] = False,
+    directory: Annotated[Path, typer.Argument(metavar="DIR", help="Repository root.")] = Path(),
+    environment: Annotated[str, typer.Option(help="Choose the PHP version for this environment.")] = "",
+    show: Annotated[bool, typer.Option("--print", help="Only print the files.")] = False,
+    json: Json = False,
 ) -> None:
-    """Write the built-in recipe into a plain Magento repository, as files that you can edit.
+    """Write the built-in recipe into a repository as editable files.
 
-    You need them only to change hooks, crons, workers, extensions, routes or the PHP version. Overwrites nothing.
+    Needed only to change hooks, crons, workers, extensions, routes or the PHP version. Overwrites nothing.
 
     Example: trivet project init ~/project --environment shop
     """
@@ -124,13 +113,13 @@ def init(
 
 
 def _environment(context: typer.Context, name: str) -> str | model.Environment:
-    """Only a name that the user has typed refers to an inventory."""
+    """Look up an inventory only if the user passed ``--environment``."""
     source = context.get_parameter_source("environment")
     return name if source is None or source.name == "DEFAULT" else own_environment(name)
 
 
 def shown(checked: Project) -> Group:
-    """Errors, warnings and notes, what the project has, and the verdict as the last line."""
+    """Format the findings, the project's contents, and a last line that accepts or rejects it."""
     findings = [
         *_lines(checked.errors, "error", "bold red"),
         *_lines(checked.warnings, "warning", "yellow"),
@@ -151,25 +140,27 @@ def _count(findings: tuple[ProjectFinding, ...], word: str) -> str:
 def _lines(findings: Iterable[ProjectFinding], word: str, style: str) -> list[Text]:
     lines = []
     for finding in findings:
-        place = f"{finding.file}:{finding.line}" if finding.line else finding.file
+        location = f"{finding.file}:{finding.line}" if finding.line else finding.file
         key = f" {finding.key}:" if finding.key else ""
-        lines.append(Text.assemble((f"{word}: ", style), f"{place}:{key} {finding.message}"))
+        lines.append(Text.assemble((f"{word}: ", style), f"{location}:{key} {finding.message}"))
     return lines
 
 
 def _contents(checked: Project) -> Table:
-    table = Table("what", "name", "", box=None, pad_edge=False)
+    table = Table("type", "name", "", box=None, pad_edge=False)
     for application in checked.applications:
         table.add_row(
             "application", application.name, f"{application.runtime}:{application.version}, root {application.root}"
         )
-        own = checked.own(application.name)
-        told = f"health page {own.health_page}, warm-up {' '.join(own.warm_up)}, hold {own.hold}"
-        table.add_row("", "", told)
-        needs = checked.requirements.get(application.name)
-        if needs is not None and checked.generated:
-            table.add_row("", "", f"{needs.product}, by the built-in recipe; `trivet project init` writes it out")
-        for line in needs.lines if needs is not None else ():
+        settings = checked.own(application.name)
+        summary = f"health page {settings.health_page}, warm-up {' '.join(settings.warm_up)}, hold {settings.hold}"
+        table.add_row("", "", summary)
+        requirements = checked.requirements.get(application.name)
+        if requirements is not None and checked.generated:
+            table.add_row(
+                "", "", f"{requirements.product}, using the built-in recipe; `trivet project init` writes it out"
+            )
+        for line in requirements.lines if requirements is not None else ():
             table.add_row("needs", "", Text(line))
     for service in checked.services:
         disk = f", disk {service.disk_mb} MB" if service.disk_mb else ""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet init --provider``: says the price, rents the machines, and sets them up."""
+"""``trivet init --provider``: show the price, create the machines and converge them."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ class Order:
     """One run of the command.
 
     Attributes:
-        asks: whether somebody can be asked.
-        plan: only say the price.
-        yes: do not ask whether to pay it.
+        asks: Whether prompts are possible.
+        plan: Only show the price.
+        yes: Accept the price without a prompt.
     """
 
     folder: Path
@@ -48,51 +48,51 @@ class Order:
         completed: Callable[[], InventoryRequest],
         password: Callable[[InventoryRequest], str],
     ) -> None:
-        """From a token to nodes that are converged. With a folder that was begun, it goes on from there.
+        """Create the inventory and the machines, and converge them. An existing directory resumes an earlier run.
 
         Args:
-            given: what the options say.
-            completed: asks for the rest.
-            password: asks for that of the mail relay, where there is one.
+            given: The values of the options.
+            completed: Prompts for the missing values.
+            password: Prompts for the mail relay's password, if it needs one.
         """
-        # No program that Trivet starts needs it, and Ansible's runner writes its environment down.
+        # Remove it from the environment: no child process needs it, and ansible-runner saves its environment to disk.
         token = os.environ.pop(TOKEN_VARIABLE, "")
         if not (self.asks or self.plan or self.yes):
-            raise InputError("nobody can be asked here whether to rent machines: add --yes, or --plan for the price")
+            raise InputError("cannot prompt to confirm the price: add --yes, or --plan to show it")
         check_request(given, self.wish)
         if is_taken(self.folder):
             environment = self._taken_up(given, token)
         else:
             environment = self._written(completed(), token, password)
-        again = f"trivet init {self.folder} --provider hetzner goes on; trivet destroy {self.folder} ends the bill"
+        hint = f"resume with trivet init {self.folder} --provider hetzner, or end billing: trivet destroy {self.folder}"
         try:
             self._set_up(environment)
         except KeyboardInterrupt:
-            self.output.event("stopped", text=f"stopped; what is made is billed: {again}")
+            self.output.event("stopped", text=f"stopped; the resources created so far are billed: {hint}")
             raise typer.Exit(INTERRUPTED) from None
         except TrivetError as error:
-            error.next_command = f"{error.next_command}. Then {again}" if error.next_command else again
+            error.next_command = f"{error.next_command}; then {hint}" if error.next_command else hint
             raise
 
     def _written(
         self, answers: InventoryRequest, token: str, password: Callable[[InventoryRequest], str]
     ) -> Environment:
-        """A new inventory, once its price is accepted."""
+        """Write a new inventory after the price is accepted."""
         check_request(answers, self.wish)
         if not (self.asks or self.wish.location):
-            raise InputError("--location is needed, since nobody can be asked here", "trivet init --help")
+            raise InputError("--location is required in non-interactive mode", "trivet init --help")
         token = self._token(token)
-        market = ProviderCatalog(token, self._tell)
+        catalog = ProviderCatalog(token, self._tell)
         location = self.wish.location
         if not location:
-            places = ", ".join(f"{name} ({city})" for name, city in market.locations().items())
-            location = typer.prompt(f"Location: {places}").strip()
-        offer = market.offer(answers, replace(self.wish, location=location))
+            locations = ", ".join(f"{name} ({city})" for name, city in catalog.locations().items())
+            location = typer.prompt(f"Location: {locations}").strip()
+        offer = catalog.offer(answers, replace(self.wish, location=location))
         self._agree(offer.price, offer.things)
         return Environment(offer.accept(self.folder, token, mail_password=password(answers)))
 
     def _taken_up(self, given: InventoryRequest, token: str) -> Environment:
-        """The inventory of an earlier run, once the price is accepted again."""
+        """Load the inventory of an earlier run, and confirm the price again."""
         description = begun(self.folder, given, self.wish)
         if not self.plan:
             keep_access(description, "" if has_token(description) else self._token(token))
@@ -104,44 +104,48 @@ class Order:
         if given:
             return checked_token(given, f"${TOKEN_VARIABLE}")
         if self.asks:
-            return checked_token(typer.prompt("API token of your project at Hetzner", hide_input=True), "the answer")
+            return checked_token(typer.prompt("Hetzner API token", hide_input=True), "the input")
         if sys.stdin.isatty():
-            raise InputError(f"nobody can be asked for the token here: set ${TOKEN_VARIABLE}")
+            raise InputError(f"cannot prompt for the API token: set ${TOKEN_VARIABLE}")
         return checked_token(secret_line(sys.stdin.buffer), f"${TOKEN_VARIABLE} is not set, and standard input")
 
     def _agree(self, price: Price, things: list[str]) -> None:
-        """Say the price and what is to be made; go on only when that is wanted."""
+        """Print the price and the resources to create, then prompt. With ``--plan``, exit instead."""
         if self.output.json:
             items = [{"count": i.count, "what": i.what, "net": i.net, "gross": i.gross} for i in price.items]
             monthly = {"currency": price.currency, "net": price.net, "gross": price.gross, "items": items}
             self.output.event("plan", environment=self.folder.absolute().name, monthly=monthly, things=things)
         else:
-            table = Table("", "what", "without VAT", "with VAT", title=f"{price.currency} a month, by Hetzner's list")
+            table = Table(
+                "", "resource", "without VAT", "with VAT", title=f"{price.currency} per month, at Hetzner's list prices"
+            )
             for item in price.items:
                 table.add_row(str(item.count), item.what, str(item.net), str(item.gross))
-            table.add_row("", "in all, without extra traffic", str(price.net), str(price.gross), style="bold")
+            table.add_row("", "total, excluding extra traffic", str(price.net), str(price.gross), style="bold")
             self.output.print(table)
-            self.output.print(f"to be made: {', '.join(things) or 'nothing; all is there'}")
+            self.output.print(f"to create: {', '.join(things) or 'nothing; all resources exist'}")
         if self.plan:
             raise typer.Exit
         if not self.yes:
-            typer.confirm(f"Go on, for {price.gross} {price.currency} a month?", abort=True)
+            typer.confirm(f"Continue, for {price.gross} {price.currency} per month?", abort=True)
 
     def _set_up(self, environment: Environment) -> None:
         environment.create_machines(listener=task(self.output, "hetzner"))
         converge_environment(environment, self.output)
         environment.wait_for_balancer(listener=task(self.output, "hetzner"))
         inventory = environment.description
-        # Without a role it has no code until its first deploy.
-        serves = bool(inventory.application and inventory.application.role)
+        # Without a role, the application has no code until its first deploy.
+        has_application = bool(inventory.application and inventory.application.role)
         addresses = list(inventory.public_addresses)
         if self.output.json:
             folder = str(inventory.inventory)
-            self.output.event("done", environment=environment.label, folder=folder, addresses=addresses, serves=serves)
+            self.output.event(
+                "done", environment=environment.label, folder=folder, addresses=addresses, serves=has_application
+            )
             return
-        self.output.print(f"{'the shop' if serves else 'the load balancer'} is at {', '.join(addresses)}")
-        self.output.print(f"point {', '.join(inventory.domains)} there, and back up what {self.folder}/README.md names")
-        self.output.print(f"next: trivet {'status' if serves else 'deploy'} {self.folder}")
+        self.output.print(f"{'the shop' if has_application else 'the load balancer'} is at {', '.join(addresses)}")
+        self.output.print(f"point {', '.join(inventory.domains)} there, and back up what {self.folder}/README.md lists")
+        self.output.print(f"next: trivet {'status' if has_application else 'deploy'} {self.folder}")
 
     def _tell(self, words: str) -> None:
         self.output.event("progress", task="hetzner", text=f"hetzner: {words}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet receive``: what the hook of a push runs on the grid machine."""
+"""``trivet receive``: the Git pre-receive hook on the grid machine."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from trivet.api._cli import receive_from_hook
 
 
 def receive_push(
-    project: Annotated[str, typer.Argument(metavar="PROJECT", help="The project whose repository is pushed to.")],
+    project: Annotated[str, typer.Argument(metavar="PROJECT", help="Project that receives the push.")],
 ) -> None:
-    """Build and deploy what `git push` brings, before its branch moves. Git's hook runs this on the grid machine.
+    """Build and deploy a pushed commit before its branch is updated.
 
-    Reads the lines of Git's pre-receive hook. Exit code 0: the branch may move, since what it has is live. 1: not.
+    Reads the input of Git's pre-receive hook. Exits with 0 if the commit was deployed, and with 1 to reject the push.
     """
-    # A client that hangs up must not cut a deploy off: it is noticed where it is told something.
+    # A client that disconnects must not interrupt a deploy. The next write to it detects the disconnect.
     for number in (signal.SIGHUP, signal.SIGPIPE):
         signal.signal(number, signal.SIG_IGN)
     raise typer.Exit(0 if receive_from_hook(project) else 1)

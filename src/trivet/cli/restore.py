@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet restore``: have data back, from a backup or any moment after it."""
+"""``trivet restore``: restore data from a backup or to a point in time."""
 
 from __future__ import annotations
 
@@ -16,37 +16,33 @@ from trivet.cli.change import PlanOnly, show_refusals
 from trivet.cli.output import Output, output_for
 from trivet.cli.progress import tell
 from trivet.errors import InputError, TrivetError
+from trivet.model.labels import label
 
 
 def restore(
     env: OnlyEnv,
-    backup: Annotated[str, typer.Option(metavar="ID", help="One of `trivet backup list`; else the last.")] = "",
+    backup: Annotated[str, typer.Option(metavar="ID", help="Default: the newest.")] = "",
     to: Annotated[
         str,
         typer.Option(
-            metavar="MOMENT",
-            help="Any moment after a backup, such as '2026-11-30 14:03:20' in UTC, or `latest`: the last change "
-            "that there is. --everything takes that unless you say otherwise.",
+            metavar="TIME",
+            help="Point in time (UTC), or `latest`, the default with --everything.",
         ),
     ] = "",
-    database: Annotated[str, typer.Option(metavar="NAME", help="A database.")] = "",
+    database: Annotated[str, typer.Option(metavar="NAME", help="Database to restore.")] = "",
     table: Annotated[
-        list[str] | None, typer.Option(metavar="NAME", help="A table of it; may be given again. Needs --into.")
+        list[str] | None, typer.Option(metavar="NAME", help="Only this table. Repeatable. Requires --into.")
     ] = None,
-    files: Annotated[str, typer.Option(metavar="PATH", help="Shared files: a path below the shared folder.")] = "",
-    into: Annotated[
-        str, typer.Option(metavar="NAME", help="Beside what is live: a new database, or another path.")
-    ] = "",
-    everything: Annotated[
-        bool, typer.Option("--everything", help="Database and shared files, after a total loss.")
-    ] = False,
+    files: Annotated[str, typer.Option(metavar="PATH", help="Path in the shared directory.")] = "",
+    into: Annotated[str, typer.Option(metavar="NAME", help="Restore to a new database or path.")] = "",
+    everything: Annotated[bool, typer.Option("--everything", help="Database and shared files.")] = False,
     plan_only: PlanOnly = False,
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Restore a database, some tables, a folder, or everything.
+    """Restore a database, tables or files from a backup.
 
-    The store is read before anything live is touched, and what is replaced is kept beside. Look at the plan first.
+    The backup is read before live data is changed. Replaced data is kept.
 
     Examples:
 
@@ -56,34 +52,34 @@ def restore(
     """
     environment = Environment.load(env)
     output = output_for(json)
-    made = environment.plan_restore(
+    plan = environment.plan_restore(
         RestoreRequest(
             backup=backup, to=to, database=database, tables=table or (), files=files, into=into, everything=everything
         )
     )
     if json and not (plan_only or yes):
-        raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
+        raise InputError("--json disables prompts: add --yes, or --plan to preview")
     if plan_only or not yes:
-        _show_plan(output, made)
+        _show_plan(output, plan)
     if plan_only:
         return
-    refuse(made)
+    refuse(plan)
     if not yes:
-        typer.confirm("Do this?", abort=True)
-    _show(output, environment.restore(made, listener=lambda event: tell(output, event)))
+        typer.confirm("Proceed?", abort=True)
+    _show(output, environment.restore(plan, listener=lambda event: tell(output, event)))
 
 
 def _show_plan(output: Output, made: RestorePlan) -> None:
     if output.json:
         output.data(made.to_dict())
         return
-    proven = "proven" if made.backup.proven else "never proven: `trivet backup verify` tries it"
-    output.print(f"{made.environment}: {made.purpose}, by backup {made.backup.id} ({proven}):")
-    for name, what in made.steps.items():
-        output.print(f"  {name:<10} {what}")
-    output.print(f"customers notice: {made.customers}")
+    verification = "verified" if made.backup.proven else "not verified: see `trivet backup verify`"
+    output.print(f"{made.environment}: {made.purpose}, from backup {made.backup.id} ({verification}):")
+    for name, description in made.steps.items():
+        output.print(f"  {label(name):<15} {description}")
+    output.print(f"customer impact: {made.customers}")
     if made.kept:
-        output.print(f"what is replaced stays: {made.kept}")
+        output.print(f"replaced data will be kept: {made.kept}")
     show_refusals(output, made.refusals)
 
 
@@ -92,18 +88,20 @@ def _show(output: Output, report: RestoreReport) -> None:
         output.data({"event": "done", **report.to_dict()})
     else:
         _print_report(output, report)
-    # A view may have been broken in the backup too.
+    # Ignore views: they may already have been broken in the backup.
     if lost := [item for item in report.result.get("missing", ()) if not item.startswith("view ")]:
-        raise TrivetError(f"the tables are restored, but not: {', '.join(lost)}", "create them with trivet db sql")
+        raise TrivetError(
+            f"the tables were restored, but these objects were not: {', '.join(lost)}", "create them with trivet db sql"
+        )
 
 
 def _print_report(output: Output, report: RestoreReport) -> None:
     output.print(f"{report.plan.purpose}: done in {report.seconds:.0f} s")
     table = Table("step", "seconds")
     for step, seconds in report.steps.items():
-        table.add_row(step, f"{seconds:.1f}")
+        table.add_row(label(step), f"{seconds:.1f}")
     output.print(table)
     if kept := report.result.get("kept") or report.plan.kept:
-        output.print(f"what was replaced is kept: {kept}")
+        output.print(f"replaced data is kept: {kept}")
     if missing := report.result.get("missing"):
-        output.print(f"the database refuses these of the backup: {', '.join(missing)}")
+        output.print(f"the database rejected these objects from the backup: {', '.join(missing)}")

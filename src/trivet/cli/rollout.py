@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet rollout``: what became of a rolling change, and the ways on and back."""
+"""``trivet rollout``: inspect, resume, abort and roll back rollouts."""
 
 from __future__ import annotations
 
@@ -16,11 +16,12 @@ from trivet.cli.change import run, stoppable
 from trivet.cli.output import Output, output_for
 from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate
 from trivet.errors import InputError, LeaseHeld
+from trivet.model.labels import label
 
 app = typer.Typer(
     no_args_is_help=True,
-    help="A rolling change that runs, was broken off, or is over.\n\n"
-    "The journal lives on the nodes: any operator with access to them can continue what another began.",
+    help="Inspect, resume, abort or roll back a rollout.\n\n"
+    "The journal is stored on the nodes, so any operator can resume a rollout.",
 )
 
 NOT_OVER = 1
@@ -28,41 +29,41 @@ NOT_OVER = 1
 
 @app.command()
 def status(env: OnlyEnv, json: Json = False) -> None:
-    """Show the unfinished change, or the last one.
+    """Show the unfinished rollout, or the last one.
 
-    Exit code: 0 when it is over, 1 when it is not. For everything that was done to ENV: trivet activity runs ENV.
+    Exits with 1 if it is unfinished.
 
     Example: trivet rollout status production
     """
     output = output_for(json)
-    found = Environment.load(env).rotations().status()
+    rollout = Environment.load(env).rotations().status()
     if json:
-        output.data(found)
-    elif not found:
-        output.print("no change was ever made")
+        output.data(rollout)
+    elif not rollout:
+        output.print("no rollouts yet")
     else:
-        _show(output, env, found)
-    raise typer.Exit(NOT_OVER if found.get("state") in ("running", "halted") else 0)
+        _show(output, env, rollout)
+    raise typer.Exit(NOT_OVER if rollout.get("state") in ("running", "halted") else 0)
 
 
 @app.command()
 def history(env: OnlyEnv, json: Json = False) -> None:
-    """List the changes that the nodes remember, the newest first.
+    """List past rollouts, newest first.
 
     Example: trivet rollout history production
     """
     output = output_for(json)
-    found = Environment.load(env).rotations().history()
+    rollouts = Environment.load(env).rotations().history()
     if json:
-        output.data(found)
+        output.data(rollouts)
         return
-    table = Table("began (UTC)", "change", "state", "seconds", "owner", "journal")
-    for item in found:
+    table = Table("started (UTC)", "change", "state", "seconds", "owner", "journal")
+    for item in rollouts:
         seconds = f"{item['last'] - item['began']:.0f}" if item["began"] else ""
         table.add_row(
             _moment(item["began"]),
             item["change"].get("summary", "?"),
-            item["state"],
+            label(item["state"]),
             seconds,
             item["owner"],
             item["id"],
@@ -73,13 +74,12 @@ def history(env: OnlyEnv, json: Json = False) -> None:
 @app.command()
 def report(
     env: OnlyEnv,
-    journal: Annotated[str, typer.Option(help="The change's journal, as `rotation history` names it.")] = "",
+    journal: Annotated[str, typer.Option(help="Journal ID. Default: the last rollout.")] = "",
     json: Json = False,
 ) -> None:
-    """Write the report of a change, by default the last, as one HTML page and as JSON, from the nodes' journals.
+    """Write a rollout's HTML and JSON report from its journal.
 
-    Every change leaves its report by itself, with the probe's figures when it ran under --probe. This one is for a
-    change that another machine made, or whose runner was killed; it has no figures of a probe.
+    Use it if the rollout ran on another machine or was killed. The report has no probe results.
 
     Example: trivet rollout report production
     """
@@ -94,22 +94,21 @@ def report(
 @app.command()
 def resume(
     env: OnlyEnv,
-    _yes: Annotated[bool, typer.Option("--yes", "-y", help="Has no effect: resume never asks.")] = False,
+    _yes: Annotated[bool, typer.Option("--yes", "-y", help="Ignored: resume never prompts.")] = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Continue the unfinished change from where its journal ends.
+    """Resume the unfinished rollout.
 
-    Waits for the lease of a dead runner, a minute and a half at most. A node that was not touched yet, or that serves
-    again, is taken out from the beginning.
+    Waits up to 90 s for the lease of a dead process to expire.
 
-    Example: trivet rollout resume production --probe 25 --contract pages
+    Example: trivet rollout resume production --probe 25 --workload pages
     """
     output = output_for(json)
     environment = Environment.load(env)
     with environment.rotations() as rotations:
-        # Before a probe begins to place orders.
+        # Fail before the probe places orders.
         rotations.check_open()
         with stoppable(output) as stop:
             run(environment, output, rotations, Rotations.resume, stop, ProbeOptions(probe, contract))
@@ -117,10 +116,9 @@ def resume(
 
 @app.command()
 def abort(env: OnlyEnv, yes: Yes = False, json: Json = False) -> None:
-    """End the unfinished change where it is: bring the node in hand back into use as it is, leave the others alone.
+    """Abort the rollout and return the current node to service as it is.
 
-    While its runner lives, this asks it to stop at its next safe point and exits with 1: say abort again when it has
-    stopped. Waits for the lease of a dead runner, a minute and a half at most.
+    If the rollout is still running, this asks it to stop and exits with 1. Run it again once it has stopped.
 
     Example: trivet rollout abort production
     """
@@ -128,24 +126,24 @@ def abort(env: OnlyEnv, yes: Yes = False, json: Json = False) -> None:
     environment = Environment.load(env)
     with environment.rotations() as rotations:
         rotations.check_open()
-        _ask(output, yes, "End it, and bring the node in hand back into use as it is?")
+        _ask(output, yes, "Abort the rollout, and return the current node to service as it is?")
         _abort(environment, output, rotations)
 
 
 def _abort(environment: Environment, output: Output, rotations: Rotations) -> None:
-    found = rotations.status()
-    holder = str(found.get("held_by"))
-    own_runner = holder.startswith(f"{found['owner']} since ")
-    if own_runner:
+    rollout = rotations.status()
+    holder = str(rollout.get("held_by"))
+    held_by_rollout = holder.startswith(f"{rollout['owner']} since ")
+    if held_by_rollout:
         name = rotations.request_stop()
-        output.event("stopping", text=f"{holder}: was asked to stop {name} at its next safe point")
+        output.event("stopping", text=f"asked {holder} to stop {name} at the next safe point")
     try:
         with stoppable(output) as stop:
             run(environment, output, rotations, Rotations.abort, stop)
     except LeaseHeld:
-        if not own_runner:
+        if not held_by_rollout:
             raise
-        output.event("stopping", text="it renews its lease, so it lives: say abort again when it has stopped")
+        output.event("stopping", text="the rollout is still running: run abort again once it has stopped")
         raise typer.Exit(NOT_OVER) from None
 
 
@@ -153,9 +151,9 @@ def _abort(environment: Environment, output: Output, rotations: Rotations) -> No
 def rollback(
     env: OnlyEnv, yes: Yes = False, probe: ProbeRate = 0.0, contract: ProbeContract = None, json: Json = False
 ) -> None:
-    """Take the unfinished change back, on every node that it has touched.
+    """Roll back the unfinished rollout on every node that it changed.
 
-    A resize goes back by the same steps. Restarts and package updates cannot be taken back: resume or abort those.
+    Restarts and package updates cannot be rolled back: resume or abort them.
 
     Example: trivet rollout rollback production
     """
@@ -163,28 +161,28 @@ def rollback(
     environment = Environment.load(env)
     with environment.rotations() as rotations:
         rotations.check_open()
-        beside = ProbeOptions(probe, contract)
-        _ask(output, yes, beside.question(environment, "Take it back on every node that it has touched?"))
+        probe_options = ProbeOptions(probe, contract)
+        _ask(output, yes, probe_options.question(environment, "Roll back every node that the rollout changed?"))
         with stoppable(output) as stop:
-            run(environment, output, rotations, Rotations.rollback, stop, beside)
+            run(environment, output, rotations, Rotations.rollback, stop, probe_options)
 
 
 def _ask(output: Output, yes: bool, question: str) -> None:
     if yes:
         return
     if output.json:
-        raise InputError("with --json nobody can be asked: add --yes")
+        raise InputError("--json disables prompts: add --yes")
     typer.confirm(question, abort=True)
 
 
 def _show(output: Output, env: str, found: dict[str, Any]) -> None:
-    output.print(f"{found['change'].get('summary', '?')}: {found['state']}")
-    output.print(f"  journal {found['id']}, begun {_moment(found['began'])} UTC, last run by {found['owner']}")
+    output.print(f"{found['change'].get('summary', '?')}: {label(found['state'])}")
+    output.print(f"  journal {found['id']}, started {_moment(found['began'])} UTC, last run by {found['owner']}")
     output.print(f"  finished: {', '.join(found['finished']) or 'no node'}")
     if found["current"]:
-        output.print(f"  in hand:  {found['current']}, step {found['step']}")
+        output.print(f"  current:  {found['current']}, step {label(found['step'])}")
     if found["remaining"]:
-        output.print(f"  remain:   {', '.join(found['remaining'])}")
+        output.print(f"  pending:  {', '.join(found['remaining'])}")
     errors = [line["error"] for line in found["lines"] if line["kind"] in ("failed", "halted")]
     if found["state"] == "halted" and errors:
         output.print(f"  halted:   {errors[-1]}")
@@ -192,10 +190,10 @@ def _show(output: Output, env: str, found: dict[str, Any]) -> None:
         output.print(f"  lease:    {found['held_by']}")
     elif found["state"] in ("running", "halted"):
         if found["state"] == "running":
-            output.print("  nobody holds the lease: its runner is gone")
-        # A change of web nodes goes on with its own command.
-        own = found["change"].get("command")
-        output.print(f"  next:     {own or f'trivet rollout resume {env}   (or rollback, or abort)'}")
+            output.print("  the lease is not held: the process that ran the rollout has exited")
+        # Scaling is resumed with its own command.
+        resume_command = found["change"].get("command")
+        output.print(f"  next:     {resume_command or f'trivet rollout resume {env}   (or rollback, or abort)'}")
 
 
 def _moment(at: float | None) -> str:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet activity runs``: what was done to an environment, by whom, when, and how it ended."""
+"""``trivet activity runs``: the history of operations on an environment."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from rich.text import Text
 from trivet.api import Environment
 from trivet.api._cli import SHOWN_RUNS
 from trivet.api.types import RunDetails, RunSummary
-from trivet.cli.arguments import Env
+from trivet.cli.arguments import Env, Json
 from trivet.cli.output import Output, output_for
+from trivet.model.labels import label
 
 
 def runs(
     env: Env,
     id: Annotated[str | None, typer.Argument(metavar="[ID]", help="Show this run and its steps.")] = None,
-    limit: Annotated[int, typer.Option(min=1, help="Show at most this many, the newest first.")] = SHOWN_RUNS,
-    json: Annotated[bool, typer.Option("--json", help="Print JSON instead of text.")] = False,
+    limit: Annotated[int, typer.Option(min=1, help="Maximum number to list.")] = SHOWN_RUNS,
+    json: Json = False,
 ) -> None:
-    """List what was done to ENV: changes, converges, recoveries, cleanings, your own programs.
+    """List the deploys, rollouts, converges and other runs.
 
-    Shows who ran what, when it began, how long it took and how it ended. "broken off" means that its runner died.
-    A rotation or a scale command that was broken off waits for you; begin everything else anew.
+    Resume an interrupted rollout or scaling run. Start any other interrupted run again.
 
     Example: trivet activity runs production --limit 5
     """
@@ -36,26 +36,26 @@ def runs(
     if id is not None:
         _show_one(output, environment.run_details(id))
         return
-    found = environment.runs(limit)
+    summaries = environment.runs(limit)
     if json:
-        output.data([item.to_dict() for item in found])
-    elif not found:
-        output.print(f"{environment.name}: nothing was done yet")
+        output.data([item.to_dict() for item in summaries])
+    elif not summaries:
+        output.print(f"{environment.name}: no runs yet")
     else:
-        output.print(_table(found))
+        output.print(_table(summaries))
 
 
 def _table(found: tuple[RunSummary, ...]) -> Table:
     table = Table()
-    for column in ("began (UTC)", "what", "state"):
+    for column in ("started (UTC)", "operation", "state"):
         table.add_column(column, overflow="fold")
     table.add_column("seconds", justify="right")
-    table.add_column("who", overflow="fold")
-    # An id is what the next command is given: neither cut off nor folded.
+    table.add_column("owner", overflow="fold")
+    # Never truncate or wrap the ID: users copy it into the next command.
     table.add_column("id", no_wrap=True, min_width=max(len(item.id) for item in found))
     for item in found:
         seconds = "" if item.seconds is None else f"{item.seconds:.0f}"
-        cells = (_moment(item.began), item.what, item.state, seconds, item.owner, item.id)
+        cells = (_moment(item.began), item.what, label(item.state), seconds, item.owner, item.id)
         table.add_row(*map(Text, cells))
     return table
 
@@ -65,8 +65,8 @@ def _show_one(output: Output, run: RunDetails) -> None:
         output.data(run.to_dict())
         return
     item = run.summary
-    output.print(Text(f"{item.what}: {item.state}"))
-    output.print(Text(f"  began {_moment(item.began)} UTC, run by {item.owner}"))
+    output.print(Text(f"{item.what}: {label(item.state)}"))
+    output.print(Text(f"  started {_moment(item.began)} UTC, run by {item.owner}"))
     if item.seconds is not None:
         output.print(f"  took {item.seconds:.0f} s")
     if item.error:
@@ -79,8 +79,9 @@ def _show_one(output: Output, run: RunDetails) -> None:
 
 
 def _step(line: dict[str, object]) -> str:
-    words = [str(line[key]) for key in ("kind", "node", "step", "error") if line.get(key)]
-    return " ".join([*words, *([f"in {line['seconds']} s"] if line["kind"] == "end" else [])])
+    step = label(str(line.get("step") or ""))
+    parts = [str(part) for part in (line["kind"], line.get("node"), step, line.get("error")) if part]
+    return " ".join([*parts, *([f"in {line['seconds']} s"] if line["kind"] == "end" else [])])
 
 
 def _moment(at: float | None) -> str:

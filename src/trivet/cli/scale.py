@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet web scale-out`` and ``trivet web scale-in``: web nodes come and go, while the shop goes on."""
+"""``trivet web scale-out`` and ``scale-in``: add and remove web nodes."""
 
 from __future__ import annotations
 
@@ -13,72 +13,63 @@ from rich.table import Table
 from trivet.api import Environment
 from trivet.api._cli import SCALING_STEPS, machine_of, refuse
 from trivet.api.types import ScalePlan, ScaleReport
-from trivet.cli.arguments import OnlyEnv, Yes
-from trivet.cli.change import REFUSED, show_refusals, stoppable
+from trivet.cli.arguments import Json, OnlyEnv, Yes
+from trivet.cli.change import REFUSED, PlanOnly, show_refusals, stoppable
 from trivet.cli.output import Output, output_for
 from trivet.cli.probe import ProbeContract, ProbeOptions, ProbeRate, beside_probe
 from trivet.cli.progress import tell
 from trivet.errors import InputError
-
-OnlyPlan = Annotated[bool, typer.Option("--plan", help="Only show what would be done, and what refuses it.")]
-Json = Annotated[bool, typer.Option("--json", help="JSON lines instead of text; needs --yes or --plan.")]
+from trivet.model.labels import label
 
 
 def scale_out(
     env: OnlyEnv,
-    web: Annotated[int, typer.Option(help="How many web nodes to add to those that there are.")],
+    web: Annotated[int, typer.Option(help="Number of web nodes to add.")],
     size: Annotated[
         str | None,
-        typer.Option(help="Size of the new machines: 6, 12, 24, 48 or 96; by default that of the environment."),
+        typer.Option(help="6, 12, 24, 48 or 96. Default: the environment's size."),
     ] = None,
     host: Annotated[
         list[str] | None,
         typer.Option(
             metavar="NAME=ADDRESS",
-            help="A machine of your own instead of one from the provider: Debian with SSH as the nodes have it. "
-            "Once for each; it keeps its address and is not removed by scale-in.",
+            help="Use an existing Debian machine instead of the provider. Repeatable.",
         ),
     ] = None,
-    plan: OnlyPlan = False,
+    plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Add web nodes (nginx and PHP-FPM only) under load, without a failed request.
+    """Add web nodes (nginx and PHP-FPM) without downtime.
 
-    The new nodes are made, configured and tried first: only when a real page comes from each of them does any HAProxy
-    use it. The other nodes get what they must know: names, firewall, shared files, database logins, HAProxy.
-
-    Web nodes are recorded in web-nodes.yml of the inventory folder: keep that file with the inventory. A run that
-    failed, was stopped or killed is continued by the same command; `trivet web scale-in ENV --web N` takes its nodes back.
+    A node gets traffic only after it has served a real page. Web nodes are recorded in web-nodes.yml: keep that file
+    with the inventory. To resume an unfinished run, repeat the command; to undo it, use scale-in.
 
     Example: trivet web scale-out production --web 2 --plan
     """
-    given = _given(host or [])
+    hosts = _given(host or [])
     output = output_for(json)
     environment = Environment.load(env)
-    make_plan = partial(environment.plan_scale_out, web, size=size, hosts=given)
-    apply = partial(environment.scale_out, web, size=size, hosts=given)
+    make_plan = partial(environment.plan_scale_out, web, size=size, hosts=hosts)
+    apply = partial(environment.scale_out, web, size=size, hosts=hosts)
     _run(environment, output, make_plan, apply, plan=plan, yes=yes, probe=ProbeOptions(probe, contract))
 
 
 def scale_in(
     env: OnlyEnv,
-    web: Annotated[int, typer.Option(help="How many web nodes to take away, the youngest first.")],
-    plan: OnlyPlan = False,
+    web: Annotated[int, typer.Option(help="Number of web nodes to remove, newest first.")],
+    plan: PlanOnly = False,
     yes: Yes = False,
     probe: ProbeRate = 0.0,
     contract: ProbeContract = None,
     json: Json = False,
 ) -> None:
-    """Take web nodes away under load, without a failed request.
+    """Drain and remove web nodes without downtime.
 
-    Each is drained on every HAProxy, is forgotten when nothing of it is in flight, and its machine is removed by the
-    provider. A machine that was given by --host stays; its services are stopped. Nodes of an unfinished scale-out go
-    first, and one that is broken or cannot be reached can be taken away too.
-
-    A run that failed, was stopped or killed is continued by the same command. Ctrl-C stops after the step that runs.
+    Nodes of an unfinished scale-out are removed first. A machine added with --host is kept, with its services stopped.
+    To resume an unfinished run, repeat the command.
 
     Example: trivet web scale-in production --web 1 --plan
     """
@@ -89,20 +80,16 @@ def scale_in(
 
 
 def _given(hosts: list[str]) -> dict[str, str]:
-    """The addresses of ``NAME=ADDRESS``, by name.
-
-    Raises:
-        InputError: for another form, or a name that is given twice.
-    """
-    given: dict[str, str] = {}
+    """Parse ``NAME=ADDRESS`` values into addresses by name."""
+    addresses: dict[str, str] = {}
     for text in hosts:
-        name, sign, address = text.partition("=")
-        if not (name and sign and address):
-            raise InputError(f"--host {text}: it takes NAME=ADDRESS, such as shop-web-1=192.0.2.31")
-        if name in given:
+        name, equals, address = text.partition("=")
+        if not (name and equals and address):
+            raise InputError(f"--host {text}: must be NAME=ADDRESS, such as shop-web-1=192.0.2.31")
+        if name in addresses:
             raise InputError(f"--host {text}: {name} is given twice")
-        given[name] = address
-    return given
+        addresses[name] = address
+    return addresses
 
 
 def _run(
@@ -115,55 +102,50 @@ def _run(
     yes: bool,
     probe: ProbeOptions,
 ) -> None:
-    """Show a scale-out or scale-in, ask, make it, and show what it did.
-
-    Raises:
-        typer.Exit: with 1 when the probe saw a failure.
-    """
+    """Show the plan, prompt, scale, and print the result."""
     if output.json and not (plan or yes):
-        raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
-    shown = make_plan(listener=lambda event: tell(output, event))
+        raise InputError("--json disables prompts: add --yes, or --plan to preview")
+    scale_plan = make_plan(listener=lambda event: tell(output, event))
     if plan or not yes:
-        show_plan(output, shown)
+        show_plan(output, scale_plan)
     if plan:
-        raise typer.Exit(REFUSED if shown.refusals else 0)
-    # Before a probe begins to place orders.
-    refuse(shown)
+        raise typer.Exit(REFUSED if scale_plan.refusals else 0)
+    # Fail before the probe places orders.
+    refuse(scale_plan)
     if not yes:
-        typer.confirm("Do this?", abort=True)
+        typer.confirm("Proceed?", abort=True)
     with stoppable(output, after_step=True) as stop:
         beside_probe(
             environment,
             output,
             probe,
-            lambda listener: apply(listener=listener, plan=shown, stop=stop),
+            lambda listener: apply(listener=listener, plan=scale_plan, stop=stop),
             listener=lambda event: tell(output, event),
             show=show_report,
         )
 
 
 def show_plan(output: Output, plan: ScalePlan) -> None:
-    """The plan as text or JSON."""
     if output.json:
         output.data(plan.to_dict())
         return
-    begun = ", continuing what an earlier run had begun" if plan.continued else ""
-    output.print(f"{plan.environment}: {plan.kind} of {len(plan.nodes)} web nodes{begun}:")
+    resuming = ", resuming an earlier run" if plan.continued else ""
+    output.print(f"{plan.environment}: {plan.kind} of {len(plan.nodes)} web nodes{resuming}:")
     for node in plan.nodes:
         output.print(f"  {node.name}{f' at {node.address}' if node.address else ''} ({machine_of(node, plan.size)})")
     for step in plan.steps:
-        output.print(f"  {step:<10} {SCALING_STEPS[step]}")
+        output.print(f"  {label(step):<20} {SCALING_STEPS[step]}")
     show_refusals(output, plan.refusals)
 
 
 def show_report(output: Output, report: ScaleReport) -> None:
-    """Seconds of every step."""
+    """Print the duration of each step."""
     if output.json:
         output.data({"event": "done", "seconds": round(report.seconds, 1), "journal": str(report.journal),
                      "nodes": report.plan.names, "steps": report.steps})  # fmt: skip
         return
     table = Table("step", "seconds", title=f"{report.plan.kind} of {', '.join(report.plan.names)}")
     for step, seconds in report.steps.items():
-        table.add_row(step, f"{seconds:.1f}")
-    table.add_row("in all", f"{report.seconds:.1f}")
+        table.add_row(label(step), f"{seconds:.1f}")
+    table.add_row("total", f"{report.seconds:.1f}")
     output.print(table)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet status``: the verdict on an environment."""
+"""``trivet status``: the health of an environment."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from rich.text import Text
 from trivet import model
 from trivet.api import Environment
 from trivet.api.types import Finding, HealthReport, State
-from trivet.cli.arguments import OnlyEnv
+from trivet.cli.arguments import Json, OnlyEnv
 from trivet.cli.output import output_for
 from trivet.errors import TrivetError
 
@@ -28,13 +28,13 @@ COLOURS = {State.HEALTHY: "green", State.BUSY: "yellow", State.BROKEN: "bold red
 
 def status(
     env: OnlyEnv,
-    watch: Annotated[bool, typer.Option("--watch", help="Look again every few seconds until Ctrl-C.")] = False,
-    interval: Annotated[float, typer.Option(help="Seconds between two looks with --watch.", min=1)] = 3.0,
-    json: Annotated[bool, typer.Option("--json", help="Print JSON; with --watch one line per look.")] = False,
+    watch: Annotated[bool, typer.Option("--watch", help="Refresh until Ctrl-C.")] = False,
+    interval: Annotated[float, typer.Option(help="Seconds between refreshes.", min=1)] = 3.0,
+    json: Json = False,
 ) -> None:
-    """Say how every service of every node is, why, and what to run next.
+    """Show the health of every service on every node.
 
-    Exit code as monitoring plugins have it: 0 healthy, 1 busy (leave it alone), 2 broken, 3 unknown.
+    Exit codes follow monitoring plugins: 0 healthy, 1 busy, 2 broken, 3 unknown.
 
     Example: trivet status production --watch
     """
@@ -42,7 +42,7 @@ def status(
     try:
         environment = Environment.load(env)
     except TrivetError as error:
-        # To a monitor, an environment that cannot be read is unknown and not broken.
+        # For monitoring, an environment that cannot be loaded is unknown, not broken.
         error.exit_code = State.UNKNOWN.exit_code
         raise
     with closing(environment.watch(interval)) as reports:
@@ -54,15 +54,15 @@ def status(
                 output.print(shown(environment.description, report))
             raise typer.Exit(report.state.exit_code)
         if json:
-            for each in chain([report], reports):
-                output.data({"at": round(time.time(), 3), **each.to_dict()})
+            for update in chain([report], reports):
+                output.data({"at": round(time.time(), 3), **update.to_dict()})
         with Live(shown(environment.description, report), console=output.terminal, auto_refresh=False) as live:
-            for each in reports:
-                live.update(shown(environment.description, each), refresh=True)
+            for update in reports:
+                live.update(shown(environment.description, update), refresh=True)
 
 
 def shown(environment: model.Environment, verdict: HealthReport) -> Group:
-    """A table of services by nodes, then every finding that is not healthy with its next command, then the notes."""
+    """Format a table of services by node, followed by the unhealthy findings and the notes."""
     table = Table(
         "service",
         *(node.name for node in environment.machines),
@@ -82,7 +82,7 @@ def shown(environment: model.Environment, verdict: HealthReport) -> Group:
 
 
 def _merged(findings: Iterable[Finding]) -> list[Finding]:
-    """One finding for all nodes that have the same problem, with the next command of the first."""
+    """Merge the findings of nodes that have the same problem, keeping the first one's next command."""
     groups: dict[object, list[Finding]] = {}
     for item in findings:
         groups.setdefault((item.service, item.state, item.reason, item.node is None), []).append(item)
@@ -93,8 +93,7 @@ def _merged(findings: Iterable[Finding]) -> list[Finding]:
 
 
 def _finding_lines(finding: Finding, kind: str, style: str) -> list[Text]:
-    """A finding in a line, and what to run next in another."""
-    told = [Text(f"{kind}: {finding.node or 'cluster'}: {finding.service}: {finding.reason}", style=style)]
+    lines = [Text(f"{kind}: {finding.node or 'cluster'}: {finding.service}: {finding.reason}", style=style)]
     if finding.next_command:
-        told.append(Text(f"  next: {finding.next_command}", style="dim" if finding.is_note else ""))
-    return told
+        lines.append(Text(f"  next: {finding.next_command}", style="dim" if finding.is_note else ""))
+    return lines

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet sync``: an environment gets the data of another one."""
+"""``trivet sync``: copy data from one environment to another."""
 
 from __future__ import annotations
 
@@ -22,36 +22,33 @@ MIB = 1024 * 1024
 
 
 def synchronize(
-    target: Annotated[str, typer.Argument(metavar="TARGET", help="The environment that gets the data.")],
-    source: Annotated[str, typer.Option("--from", metavar="SOURCE", help="The environment that has them.")],
-    database: Annotated[bool, typer.Option("--database", help="Its database; the default.")] = False,
-    media: Annotated[bool, typer.Option("--media", help="The files of its media.")] = False,
-    project: Annotated[
-        Path, typer.Option("--project", metavar="DIR", help=f"Your repository, which has {RULES_FILE}.")
-    ] = Path(),
-    uncleaned: Annotated[bool, typer.Option("--uncleaned", help="Leave personal data in.")] = False,
+    target: Annotated[str, typer.Argument(metavar="TARGET", help="Environment to copy to.")],
+    source: Annotated[str, typer.Option("--from", metavar="SOURCE", help="Environment to copy from.")],
+    database: Annotated[bool, typer.Option("--database", help="Copy the database (default).")] = False,
+    media: Annotated[bool, typer.Option("--media", help="Copy the media files.")] = False,
+    project: Annotated[Path, typer.Option("--project", metavar="DIR", help=f"Repository with {RULES_FILE}.")] = Path(),
+    uncleaned: Annotated[bool, typer.Option("--no-sanitize", help="Keep personal data.")] = False,
     relationship: Annotated[
-        str, typer.Option("--relationship", "-r", metavar="NAME", help="Which database, by its name in the file.")
+        str, typer.Option("--relationship", "-r", metavar="NAME", help="Database relationship.")
     ] = "database",
     backup: Annotated[
         str,
-        typer.Option(metavar="ID", help="The database as it was in a backup of the source; `latest` for the newest."),
+        typer.Option(metavar="ID", help="Copy the database from this backup, or `latest`."),
     ] = "",
     plan: PlanOnly = False,
     yes: Yes = False,
     json: Json = False,
 ) -> None:
-    """Bring the data of an environment to another one, cleaned of personal data.
+    """Copy sanitized data from one environment to another.
 
-    They are cleaned on this machine, by the rules of your project, and searched for e-mail addresses that are left.
-    Only then do they reach the target, whose database is replaced in one moment. What fails leaves it as it was.
-    Needs root and Incus on this machine, for the container in which that happens.
+    The data is sanitized by the project's rules and scanned for email addresses in a local container, which requires
+    root and Incus. The target's database is then replaced atomically.
 
     Example: trivet sync staging --from production --database --media --project ~/shop
     """
     output = output_for(json)
     if json and not (plan or yes):
-        raise InputError("with --json nobody can be asked: add --yes, or --plan to look only")
+        raise InputError("--json disables prompts: add --yes, or --plan to preview")
     origin, environment = Environment.load(source), Environment.load(target)
     prepared = environment.plan_sync(
         origin,
@@ -73,7 +70,7 @@ def synchronize(
     if json:
         output.data(result)
     else:
-        output.print(f"{environment.name} has the data, after {result['seconds']:.0f} s")
+        output.print(f"synced {environment.name} in {result['seconds']:.0f} s")
 
 
 def _show(output: Output, target: str, plan: PreparedSync) -> None:
@@ -82,12 +79,14 @@ def _show(output: Output, target: str, plan: PreparedSync) -> None:
         return
     output.print(f"{target}: {plan.summary}")
     if plan.database_bytes is not None:
-        output.print(f"  the database, {plan.database_bytes / MIB:.0f} MiB, replaces the one that is there")
-    for table, what in plan.sanitized_tables:
-        output.print(f"    {table}: {what}")
+        output.print(f"  the database, {plan.database_bytes / MIB:.0f} MiB, replaces the existing one")
+    for table, rule in plan.sanitized_tables:
+        output.print(f"    {table}: {rule}")
     if plan.suspicious_columns:
-        output.print(f"  no rule has these columns, whose names sound personal: {', '.join(plan.suspicious_columns)}")
+        output.print(
+            f"  no rule covers these columns, which may hold personal data: {', '.join(plan.suspicious_columns)}"
+        )
     for mount in plan.mounts:
-        output.print(f"  the files of {mount} are added; those of the same name are replaced")
+        output.print(f"  the files of {mount} are copied, overwriting files of the same name")
     for command in plan.commands:
         output.print(f"  then: {command}")

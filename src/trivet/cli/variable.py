@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet variable``: what the application of an environment is told of it."""
+"""``trivet variable``: manage the application's variables."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from trivet.user_input import LARGEST_BYTES, LARGEST_MIB, NoTextError, value_of
 
 HIDDEN = "(sensitive)"
 KINDS = (
-    "env:NAME is a variable of every process, php:NAME a setting of PHP, and NAME alone stands in "
-    "MAGENTO_CLOUD_VARIABLES. build:NAME is a variable of builds, which the running application does not get."
+    "env:NAME is an environment variable, php:NAME a PHP setting, and build:NAME is for builds only. A plain NAME goes "
+    "into MAGENTO_CLOUD_VARIABLES."
 )
 
 app = typer.Typer(
     no_args_is_help=True,
-    help=f"Variables of the application, for an environment.\n\n{KINDS} The application gets them by its next deploy.",
+    help=f"Manage the application's variables.\n\n{KINDS} Changes take effect at the next deploy.",
 )
 
 Name = Annotated[str, typer.Argument(metavar="NAME", help="NAME, env:NAME, php:NAME or build:NAME.")]
@@ -34,16 +34,14 @@ Name = Annotated[str, typer.Argument(metavar="NAME", help="NAME, env:NAME, php:N
 
 @app.command("list")
 def list_variables(env: OnlyInner, json: Json = False) -> None:
-    """Show the variables, and for a branch whose they are: it inherits those of its parent.
-
-    The value of a sensitive one is not shown.
+    """List the variables, including those inherited from a parent branch.
 
     Example: trivet variable list production
     """
     done_there(env)
     variables = Variables(env)
     output = output_for(json)
-    found = variables.all().values()
+    items = variables.all().values()
     if json:
         output.data(
             [
@@ -53,19 +51,19 @@ def list_variables(env: OnlyInner, json: Json = False) -> None:
                     "sensitive": item.sensitive,
                     "from": item.origin,
                 }
-                for item in found
+                for item in items
             ]
         )
         return
     table = Table("variable", "value", "from", title=f"variables of {variables.environment_name}")
-    for item in found:
+    for item in items:
         table.add_row(item.name, HIDDEN if item.sensitive else item.value, item.origin)
     output.print(table)
 
 
 @app.command("get")
 def get(env: Inner, name: Name, json: Json = False) -> None:
-    """Print the value of a variable. That of a sensitive one only the vault tells, or the application.
+    """Print the value of a variable, unless it is sensitive.
 
     Example: trivet variable get production env:KEY
     """
@@ -81,13 +79,11 @@ def get(env: Inner, name: Name, json: Json = False) -> None:
 def set_one(
     env: Inner,
     name: Name,
-    value: Annotated[
-        str | None, typer.Argument(metavar="[VALUE]", help="Without it, it is read from standard input.")
-    ] = None,
-    sensitive: Annotated[bool, typer.Option("--sensitive", help="Keep it in the vault, and show it nowhere.")] = False,
+    value: Annotated[str | None, typer.Argument(metavar="[VALUE]", help="Default: read standard input.")] = None,
+    sensitive: Annotated[bool, typer.Option("--sensitive", help="Store it in the vault and never show it.")] = False,
     json: Json = False,
 ) -> None:
-    """Set a variable. The application gets it by its next deploy.
+    """Set a variable for the next deploy.
 
     Examples:
 
@@ -97,18 +93,20 @@ def set_one(
     """
     done_there(env)
     variables = Variables(env)
-    given = value if value is not None else _asked(name, hidden=sensitive)
-    if value is None and sensitive and not given:
-        raise InputError(f"the value of {name} is empty; nothing was set", 'to set an empty value, give "" as VALUE')
-    changed = variables.set(name, given, sensitive=sensitive)
-    _show(output_for(json), variables, {"name": name, "changed": changed}, "set" if changed else "set already")
+    new_value = value if value is not None else _asked(name, hidden=sensitive)
+    if value is None and sensitive and not new_value:
+        raise InputError(f"the value of {name} is empty; nothing was set", 'to set an empty value, pass "" as VALUE')
+    changed = variables.set(name, new_value, sensitive=sensitive)
+    _show(output_for(json), variables, {"name": name, "changed": changed}, "set" if changed else "unchanged")
     if name == CRYPT_KEY and not json:
-        output_for(json).print(f"A Magento that was deployed before keeps its key: trivet magento key {env} FILE")
+        output_for(json).print(
+            f"an already deployed Magento keeps its key; to change it: trivet magento key {env} FILE"
+        )
 
 
 @app.command("delete")
 def delete(env: Inner, name: Name, json: Json = False) -> None:
-    """Remove a variable. The application loses it by its next deploy.
+    """Delete a variable from the next deploy on.
 
     Example: trivet variable delete production env:KEY
     """
@@ -123,7 +121,7 @@ def _asked(name: str, *, hidden: bool) -> str:
         return str(typer.prompt(name, hide_input=hidden))
     content = sys.stdin.buffer.read(LARGEST_BYTES + 1)
     if len(content) > LARGEST_BYTES:
-        raise InputError(f"standard input has more than {LARGEST_MIB} MiB, which no variable can have")
+        raise InputError(f"standard input exceeds {LARGEST_MIB} MiB, the maximum size of a variable")
     try:
         return value_of(content)
     except NoTextError as error:
