@@ -26,7 +26,7 @@ SOURCES = {
     "sync": "operations.sync",
     "verdict": "node.status.assess node.health.findings",
 }
-"""The modules that have each one's names now. The others moved to ``trivet.operations`` under the same name."""
+"""The modules that now define each submodule's names. Unlisted submodules moved to ``trivet.operations``."""
 RENAMED = {"renting.Market": "ProviderCatalog", "renting.Wish": "ProvisionRequest"}
 PREFIX = "trivet.api."
 
@@ -45,15 +45,15 @@ class DeprecatedModules:
         """Use a plain module."""
 
     def exec_module(self, module: ModuleType) -> None:
-        """Make it look up each attribute in its sources."""
+        """Make the module resolve each attribute from its sources."""
         short = module.__name__.removeprefix(PREFIX)
 
         def look_up(name: str) -> Any:
             sources = () if name.startswith("__") else SOURCES.get(short, f"operations.{short}").split()
             current = RENAMED.get(f"{short}.{name}", name)
             for source in sources:
-                if hasattr(found := importlib.import_module(f"trivet.{source}"), current):
-                    return getattr(found, current)
+                if hasattr(source_module := importlib.import_module(f"trivet.{source}"), current):
+                    return getattr(source_module, current)
             raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
 
         vars(module)["__getattr__"] = look_up

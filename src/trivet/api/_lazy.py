@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Imports a name of a package when it is first used, so that a command does not load the modules of all others."""
+"""Import a package's names on first use, so that a command loads only the modules that it needs."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class LazyModule(ModuleType):
         return value
 
     def __setattr__(self, name: str, value: object) -> None:
-        # Python names a module in its package once it is imported. The function `clean` goes before the module.
+        # Importing a submodule sets it as an attribute. Do not let the module `clean` replace the function `clean`.
         if not (isinstance(value, ModuleType) and name in self.__all__):
             super().__setattr__(name, value)
 
@@ -34,6 +34,6 @@ class LazyModule(ModuleType):
 
 @cache
 def _origins(file: str) -> dict[str, tuple[str, str]]:
-    """For each name that a file imports from a module: that module, and the name there."""
-    found = (node for node in ast.walk(ast.parse(Path(file).read_bytes())) if isinstance(node, ast.ImportFrom))
-    return {item.asname or item.name: (str(node.module), item.name) for node in found for item in node.names}
+    """Map each name that a file imports with ``from`` to its module and its name in that module."""
+    imports = (node for node in ast.walk(ast.parse(Path(file).read_bytes())) if isinstance(node, ast.ImportFrom))
+    return {item.asname or item.name: (str(node.module), item.name) for node in imports for item in node.names}

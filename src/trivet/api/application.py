@@ -54,10 +54,10 @@ class Variables:
         def read() -> list[dict[str, Any]]:
             return [{**asdict(item), "from": item.origin} for item in self._store.all().values()]
 
-        found = (
+        items = (
             Variable(row["name"], row["value"], row["sensitive"], row["from"]) for row in self._run(["list"], read)
         )
-        return {item.name: replace(item, value="") if item.sensitive else item for item in found}
+        return {item.name: replace(item, value="") if item.sensitive else item for item in items}
 
     def get(self, name: str) -> str:
         """Return the value of a variable that is not sensitive."""
@@ -112,22 +112,22 @@ class Crons:
         return crons.run_cron(self._environment.description, name, lambda node, line: listener(Progressed(node, line)))
 
     def pause(self, seconds: float = 86400, *, stop: bool = False) -> dict[str, Any]:
-        """Start no cron for a time. With ``stop``, also end those that are running."""
+        """Pause the crons for a time. With ``stop``, also stop the running ones."""
         return crons.pause_crons(self._environment.description, run_owner(), seconds, stop=stop)
 
     def resume(self) -> bool:
-        """End a pause, and return whether there was one."""
+        """Resume the crons, and return whether they were paused."""
         return crons.resume_crons(self._environment.description)
 
 
 class Magento:
-    """The encryption keys and base URLs of a Magento that moves in from another host."""
+    """The encryption keys and base URLs of a Magento that is migrated from another host."""
 
     def __init__(self, environment: Environment, *, application: str = "") -> None:
         self._environment, self._application = environment, application
 
     def check_keys(self) -> Keys:
-        """Try the current keys on the database's encrypted settings."""
+        """Test the current keys against the database's encrypted settings."""
         return magento.check_keys(enter(self._environment.description, application=self._application))
 
     def set_keys(self, keys: Sequence[str], *, force: bool = False) -> Keys:

@@ -25,9 +25,9 @@ class Database:
     """A database, through the application's own account.
 
     Args:
-        relationship: Its name in the application's file.
+        relationship: The relationship's name in the application's configuration.
         node: By default, the first that responds.
-        application: Needed if the project has several.
+        application: Required if the project has several.
     """
 
     def __init__(
@@ -85,8 +85,8 @@ class Database:
 
         Args:
             source: SQL, also compressed with gzip or zstd.
-            replace: Also remove the tables that the dump lacks.
-            partial: Accept a dump without its last lines.
+            replace: Also drop the tables that are not in the dump.
+            partial: Accept a truncated dump.
             approve: Called with the warnings before anything changes. Raise an exception to cancel.
         """
         stream: IO[bytes]
@@ -117,7 +117,7 @@ class Database:
 
 
 class Mounts:
-    """The application's writable folders. ``node`` and ``application`` are as for ``Database``."""
+    """The application's writable directories. ``node`` and ``application`` are as for ``Database``."""
 
     def __init__(self, environment: Environment, *, node: str = "", application: str = "") -> None:
         self._environment, self._node, self._application = environment, node, application
@@ -132,11 +132,11 @@ class Mounts:
     def download(
         self, mount: str, target: str | os.PathLike[str], *, exclude: Sequence[str] = (), listener: Listener = unheard
     ) -> int:
-        """Copy a mount's files to a local folder, and return their number. Removes nothing."""
+        """Copy a mount's files to a local directory, and return their number. Removes nothing."""
         return self._client(mount).download(mount, Path(target), exclude, log_to(listener))
 
     def upload(
         self, mount: str, source: str | os.PathLike[str], *, exclude: Sequence[str] = (), listener: Listener = unheard
     ) -> Uploaded:
-        """Copy the new and changed files of a local folder into a mount. Removes nothing."""
+        """Copy the new and changed files of a local directory into a mount. Removes nothing."""
         return upload(self._client(mount), mount, Path(source), exclude, log_to(listener))

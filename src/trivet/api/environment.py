@@ -46,7 +46,7 @@ class Environment:
 
     @classmethod
     def load(cls, environment: str) -> Environment:
-        """Read and validate an inventory: a path, a lab's name, or a folder in inventories/. Contacts no node."""
+        """Read and validate an inventory: a path, a lab's name, or a directory in inventories/. Contacts no node."""
         return cls(api.load_environment(environment))
 
     @classmethod
@@ -148,10 +148,10 @@ class Environment:
         leave_data: bool = False,
         listener: types.Listener = _ignore,
     ) -> types.DeployReport:
-        """Build a folder or commit, and activate the release on every node.
+        """Build a directory or commit, and activate the release on every node.
 
         Args:
-            application: Deploy only this one of the project.
+            application: Deploy only this application.
             release: Deploy this existing release, and build nothing.
             full: Hold requests, and skip no step of the deploy hook.
             leave_data: Accept that the release no longer uses a database or mount.
@@ -223,7 +223,7 @@ class Environment:
 
     @property
     def mounts(self) -> Mounts:
-        """The writable folders."""
+        """The writable directories."""
         return api.Mounts(self)
 
     @property
@@ -289,7 +289,7 @@ class Environment:
     def follow_logs(
         self, name: str, on_line: Callable[[types.LogLine], None], *, node: str = "", lines: int = 100
     ) -> dict[str, str]:
-        """Pass on each new line of a log until Ctrl-C. Return the errors by node."""
+        """Call ``on_line`` for each new line of a log until Ctrl-C. Return the errors by node."""
         return operations.application.follow_logs(self.description, name, node, lines, on_line)
 
     # Backups
@@ -308,13 +308,13 @@ class Environment:
         )
 
     def backups(self) -> types.BackupListing:
-        """List the backups in the store."""
+        """List the backups in the repository."""
         return operations.backups.listed(self.description)
 
     def verify_backup(
         self, id: str | None = None, *, listener: types.Listener = _ignore
     ) -> tuple[types.Backup, types.Verification]:
-        """Restore a backup, by default the newest, into a local container, and check it. Needs root."""
+        """Restore a backup, by default the newest, into a local container, and check it. Requires root."""
         return operations.backups.prove(self.description, id or "", _lines(listener))
 
     def verify_due_backup(
@@ -338,7 +338,7 @@ class Environment:
     def restore(
         self, request: types.RestoreRequest | types.RestorePlan, *, listener: types.Listener = _ignore
     ) -> types.RestoreReport:
-        """Restore a database, tables, files or everything. What is replaced is retained."""
+        """Restore a database, tables, files or everything. Replaced data is kept."""
         return operations.restore.apply(self.description, request, listener)
 
     def plan_sync(
@@ -372,7 +372,7 @@ class Environment:
         media: bool = False,
         listener: types.Listener = _ignore,
     ) -> dict[str, Any]:
-        """Replace this environment's data with a sanitized copy. ``plan_sync`` has more options. Needs root."""
+        """Replace this environment's data with a sanitized copy. ``plan_sync`` has more options. Requires root."""
         return self.plan_sync(source, project=project, database=database, media=media).apply(listener=listener)
 
     # Nodes
@@ -380,7 +380,7 @@ class Environment:
     def rotations(
         self, *, listener: types.Listener = _ignore, stop: types.StopRequest | None = None
     ) -> types.Rotations:
-        """Plan, apply, resume, abort or roll back a rolling update. ``reported`` or ``measured`` writes its report."""
+        """Plan, apply, resume, abort or roll back a rollout. ``reported`` or ``measured`` writes its report."""
         return operations.rollout.Rotations(self.description, listener, stop)
 
     def plan(self, size: str) -> types.Plan:

@@ -27,7 +27,7 @@ class Grid:
     project: str = ""
 
     def branch(self, name: str) -> Branch:
-        """A branch of the project. Its environment need not exist yet."""
+        """Return a branch of the project. Its environment need not exist yet."""
         return Branch(name, self.project)
 
     def environments(self) -> dict[str, Any]:
@@ -36,7 +36,7 @@ class Grid:
         return self._run(argv, lambda: branches.list_all(self.project))
 
     def resume_all(self, *, listener: Listener = unheard) -> dict[str, Any]:
-        """Start every branch environment that was not paused on purpose."""
+        """Start every branch environment that was not paused explicitly."""
         argv = ["environment", "wake", "--all", "--json"]
         return self._run(argv, lambda: branches.resume_all(log_to(listener)), listener)
 
@@ -98,7 +98,7 @@ class Branch:
         return self._run(["branch", "--json"], [self.name, parent], lambda local: local.create(parent), listener)
 
     def push(self, source: str, *, application: str = "", listener: Listener = unheard) -> dict[str, Any]:
-        """Build and deploy a folder or commit of the grid machine."""
+        """Build and deploy a directory or commit on the grid machine."""
         command = ["environment", "push", "--json", "--application", application]
         return self._run(command, [source, self.name], lambda local: local.push(source, application), listener)
 

@@ -34,7 +34,7 @@ class Cache:
 
 
 class Metrics:
-    """Needs ``metrics_enabled``. Results have the form that the commands print with ``--json``."""
+    """Performance data, in the form that the commands print with ``--json``. Requires ``metrics_enabled``."""
 
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
@@ -56,7 +56,7 @@ class Metrics:
         return operations.metrics.trace(self._environment.description, request_id)
 
     def profile(self, url: str) -> dict[str, Any]:
-        """Request a page past every cache, and profile PHP."""
+        """Profile one request for a page, bypassing the caches."""
         return operations.metrics.profile_page(self._environment.description, url)
 
     @staticmethod

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The activities of an environment: what pushes and people did to it, as its grid machine keeps them."""
+"""Read the activities that the grid machine records for pushes and other actions."""
 
 from __future__ import annotations
 
@@ -20,43 +20,33 @@ SECONDS = 60.0
 
 
 def listed(environment: str, limit: int) -> list[dict[str, Any]]:
-    """The last activities, the newest first. Asks the grid machine, unless this is it.
+    """Return the latest activities, newest first. On a controller, query the grid machine.
 
     Args:
-        environment: what an operator types for it, or PROJECT:BRANCH; on the grid machine it may be empty, for all.
-
-    Raises:
-        InputError: none is named, or it has no grid machine.
-        RemoteError: the grid machine does not answer.
+        environment: ENV or PROJECT:BRANCH. On the grid machine, an empty string selects all environments.
     """
     if ACTIVITIES.is_dir():
         return [to_dict(record) for record in activities(ACTIVITIES, _kept_as(environment))[:limit]]
-    found: list[dict[str, Any]] = json.loads(_asked(environment, "list", "--limit", str(limit), "--json"))["activities"]
-    return found
+    records: list[dict[str, Any]] = json.loads(_asked(environment, "list", "--limit", str(limit), "--json"))[
+        "activities"
+    ]
+    return records
 
 
 def log(environment: str, name: str = "") -> str:
-    """What an activity told.
-
-    Args:
-        name: of the activity; empty for the newest of the environment.
-
-    Raises:
-        InputError: there is none, or the environment has no grid machine.
-        RemoteError: the grid machine does not answer.
-    """
+    """Return the log of an activity; by default, of the environment's newest one."""
     if not ACTIVITIES.is_dir():
         return _asked(environment, "log", *([name] if name else []))
     known = [record.id for record in activities(ACTIVITIES, _kept_as(environment))]
     if not name and not known:
-        raise InputError(f"there is no activity of {environment} yet")
+        raise InputError(f"{environment} has no activities yet")
     if name and name not in known:
         raise InputError(f"{environment} has no activity {name}", f"trivet activity list {environment}")
     return log_of(ACTIVITIES, name or known[0])
 
 
 def _kept_as(name: str) -> str:
-    """The name by which activities have an environment: that of a branch outlives it."""
+    """Return the name under which an environment's activities are recorded, even if its branch was deleted."""
     integration = here()
     if not is_branch(integration, name):
         return name
@@ -66,9 +56,11 @@ def _kept_as(name: str) -> str:
 
 def _asked(name: str, verb: str, *words: str) -> str:
     if not name:
-        raise InputError("name the environment: its grid machine keeps what pushes did", "trivet activity list ENV")
-    before, colon, branch = name.partition(":")
-    environment = load_environment(before)
+        raise InputError(
+            "specify an environment: activities are stored on its grid machine", "trivet activity list ENV"
+        )
+    project, colon, branch = name.partition(":")
+    environment = load_environment(project)
     if environment.grid is None:
         raise InputError(f"{environment.name} has no grid machine (group trivet_grid of {environment.inventory})")
     with Nodes(environment) as nodes:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pause and resume the repairs of the agents."""
+"""Pause and resume the agents' automatic repairs."""
 
 from __future__ import annotations
 
@@ -13,39 +13,39 @@ from trivet.model import Environment
 
 @dataclass(frozen=True, slots=True)
 class AgentsResult:
-    """What the agents of an environment said to an order.
+    """The result of pausing or resuming the agents.
 
     Attributes:
-        done: nodes that did it; with a pause, until when (epoch seconds of the node's clock).
-        problems: nodes that did not, with the reason: their agents go on as before.
+        done: The nodes that succeeded. For a pause, the value is its end in epoch seconds, by the node's clock.
+        problems: The error of each node that failed. Its agent is unchanged.
     """
 
     done: dict[str, float | None]
     problems: dict[str, str]
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 def pause(environment: Environment, owner: str, seconds: float) -> AgentsResult:
-    """Have the agents of all service nodes repair nothing for a time; they go on to look and to record."""
+    """Pause repairs on all service nodes. The agents continue to check health and record events."""
     return _order(environment, "pause", "--owner", owner, "--expires", str(seconds))
 
 
 def resume(environment: Environment, owner: str) -> AgentsResult:
-    """Have the agents of all service nodes repair again."""
+    """Resume repairs on all service nodes."""
     return _order(environment, "resume", "--owner", owner)
 
 
 def _order(environment: Environment, *words: str) -> AgentsResult:
-    answer = AgentsResult({}, {})
+    result = AgentsResult({}, {})
     with Nodes(environment) as nodes:
         for node in environment.nodes:
             try:
-                said = nodes.agent(node, *words)
+                response = nodes.agent(node, *words)
             except RemoteError as error:
-                answer.problems[node.name] = error.message
+                result.problems[node.name] = error.message
             else:
-                answer.done[node.name] = (said.get("paused") or {}).get("expires")
-    return answer
+                result.done[node.name] = (response.get("paused") or {}).get("expires")
+    return result

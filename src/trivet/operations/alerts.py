@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether alerts reach their receivers, and those of the grid machine."""
+"""Send test alerts, and alerts about the grid machine."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ class SentAlert:
     """A test alert from one node.
 
     Attributes:
-        receiver: its kind and host; empty where the node was not reached.
-        error: empty when the receiver took it.
+        receiver: The receiver's kind and host; empty if the node was unreachable.
+        error: Empty if the receiver accepted the alert.
     """
 
     node: str
@@ -35,44 +35,40 @@ class SentAlert:
     error: str
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 def send_test_alert(environment: Environment) -> tuple[SentAlert, ...]:
-    """Have every service node send one to every receiver, since any of them may be the one that tells.
+    """Send a test alert to every receiver from every service node, because any node may send a real one."""
 
-    Raises:
-        InputError: the nodes know no receiver.
-    """
-
-    def sent(node: Node) -> list[SentAlert]:
+    def send_from(node: Node) -> list[SentAlert]:
         try:
-            answer = nodes.agent(node, "alert", "test", timeout=ANSWER_SECONDS)
+            response = nodes.agent(node, "alert", "test", timeout=ANSWER_SECONDS)
         except RemoteError as error:
             return [SentAlert(node.name, "", error.message)]
-        return [SentAlert(node.name, item["receiver"], item["error"]) for item in answer["sent"]]
+        return [SentAlert(node.name, item["receiver"], item["error"]) for item in response["sent"]]
 
     with Nodes(environment) as nodes:
-        found = tuple(item for items in nodes.at_once(sent, environment.nodes) for item in items)
-    if not found:
+        alerts = tuple(item for items in nodes.at_once(send_from, environment.nodes) for item in items)
+    if not alerts:
         raise InputError(
-            f"the nodes of {environment.label} know no receiver of alerts",
+            f"the nodes of {environment.label} have no alert receivers",
             f"set agent_alert_receivers (docs/how-to/monitoring.md), and run trivet converge {environment.label}",
         )
-    return found
+    return alerts
 
 
 def alert_of_grid(symptom: Symptom, *, resolved: bool) -> bool:
-    """Have a node tell of trouble of this grid machine; whether a receiver took it.
+    """Send an alert about this grid machine through a node. Return whether a receiver accepted it.
 
-    The nodes have the mail relay and the programs of receivers. Of several environments, the first by name tells that
-    reaches anybody.
+    Only the nodes have the mail relay and the receiver programs. Environments are tried in name order until one
+    delivers the alert.
     """
     notice = Notice(News.RESOLVED if resolved else News.NOTICED, symptom, 0.0, 0, alert=True)
-    for folder in sorted(machine_inventories_directory().glob("*")):
+    for directory in sorted(machine_inventories_directory().glob("*")):
         with suppress(InputError):
-            environment = load_environment(str(folder))
+            environment = load_environment(str(directory))
             if _passed_on(environment, json.dumps(alert_of(environment.name, "grid", notice))):
                 return True
     return False
@@ -82,6 +78,6 @@ def _passed_on(environment: Environment, alert: str) -> bool:
     with Nodes(environment) as nodes:
         for node in environment.nodes:
             with suppress(RemoteError):
-                answer = nodes.agent(node, "alert", "send", alert, timeout=REPEATED_SECONDS)
-                return any(not item["error"] for item in answer["sent"])
+                response = nodes.agent(node, "alert", "send", alert, timeout=REPEATED_SECONDS)
+                return any(not item["error"] for item in response["sent"])
     return False

@@ -19,7 +19,7 @@ from trivet.operations.integration import located
 __all__ = ["LogLine", "Logs", "enter", "follow_logs", "located", "log_names", "read_logs", "run", "shell"]
 
 TIMESTAMP = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)")
-"""Matches those of nginx, systemd's journal and Magento."""
+"""Matches the timestamps of nginx, systemd's journal and Magento."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ class Logs:
 def shell(
     environment: Environment, argv: Sequence[str], node: str, application: str, *, machine: bool, terminal: bool
 ) -> NodeCommand:
-    """The local command that runs ``argv`` in the application, or as root on the machine."""
+    """Return the local command that runs ``argv`` in the application, or as root on the machine."""
     if machine:
         return login(environment, node, argv, terminal=terminal)
     return enter(environment, node, application=application).shell(argv, terminal=terminal)
@@ -86,7 +86,7 @@ def follow_logs(
     *,
     follow: bool = True,
 ) -> dict[str, str]:
-    """Pass on each line as it arrives, one at a time. Return the errors by node."""
+    """Call ``on_line`` for each line as it arrives, never concurrently. Return the errors by node."""
     lock = threading.Lock()
 
     def receive(source: str, text: str) -> None:

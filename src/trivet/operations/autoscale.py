@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Web nodes that come and go with the load."""
+"""Scale the web nodes to the load."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ from trivet.operations.load_test import reported
 __all__ = ["Decision", "autoscale", "check_autoscale", "plan_autoscale"]
 
 RETRY_SECONDS = 600
-"""After a scale-out that did not end well."""
+"""The delay before another scale-out after a failed one."""
 RUNS = 10
 
 
 def check_autoscale(environment: Environment) -> Limits:
-    """The limits of an environment that can be scaled. Nothing is contacted.
+    """Return the autoscaling limits, without contacting a node.
 
     Raises:
-        InputError: it lacks limits, metrics, a provider, or an inventory folder.
+        InputError: The environment lacks limits, metrics, a provider or an inventory directory.
     """
     limits = Limits.of(environment.variables, environment.inventory)
     need_metrics(environment)
@@ -43,20 +43,16 @@ def check_autoscale(environment: Environment) -> Limits:
 
 
 def plan_autoscale(environment: Environment) -> Decision:
-    """How many web nodes there are to be now, and why. Touches nothing.
-
-    Raises:
-        TrivetError: for bad settings, and when no store answers.
-    """
+    """Decide how many web nodes the load needs. Changes nothing."""
     limits, record, count = check_autoscale(environment), Record(environment), len(environment.web_nodes)
     with Nodes(environment) as nodes:
         demand = Demand(**{name: round(value, 3) for name, value in Reader(nodes).highest(queries(limits)).items()})
         decision = decide(limits, demand, len(environment.nodes), count)
         if unfinished := record.of(*UNFINISHED_IN) or record.of(*UNFINISHED_OUT):
             names = ", ".join(host.name for host in unfinished)
-            decision = Decision(count, count - len(unfinished), f"an earlier run has left {names} unfinished", demand)
-        if decision.wanted != count and (why := _hindrance(nodes, record, decision)):
-            return replace(decision, wanted=count, reason=f"{decision.reason}; but {why}")
+            decision = Decision(count, count - len(unfinished), f"an earlier run left {names} unfinished", demand)
+        if decision.wanted != count and (blocker := _hindrance(nodes, record, decision)):
+            return replace(decision, wanted=count, reason=f"{decision.reason}; but {blocker}")
     return decision
 
 
@@ -64,43 +60,43 @@ def _hindrance(nodes: Nodes, record: Record, decision: Decision) -> str:
     if holder := lease_holder(nodes):
         return f"the lease is held: {holder}"
     if decision.wanted < decision.web_nodes:
-        youngest = sorted(record.hosts, key=lambda host: -host.node_id)
-        going = record.of(*UNFINISHED_IN) or record.of(*UNFINISHED_OUT) or youngest
+        newest_first = sorted(record.hosts, key=lambda host: -host.node_id)
+        candidates = record.of(*UNFINISHED_IN) or record.of(*UNFINISHED_OUT) or newest_first
         count = decision.web_nodes - decision.wanted
-        own = len(going) < count or any(host.given for host in going[:count])
-        return "the next to go is a machine of your own: raise min, or scale it in" if own else ""
+        is_user_machine = len(candidates) < count or any(host.given for host in candidates[:count])
+        return (
+            "the next node to remove was added with --host: raise min, or scale in manually" if is_user_machine else ""
+        )
     last = next((run for run in list_runs(nodes, RUNS) if run.kind == SCALE_OUT), None)
     if last and last.state != "done" and time.time() < (last.began or 0) + (last.seconds or 0) + RETRY_SECONDS:
-        return f"the last scale-out did not end well, and the next waits for {RETRY_SECONDS // 60} minutes"
+        return f"the last scale-out did not complete, so the next one waits {RETRY_SECONDS // 60} minutes"
     return ""
 
 
 def autoscale(
     environment: Environment, decision: Decision, *, listener: Listener = unheard, stop: StopRequest | None = None
 ) -> None:
-    """Do what :func:`plan_autoscale` has decided. The machines of a scale-out that fails are removed again.
-
-    Raises:
-        TrivetError: when it is refused, stopped or has failed.
-    """
-    more = decision.wanted - decision.web_nodes
-    if more < 0:
+    """Apply the decision of :func:`plan_autoscale`. If a scale-out fails, remove its machines."""
+    difference = decision.wanted - decision.web_nodes
+    if difference < 0:
         reported(
-            environment, lambda heard: ScaleIn(environment, -more, listener=heard, stop=stop).apply(), listener=listener
+            environment,
+            lambda inner: ScaleIn(environment, -difference, listener=inner, stop=stop).apply(),
+            listener=listener,
         )
-    elif more > 0:
-        plan = ScaleOut(environment, more).plan()
+    elif difference > 0:
+        plan = ScaleOut(environment, difference).plan()
         try:
             reported(
                 environment,
-                lambda heard: ScaleOut(environment, more, listener=heard, stop=stop).apply(plan),
+                lambda inner: ScaleOut(environment, difference, listener=inner, stop=stop).apply(plan),
                 listener=listener,
             )
         except ChangeHalted as error:
             if _is_leased(environment):
                 raise
             reason = error.message.partition(" (the other nodes")[0]
-            listener(Noted(f"taking the new machines back: {reason}"))
+            listener(Noted(f"removing the new machines: {reason}"))
             _take_back(load_environment(str(environment.inventory)), plan.names, listener)
             raise ChangeHalted(
                 f"the scale-out failed, and its machines were removed: {reason}",
@@ -109,15 +105,17 @@ def autoscale(
 
 
 def _is_leased(environment: Environment) -> bool:
-    """Whether another run has the lease by now. It may be making a machine of the same name."""
+    """Return whether another run holds the lease now. It may be creating a machine with the same name."""
     with Nodes(environment) as nodes:
         return lease_holder(nodes) is not None
 
 
 def _take_back(environment: Environment, names: tuple[str, ...], listener: Listener) -> None:
-    """Nobody is there to look at a machine that did not boot, and it costs money."""
+    """Remove the machines of a failed scale-out, which would otherwise be billed without anyone noticing."""
     record = Record(environment)
     for name in sorted(set(names) - {host.name for host in record.hosts}):
         provider_for(environment).delete(Node(name, 0, ""))
-    if begun := record.of(*UNFINISHED_OUT):
-        reported(environment, lambda heard: ScaleIn(environment, len(begun), listener=heard).apply(), listener=listener)
+    if unfinished := record.of(*UNFINISHED_OUT):
+        reported(
+            environment, lambda inner: ScaleIn(environment, len(unfinished), listener=inner).apply(), listener=listener
+        )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where the backups of a new inventory go."""
+"""The backup repository of a new inventory."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from trivet.node.specs.backup import ENABLED
 from trivet.user_input import is_ipv4, trimmed
 
 SECRETS_FILE = Path("group_vars/all/backup_store.yml")
-"""In an inventory folder, encrypted."""
+"""Relative to the inventory directory. The file is encrypted."""
 REPOSITORY, VARIABLES = "backup_repository", "backup_variables"
 S3_VARIABLES = ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
 _REMOTE = re.compile(r"s3:\S+/\S+|rest:https?://\S+")
@@ -25,7 +25,7 @@ _REMOTE = re.compile(r"s3:\S+/\S+|rest:https?://\S+")
 
 @dataclass(frozen=True, slots=True)
 class BackupStore:
-    """A restic repository, or a machine that Trivet sets up for one. Neither means no backups.
+    """A restic repository, or a machine on which Trivet sets one up. If both are empty, backups are disabled.
 
     Attributes:
         machine: ``HOST`` or ``HOST=PRIVATE``, as for a node.
@@ -38,10 +38,10 @@ class BackupStore:
 
     @classmethod
     def parse(cls, text: str) -> BackupStore:
-        """From a repository or a machine, as a user types it.
+        """Parse a repository URL or a machine address.
 
         Raises:
-            InputError: It is neither. The message does not repeat it, since a URL may have a password.
+            InputError: It is neither. The message omits the input, because a URL may contain a password.
         """
         text = trimmed(text)
         if not text or _REMOTE.fullmatch(text):
@@ -50,7 +50,7 @@ class BackupStore:
         if re.fullmatch(r"[\w.-]+", host) and is_ipv4(private or host):
             return cls(machine=f"{host}={private or host}")
         raise InputError(
-            "the backup store must be s3:https://HOST/BUCKET, rest:https://HOST/, ADDRESS or HOST=ADDRESS",
+            "the backup repository must be s3:https://HOST/BUCKET, rest:https://HOST/, ADDRESS or HOST=ADDRESS",
             "see docs/how-to/backups.md",
         )
 
@@ -68,7 +68,7 @@ class BackupStore:
         return {ENABLED.name: True, **({REPOSITORY: self.repository} if is_public else {})}
 
     def write_secrets(self, environment: Environment) -> None:
-        """Encrypt the other settings, if there are any."""
+        """Write the secret settings, if there are any, to an encrypted file."""
         secrets: dict[str, Any] = {REPOSITORY: Literal(self.repository)} if "@" in self.repository else {}
         if self.credentials:
             secrets[VARIABLES] = {name: Literal(value) for name, value in self.credentials.items()}

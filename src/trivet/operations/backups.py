@@ -13,12 +13,7 @@ __all__ = ["create", "forget", "listed", "prove", "prove_next", "stop"]
 
 
 def listed(environment: Environment) -> Listing:
-    """All backups that the store has, and what is under way or wrong.
-
-    Raises:
-        InputError: the environment is not backed up.
-        RemoteError: no node answers, or the store does not.
-    """
+    """Return the backups in the repository, with running operations and problems."""
     need_backups(environment)
     with Nodes(environment) as nodes:
         return backups.read_all(nodes)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Actions on a branch environment of this machine. Each returns what its command prints as JSON."""
+"""Actions on the branch environments of this machine. Each returns what its command prints as JSON."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ Json = dict[str, Any]
 
 
 def list_all(project: str) -> Json:
-    """The environments of a project, or of all projects, and the state files that cannot be read."""
+    """Return the environments of one or all projects, and the state files that cannot be read."""
     grid = here()
     environments = grid.registry.list(integration.project_of(grid, project) if project else "")
     machines, lost, damaged = grid.settings.machines, grid.members.lost(environments), grid.registry.damaged()
@@ -34,7 +34,7 @@ def list_all(project: str) -> Json:
 
 
 class LocalBranch:
-    """A branch, as :func:`integration.named` resolves it. Changes are recorded as activities."""
+    """A branch, as :func:`integration.resolve_branch` resolves it. Changes are recorded as activities."""
 
     def __init__(self, name: str, project: str, log: Say) -> None:
         self._grid, self._log = here(), log
@@ -49,20 +49,20 @@ class LocalBranch:
         return _summary(created)
 
     def push(self, source: str, application: str) -> Json:
-        """Build and deploy a folder or commit."""
+        """Build and deploy a directory or commit."""
         origin = Source.named(source, application)
         return self._change("push", lambda log: self._grid.push(*self._key, origin, log))
 
     def info(self) -> Json:
-        """Its state, address and containers."""
+        """Return its state, address and containers."""
         return integration.described(self._grid, *self._key)
 
     def state(self) -> Json:
-        """Its stored state. Unlike :meth:`info`, this contacts no container."""
+        """Return its stored state. Unlike :meth:`info`, this contacts no container."""
         return _summary(self._grid.registry.get(*self._key))
 
     def parent(self) -> str:
-        """Raise InputError if it has none."""
+        """Return its parent branch, or raise InputError."""
         return integration.parent_of(self._grid, *self._key)
 
     def activate(self) -> Json:
@@ -79,7 +79,7 @@ class LocalBranch:
         return {"branch": self._name, "target": target, "commit": integration.merged(*self._key, target, self._log)}
 
     def sync(self, *, code: bool, data: bool) -> Json:
-        """Take the parent's code, data or both."""
+        """Update it with the parent's code, data or both."""
         parent = self.parent()
         if code:
             integration.merged(self._project, parent, self._name, self._log)
@@ -92,11 +92,11 @@ class LocalBranch:
         """Save all its data under a name."""
         with acting("snapshot", *self._key, self._log) as log:
             seconds = self._grid.snapshot(*self._key, snapshot)
-            log(f"{self._name} is kept as {snapshot}")
+            log(f"created snapshot {snapshot} of {self._name}")
         return {"snapshot": snapshot, "still_seconds": round(seconds, 2)}
 
     def snapshots(self) -> Json:
-        """The creation time of each snapshot."""
+        """Return the creation time of each snapshot."""
         return {"snapshots": self._grid.snapshots(*self._key)}
 
     def restore_snapshot(self, snapshot: str) -> Json:
@@ -129,7 +129,7 @@ class LocalBranch:
 
 
 def resume_all(log: Say) -> Json:
-    """Start every environment that was not paused on purpose."""
+    """Start every environment that was not paused explicitly."""
     return {"environments": [item.to_dict() for item in here().sleeping.wake_all(log)]}
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What builds for an environment, or for a project of the grid machine, are given beside the tree."""
+"""Derive build settings from an environment's inventory."""
 
 from __future__ import annotations
 
@@ -15,14 +15,7 @@ from trivet.release.runtime.magento import allows_unlisted
 
 
 def build_settings(environment: Environment, project: str = "") -> BuildSettings:
-    """The settings of a build for an environment, with its variables of builds.
-
-    Args:
-        project: its name, unless that is the environment's.
-
-    Raises:
-        InputError: the variables are no dictionary of plain values.
-    """
+    """Return the build settings of an environment. ``project`` defaults to the environment's name."""
     return BuildSettings(
         project=project or environment.name,
         variables=for_builds(given(environment, PLAIN)),
@@ -34,26 +27,19 @@ def build_settings(environment: Environment, project: str = "") -> BuildSettings
 
 
 def project_settings(name: str) -> BuildSettings:
-    """The settings of a build for a branch of a project that has no inventory.
+    """Return the build settings of a branch that has no inventory.
 
-    Its variables are those of the first environment that a branch of the project goes to: they need the same packages.
-
-    Raises:
-        InputError: the inventory of that environment is wrong.
+    They come from the project's first environment with an inventory, because its branches need the same packages.
     """
     environment = first_environment(name)
     return build_settings(environment, name) if environment else BuildSettings(project=name)
 
 
 def first_environment(project: str) -> Environment | None:
-    """The first environment that a branch of a project goes to; None if this machine has no inventory of any.
-
-    Raises:
-        InputError: the inventory of that environment is wrong.
-    """
+    """Return the first environment that the project deploys to and whose inventory is on this machine, or None."""
     projects = read_settings().projects if FILE.is_file() else {}
     for environment in projects[project].branches.values() if project in projects else ():
-        # Each brings its own to this machine, by its first converge.
+        # An inventory is copied to this machine by the environment's first converge.
         if has_inventory(environment):
             return load_environment(environment)
     return None

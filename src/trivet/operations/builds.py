@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds: a release of a project's application on this machine, and the cache that builds share."""
+"""Build releases on this machine, and manage the build cache."""
 
 from __future__ import annotations
 
@@ -26,20 +26,19 @@ def build_release(
     store: Store | None = None,
     output: Callable[[str], None] = lambda line: None,
 ) -> Release:
-    """Build a release of an application, or take the one that was built of the same.
+    """Build a release of an application, or reuse one that was built from the same tree and settings.
 
     Args:
-        project: What the files say; without errors.
-        tree: The files.
-        application: Its name; needed when the project has several.
-        settings: What the build is given.
-        store: Where the release goes; by default this machine's own.
-        output: Is told each line of the log at once.
+        project: The checked project, which must have no errors.
+        tree: The source files.
+        application: Required if the project has several.
+        store: Where the release is written; by default, this machine's release directory.
+        output: Called with each line of the build log.
 
     Raises:
         InputError: The project has errors, or there is no such application.
-        BuildError: It could not be built.
-        GridError: This machine cannot make containers.
+        BuildError: The build failed.
+        GridError: This machine cannot create containers.
     """
     if not project.ok:
         raise InputError(
@@ -57,46 +56,27 @@ def build_release(
 
 
 def prepare_for_builds(progress: Callable[[str], None]) -> None:
-    """Have all on this machine that builds need: packages, Incus and its storage pool. Harmless when it is all there.
-
-    Args:
-        progress: Is told what is done.
-
-    Raises:
-        GridError: A step fails, or this is not root's process.
-    """
+    """Install the packages, Incus and storage pool that builds need. Idempotent. Requires root."""
     machine.prepare(progress, PACKAGES)
 
 
 def application_named(applications: Sequence[Application], name: str | None) -> Application:
-    """An application of a project.
-
-    Args:
-        applications: Those that it has.
-        name: None for the only one.
-
-    Raises:
-        InputError: There is none of that name, or there are several to choose from.
-    """
+    """Return the named application, or the only one if ``name`` is None."""
     names = [application.name for application in applications]
     if name is None and len(applications) == 1:
         return applications[0]
     if name is None:
-        raise InputError(f"the project has several applications: {', '.join(names)}; name one with --application")
+        raise InputError(f"the project has several applications: {', '.join(names)}; select one with --application")
     if name not in names:
         raise InputError(f"the project has no application {name!r}; it has {', '.join(names)}")
     return applications[names.index(name)]
 
 
 def clear_build_cache(project: str, application: str | None = None, cache: Path | None = None) -> tuple[str, ...]:
-    """Empty the caches that the builds of a project share (composer, npm, ``MAGENTO_CLOUD_CACHE_DIR``).
+    """Clear a project's build caches (Composer, npm, ``MAGENTO_CLOUD_CACHE_DIR``), and return their names.
 
     Args:
-        project: Name of the project.
-        application: One of its applications; every one when None.
-        cache: Folder with the caches; by default this machine's own.
-
-    Returns:
-        Names of the caches that were emptied.
+        application: By default, all applications.
+        cache: The cache directory; by default, that of this machine.
     """
     return _clear_cache(cache or BuildSettings().cache, project, application)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page cache of an environment: its figures, purges, and what it does with one page."""
+"""Inspect and purge an environment's page cache."""
 
 from __future__ import annotations
 
@@ -20,19 +20,20 @@ LARGEST_PURGE_BYTES = 24_000
 LONGEST_URL = 4000
 ANSWER_SECONDS = 75.0
 _UNQUOTED = "!$%&'()*+,/:;=?@[]|"
-"""What browsers leave as it is in an address."""
+"""The characters that browsers do not percent-encode in a URL."""
 
 
 @dataclass(frozen=True, slots=True)
 class NodeCache:
-    """One node's counters, since its Varnish began.
+    """One node's cache counters since Varnish started.
 
     Attributes:
-        error: why it did not say; the figures are 0 then.
-        keeps: false while it hears no purges, or its release was deployed without the cache.
-        objects: pages, parts of pages, and marks of what is not kept.
-        passes: requests for what is never kept.
-        evicted: objects that had to make room.
+        error: Why the node did not respond. The counters are then 0.
+        keeps: Whether it caches pages. False while it cannot receive purges, or if its release was deployed without
+            the cache.
+        objects: Pages, page fragments, and markers for uncacheable pages.
+        passes: Uncacheable requests.
+        evicted: Objects removed to free memory.
     """
 
     node: str
@@ -49,17 +50,17 @@ class NodeCache:
     uptime_seconds: int = 0
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 @dataclass(frozen=True, slots=True)
 class Copy:
-    """A page on a node.
+    """A cached copy of a page on one node.
 
     Attributes:
-        made: when the application made it, in epoch seconds.
-        left_seconds: until it expires.
+        made: When the application generated it, in epoch seconds.
+        left_seconds: The time until it expires.
     """
 
     node: str
@@ -69,12 +70,12 @@ class Copy:
 
 @dataclass(frozen=True, slots=True)
 class Explanation:
-    """What the cache does with a guest's page.
+    """How the cache handles a guest's request for a page.
 
     Attributes:
-        rule: by which it is kept or not, in words.
-        fetched: no node had it, so it was asked for now.
-        tags: a purge of any of them ends it.
+        rule: A description of the rule that decides whether it is cached.
+        fetched: Whether it was requested just now, because no node had it cached.
+        tags: Purging any of these tags removes the page.
     """
 
     url: str
@@ -85,20 +86,16 @@ class Explanation:
     tags: tuple[str, ...]
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 def cache_status(environment: Environment) -> tuple[NodeCache, ...]:
-    """The counters of every node, and then of every edge.
-
-    Raises:
-        InputError: the environment has no cache.
-    """
+    """Return the counters of every node, followed by those of every edge."""
     _need_cache(environment)
     with Nodes(environment) as nodes:
-        said = _answers(nodes, environment.nodes + environment.edges, "status")
-    return tuple(NodeCache(name, **known_keys(NodeCache, answer)) for name, answer in said.items())
+        responses = _answers(nodes, environment.nodes + environment.edges, "status")
+    return tuple(NodeCache(name, **known_keys(NodeCache, response)) for name, response in responses.items())
 
 
 def purge_cache(
@@ -109,61 +106,52 @@ def purge_cache(
     everything: bool = False,
     force: bool = False,
 ) -> dict[str, bool]:
-    """Purge pages; by node, whether it has done it. One that has not shows no kept page until it has.
+    """Purge pages, and return whether each node has done so. The others serve no cached pages until they have.
 
     Args:
-        urls: addresses, or paths of the main domain. Each means its path with any query.
-        force: Accept a host that is not among the inventory's domains or their subdomains.
-
-    Raises:
-        InputError: the environment has no cache, or it is not clear what is to be purged.
-        RemoteError: no node takes it.
+        urls: URLs, or paths on the main domain. Each matches its path with any query string.
+        force: Accept a host that is not one of the inventory's domains or their subdomains.
     """
     _need_cache(environment)
     if everything == bool(tags or urls):
-        raise InputError("name what is to be purged: URLs and --tag, or --all", "trivet cache purge --help")
+        raise InputError("specify what to purge: either URLs and --tag, or --all", "trivet cache purge --help")
     pages = [page_address(environment, url) for url in urls]
     for page in pages:
         _check_purged(environment, page, force=force)
-    wanted = [keys.ALL] if everything else [*tags, *(keys.of_path(page.netloc, page.path) for page in pages)]
-    if bad := [key for key in wanted if not keys.KEY.fullmatch(key)]:
+    purge_keys = [keys.ALL] if everything else [*tags, *(keys.of_path(page.netloc, page.path) for page in pages)]
+    if invalid := [key for key in purge_keys if not keys.KEY.fullmatch(key)]:
         raise InputError(
-            f"{bad[0][:80]!r} is no tag: one has visible characters of ASCII, and no comma",
-            f"trivet cache why {environment.label} URL lists those of a page",
+            f"{invalid[0][:80]!r} is not a valid tag: use printable ASCII characters, without spaces or commas",
+            f"trivet cache why {environment.label} URL lists a page's tags",
         )
-    if len(" ".join(wanted)) > LARGEST_PURGE_BYTES:
-        raise InputError(f"one purge takes {LARGEST_PURGE_BYTES} bytes of tags and URLs", "split it, or use --all")
+    if len(" ".join(purge_keys)) > LARGEST_PURGE_BYTES:
+        raise InputError(f"the tags and URLs exceed {LARGEST_PURGE_BYTES} bytes", "split it, or use --all")
     with Nodes(environment) as nodes:
-        purged = _first(nodes, environment, "purge", "--", *wanted)["purged"]
+        purged = _first(nodes, environment, "purge", "--", *purge_keys)["purged"]
     return {node.name: node.name in purged for node in environment.nodes}
 
 
 def explain_page(environment: Environment, url: str) -> Explanation:
-    """Whether a guest's page is kept, and why. One that no node has is asked for once.
-
-    Raises:
-        InputError: the environment has no cache, or it is no address.
-        RemoteError: no node answers.
-    """
+    """Report whether a guest's page is cached, and why. Request it if no node has it cached."""
     _need_cache(environment)
     url, rule = page_address(environment, url).geturl(), ""
     with Nodes(environment) as nodes:
         fresh = _fresh(nodes, environment, url)
         fetched = not fresh
-        # A page that was kept and is gone again has met the repetition of a purge.
+        # Retry, because a repeated purge may remove the page right after it was cached.
         for _ in range(3 * fetched):
-            said = _first(nodes, environment, "look", "--fetch", url)
-            rule, fresh = said["rule"], _fresh(nodes, environment, url)
-            if fresh or not said["made"]:
+            response = _first(nodes, environment, "look", "--fetch", url)
+            rule, fresh = response["rule"], _fresh(nodes, environment, url)
+            if fresh or not response["made"]:
                 break
     page: dict[str, Any] = next(iter(fresh.values()), {"rule": rule, "tags": ()})
-    copies = tuple(Copy(name, said["made"], said["left_seconds"]) for name, said in fresh.items())
+    copies = tuple(Copy(name, response["made"], response["left_seconds"]) for name, response in fresh.items())
     return Explanation(url, bool(fresh), page["rule"], fetched, copies, tuple(page["tags"]))
 
 
 def _fresh(nodes: Nodes, environment: Environment, url: str) -> dict[str, dict[str, Any]]:
-    answers = _answers(nodes, environment.nodes, "look", url)
-    return {name: said for name, said in answers.items() if (said.get("left_seconds") or 0) > 0}
+    responses = _answers(nodes, environment.nodes, "look", url)
+    return {name: response for name, response in responses.items() if (response.get("left_seconds") or 0) > 0}
 
 
 def _need_cache(environment: Environment) -> None:
@@ -175,18 +163,14 @@ def _need_cache(environment: Environment) -> None:
 
 
 def page_address(environment: Environment, given: str) -> SplitResult:
-    """A URL, with or without its scheme, or a path of the main domain, as a browser requests it.
-
-    Raises:
-        InputError: it is neither.
-    """
-    refusal = InputError(
-        f"{given[:80]!r} is not a valid address of a page",
-        f"write /path or https://{environment.domain}/path, in at most {LONGEST_URL} characters",
+    """Normalize a URL, with or without a scheme, or a path on the main domain, as a browser would."""
+    invalid = InputError(
+        f"{given[:80]!r} is not a valid page URL",
+        f"use /path or https://{environment.domain}/path, in at most {LONGEST_URL} characters",
     )
     text = trimmed(given)
     if not text or not text.isprintable():
-        raise refusal
+        raise invalid
     if "://" not in text.partition("?")[0]:
         first, slash, _ = text.partition("/")
         has_host = host_of(first) in environment.domains or (slash and "." in first and not first.endswith(".php"))
@@ -195,15 +179,15 @@ def page_address(environment: Environment, given: str) -> SplitResult:
         url = urlsplit(text)
         path, query = quote(url.path or "/", _UNQUOTED), quote(url.query, _UNQUOTED + "{}")
     except ValueError as problem:
-        raise refusal from problem
-    found = SplitResult(url.scheme, host_of(f"{url.scheme}://{url.netloc}"), path, query, "")
-    if url.scheme not in ("http", "https") or not is_host(found.netloc) or len(found.geturl()) > LONGEST_URL:
-        raise refusal
-    return found
+        raise invalid from problem
+    normalized = SplitResult(url.scheme, host_of(f"{url.scheme}://{url.netloc}"), path, query, "")
+    if url.scheme not in ("http", "https") or not is_host(normalized.netloc) or len(normalized.geturl()) > LONGEST_URL:
+        raise invalid
+    return normalized
 
 
 def _check_purged(environment: Environment, page: SplitResult, *, force: bool) -> None:
-    """Refuse an address that no cached page can have."""
+    """Reject a URL that cannot match any cached page."""
     known = (*environment.domains, *(host_of(name) for name in environment.variables.get("acme_domains") or ()))
     # A project's routes may add subdomains.
     if not force and not any(f".{page.netloc}".endswith(f".{name.removeprefix('*.')}") for name in known):
@@ -212,26 +196,26 @@ def _check_purged(environment: Environment, page: SplitResult, *, force: bool) -
             "add --force if the project's routes serve it",
         )
     if "*" in page.path:
-        raise InputError(f"{page.geturl()}: a purge takes no wildcard", "purge each page, a --tag, or --all")
+        raise InputError(f"{page.geturl()}: wildcards are not supported", "purge each page, a --tag, or --all")
 
 
 def _answers(nodes: Nodes, asked: Sequence[Node], *words: str) -> dict[str, dict[str, Any]]:
-    """By node; of one that fails, its ``error``."""
+    """Run a cache command on the nodes, and return each response. That of a failed node has the key ``error``."""
 
-    def ask(node: Node) -> tuple[str, dict[str, Any]]:
+    def query(node: Node) -> tuple[str, dict[str, Any]]:
         try:
             return node.name, nodes.agent(node, "cache", *words, timeout=ANSWER_SECONDS)
         except RemoteError as error:
             return node.name, {"error": error.message}
 
-    return dict(nodes.at_once(ask, asked))
+    return dict(nodes.at_once(query, asked))
 
 
 def _first(nodes: Nodes, environment: Environment, *words: str) -> dict[str, Any]:
-    """The answer of the first node that has one."""
+    """Run a cache command on one node after another, and return the first successful response."""
     errors = []
     for node in environment.nodes:
-        if "error" not in (said := _answers(nodes, [node], *words)[node.name]):
-            return said
-        errors.append(said["error"])
+        if "error" not in (response := _answers(nodes, [node], *words)[node.name]):
+            return response
+        errors.append(response["error"])
     raise RemoteError("; ".join(errors), f"trivet status {environment.label}")

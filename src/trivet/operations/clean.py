@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clean: the flags that a run or an operator left on the nodes, shown, and removed under the environment's lease."""
+"""List the flags that a run or an operator left on the nodes, and remove them under the lease."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ from trivet.model import Environment, Node
 from trivet.node.agent.journal import OPEN_STATES, is_change
 
 LIST_SECONDS = 120.0
-"""A search cluster without a majority takes its time to say so."""
+"""A search cluster without quorum is slow to respond."""
 CLEAR_SECONDS = 300.0
 USAGE_EXIT_CODE = 2
-"""Of an agent that does not know a command."""
+"""The exit code of an agent that does not support the command."""
 
 
 @dataclass(frozen=True, slots=True)
 class StaleFlag:
-    """A flag on a node, or (``node`` None) on the cluster. Moments are epoch seconds, None where it does not say.
+    """A flag on a node, or on the cluster if ``node`` is None. Times are epoch seconds, or None if unknown.
 
     Attributes:
-        ending: all is done that can be without cutting anybody off; it ends at ``expires``.
-        leased: whether its owner holds the lease now.
+        ending: Removing it any further would drop connections, so it ends at ``expires``.
+        leased: Whether its owner currently holds the lease.
     """
 
     node: str | None
@@ -43,35 +43,35 @@ class StaleFlag:
 
     @property
     def key(self) -> tuple[str | None, str, str, str]:
-        """What makes two looks see the same flag."""
+        """Identifies the flag across listings."""
         return self.node, self.kind, self.subject, self.owner
 
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """Which flags are meant.
+    """A filter for flags.
 
     Attributes:
-        owner: those of one owner; of every owner when None.
-        expired: only those whose time is over.
+        owner: Only this owner's flags; None for all owners.
+        expired: Only expired flags.
     """
 
     owner: str | None = None
     expired: bool = False
 
     def has(self, flag: StaleFlag) -> bool:
-        """Whether a flag is meant."""
+        """Return whether the flag matches the filter."""
         return self.owner in (None, flag.owner) and (flag.expired or not self.expired)
 
 
 @dataclass(frozen=True, slots=True)
 class StaleFlags:
-    """What is set on an environment.
+    """The flags that are set in an environment.
 
     Attributes:
-        silent: nodes (or a kind of flag there) that nothing could be found out about, with the reason.
-        lease: the vote of a live lease: owner, purpose, since_text, expires; None when there is none.
-        interrupted: journals of changes that have not ended: id, owner, state.
+        silent: The error for each node, or kind of flag on a node, that could not be read.
+        lease: A node's vote for the current lease (owner, purpose, since_text, expires), or None.
+        interrupted: The journals of unfinished changes (id, owner, state).
     """
 
     environment: str
@@ -82,17 +82,17 @@ class StaleFlags:
     interrupted: tuple[dict[str, Any], ...]
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 @dataclass(frozen=True, slots=True)
 class Cleaned:
-    """What was removed, and what is still there, by a second look at every node.
+    """The flags that were removed and those that remain, according to a second listing.
 
     Attributes:
-        ending: flags undone as far as it can be without cutting anybody off; they end by themselves.
-        problems: what a node could not do, or could not be asked.
+        ending: Flags that will expire, because removing them any further would drop connections.
+        problems: The errors of nodes that failed or were unreachable.
     """
 
     removed: tuple[StaleFlag, ...]
@@ -101,42 +101,42 @@ class Cleaned:
     problems: tuple[str, ...]
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 def left_behind(environment: Environment, selection: Selection) -> StaleFlags:
-    """Ask every node which flags are set. A silent node is part of the answer, never an error."""
+    """List the flags on every node. An unreachable node is reported in the result, not raised as an error."""
     with Nodes(environment) as nodes:
         return _look(nodes, selection)
 
 
 def clean(environment: Environment, shown: StaleFlags, *, force: bool = False) -> Cleaned:
-    """Remove what was shown, under the lease, and look again.
+    """Remove the listed flags under the lease, and list the flags again.
 
-    Only the owners that were shown are asked for: what somebody else sets meanwhile stays.
+    Flags that other owners have set since the listing are kept.
 
     Args:
-        force: also while a change is interrupted, which may need its flags to go on.
+        force: Proceed even if an interrupted change may need its flags to resume.
 
     Raises:
-        LeaseHeld: a run holds the lease; nothing was removed.
-        InputError: a change is interrupted, and ``force`` was not given; nothing was removed.
+        LeaseHeld: A run holds the lease.
+        InputError: A change is interrupted, and ``force`` is not set.
     """
     with Nodes(environment) as nodes:
         before = _look(nodes, shown.selection)
         refuse(environment, before, force=force)
         known = {flag.key for flag in shown.flags}
-        wanted = [flag for flag in before.flags if flag.key in known]
+        to_remove = [flag for flag in before.flags if flag.key in known]
         with recorded(nodes, "clean", "clean") as run:
-            problems = _remove(nodes, wanted, expired=shown.selection.expired)
-            run.result = {"flags": [f"{flag.node or 'cluster'}: {flag.kind} {flag.subject}" for flag in wanted]}
+            problems = _remove(nodes, to_remove, expired=shown.selection.expired)
+            run.result = {"flags": [f"{flag.node or 'cluster'}: {flag.kind} {flag.subject}" for flag in to_remove]}
             run.failure = "; ".join(problems)
         after = _look(nodes, shown.selection)
-    problems += [f"{name}: {why}" for name, why in after.silent.items()]
-    there = {flag.key: flag for flag in after.flags}
-    # What a node that fell silent has is not known to be gone.
-    removed = (flag for flag in wanted if flag.key not in there and flag.node not in after.silent)
+    problems += [f"{name}: {reason}" for name, reason in after.silent.items()]
+    remaining = {flag.key: flag for flag in after.flags}
+    # A flag on a node that became unreachable may still exist.
+    removed = (flag for flag in to_remove if flag.key not in remaining and flag.node not in after.silent)
     return Cleaned(
         removed=tuple(removed),
         ending=tuple(flag for flag in after.flags if flag.ending),
@@ -146,53 +146,52 @@ def clean(environment: Environment, shown: StaleFlags, *, force: bool = False) -
 
 
 def refuse(environment: Environment, left: StaleFlags, *, force: bool) -> None:
-    """See that nobody needs the flags.
-
-    Raises:
-        LeaseHeld: a run holds the lease.
-        InputError: a change that may own them is interrupted, and ``force`` was not given.
-    """
+    """Raise an error if a run holds the lease or, without ``force``, an interrupted change may own the flags."""
     if not left.flags:
         return
     if left.lease:
-        holder = f"{left.lease['owner']} holds the lease since {left.lease['since_text']} for: {left.lease['purpose']}"
-        own = sum(flag.leased for flag in left.flags)
-        whose = (
-            f"{own} of the flags are its own" if own else "its flags are none of these, but two must not act at once"
+        holder = (
+            f"{left.lease['owner']} has held the lease since {left.lease['since_text']} for: {left.lease['purpose']}"
+        )
+        owned = sum(flag.leased for flag in left.flags)
+        ownership = (
+            f"it owns {owned} of the flags"
+            if owned
+            else "it owns none of the flags, but only one run may act at a time"
         )
         raise LeaseHeld(
-            f"{environment.label}: {holder}; {whose}; nothing was removed",
+            f"{environment.label}: {holder}; {ownership}; nothing was removed",
             f"trivet rollout status {environment.label}",
         )
-    needing = [journal for journal in left.interrupted if left.selection.owner in (None, journal["owner"])]
-    if needing and not force:
-        words = ", ".join(f"{item['id']} of {item['owner']} ({item['state']})" for item in needing)
+    blocking = [journal for journal in left.interrupted if left.selection.owner in (None, journal["owner"])]
+    if blocking and not force:
+        journals = ", ".join(f"{item['id']} of {item['owner']} ({item['state']})" for item in blocking)
         raise InputError(
-            f"{environment.label}: a change is interrupted, and needs its flags to go on or to be taken back: "
-            f"{words}; nothing was removed; resume, abort or roll it back (a scale-out or scale-in: the same command "
-            "again), or, if it is given up for good, add --force",
+            f"{environment.label}: an interrupted change needs its flags to resume or roll back: {journals}; "
+            "nothing was removed; resume, abort or roll it back (for a scale-out or scale-in, repeat its command), "
+            "or add --force to abandon it",
             f"trivet rollout status {environment.label}",
         )
 
 
 def _remove(nodes: Nodes, flags: Iterable[StaleFlag], *, expired: bool) -> list[str]:
-    """Have each node undo the flags of the owners that it was shown with; what went wrong.
+    """Clear the flags by node, kind and owner, and return the errors.
 
-    A flag of the cluster is the same on all nodes: the first one that can removes it.
+    A cluster flag is shared by all nodes, so the first node that succeeds removes it.
     """
     problems = []
-    orders = dict.fromkeys((flag.node, flag.kind, flag.owner) for flag in flags)
-    for name, kind, owner in orders:
-        words = ["flags", "clear", "--kind", kind, "--owner", owner, *(["--expired"] if expired else [])]
+    targets = dict.fromkeys((flag.node, flag.kind, flag.owner) for flag in flags)
+    for name, kind, owner in targets:
+        argv = ["flags", "clear", "--kind", kind, "--owner", owner, *(["--expired"] if expired else [])]
         members = [node for node in nodes.environment.nodes if name in (None, node.name)]
-        failures = _first_success(nodes, members, words)
+        failures = _first_success(nodes, members, argv)
         if len(failures) == len(members):
             problems += failures
     return problems
 
 
 def _first_success(nodes: Nodes, members: Iterable[Node], words: list[str]) -> list[str]:
-    """Run a command of the agent on one node after the other until one does it; the failures until then."""
+    """Run an agent command on one node after another until it succeeds. Return the errors of the failed attempts."""
     failures = []
     for node in members:
         try:
@@ -205,46 +204,46 @@ def _first_success(nodes: Nodes, members: Iterable[Node], words: list[str]) -> l
 
 def _look(nodes: Nodes, selection: Selection) -> StaleFlags:
     environment = nodes.environment
-    silent: dict[str, str] = {}
+    errors: dict[str, str] = {}
     flags: dict[tuple[str | None, str, str, str], StaleFlag] = {}
     votes: list[dict[str, Any]] = []
     for result in nodes.run_on(environment.nodes, ["trivet-agent", "flags", "list"], LIST_SECONDS):
-        answer, problem = _answer(result, environment)
-        if answer is None:
-            silent[result.node] = problem
+        response, problem = _answer(result, environment)
+        if response is None:
+            errors[result.node] = problem
             continue
-        for kind, why in answer["unknown"].items():
-            silent[f"{result.node} ({kind})"] = why
-        votes += [answer["lease"]] if answer["lease"] else []
-        for item in answer["flags"]:
+        for kind, reason in response["unknown"].items():
+            errors[f"{result.node} ({kind})"] = reason
+        votes += [response["lease"]] if response["lease"] else []
+        for item in response["flags"]:
             flag = _flag(result.node, item)
             flags.setdefault(flag.key, flag)
     owners = {vote["owner"] for vote in votes}
-    found = (replace(flag, leased=flag.owner in owners) for flag in flags.values())
+    all_flags = (replace(flag, leased=flag.owner in owners) for flag in flags.values())
     return StaleFlags(
         environment=environment.label,
         selection=selection,
-        flags=tuple(flag for flag in found if selection.has(flag)),
-        silent=silent,
+        flags=tuple(flag for flag in all_flags if selection.has(flag)),
+        silent=errors,
         lease=votes[0] if votes else None,
-        interrupted=_interrupted(nodes, silent),
+        interrupted=_interrupted(nodes, errors),
     )
 
 
 def _answer(result: RemoteResult, environment: Environment) -> tuple[dict[str, Any] | None, str]:
-    """What an agent answered, or why it did not."""
+    """Return an agent's parsed response, or None and an error message."""
     if not result.reached:
-        return None, f"not reached: {result.error}"
+        return None, f"unreachable: {result.error}"
     if result.code == USAGE_EXIT_CODE:
         return None, f"its agent is older than this command: trivet converge {environment.label}"
     try:
-        answer = json.loads(result.output)
+        response = json.loads(result.output)
     except ValueError:
-        answer = None
-    if result.code != 0 or not isinstance(answer, dict):
-        words = answer.get("error") if isinstance(answer, dict) else result.error or result.output.strip()
-        return None, f"its agent failed: {words or result.reason}"
-    return answer, ""
+        response = None
+    if result.code != 0 or not isinstance(response, dict):
+        detail = response.get("error") if isinstance(response, dict) else result.error or result.output.strip()
+        return None, f"its agent failed: {detail or result.reason}"
+    return response, ""
 
 
 def _flag(node: str, item: dict[str, Any]) -> StaleFlag:
@@ -262,19 +261,19 @@ def _flag(node: str, item: dict[str, Any]) -> StaleFlag:
 
 
 def _interrupted(nodes: Nodes, silent: dict[str, str]) -> tuple[dict[str, Any], ...]:
-    """The journals of changes that have not ended, each once; an agent without journals has none."""
+    """Return the journals of unfinished changes, without duplicates. Agents without journal support are skipped."""
     journals: dict[str, dict[str, Any]] = {}
     reached = [node for node in nodes.environment.nodes if node.name not in silent]
     for result in nodes.run_on(reached, ["trivet-agent", "journal", "list"]):
         if result.code == USAGE_EXIT_CODE:
             continue
-        answer, problem = _answer(result, nodes.environment)
-        if answer is None:
+        response, problem = _answer(result, nodes.environment)
+        if response is None:
             silent[f"{result.node} (journal)"] = problem
             continue
         journals |= {
             item["id"]: item
-            for item in answer["journals"]
+            for item in response["journals"]
             if item["state"] in OPEN_STATES and is_change(item["change"])
         }
     return tuple(journals.values())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Converge: checks first, then playbooks/site.yml under the environment's lease."""
+"""Run the preflight checks, then playbooks/site.yml under the environment's lease."""
 
 from __future__ import annotations
 
@@ -40,19 +40,19 @@ def converge(
     regenerate_secrets: Sequence[str] = (),
     on_generated_secrets: Callable[[list[str]], None] = lambda names: None,
 ) -> PlaybookResult:
-    """Bring every node to what the inventory says. Secrets are generated on the first run.
+    """Apply the inventory to every node. The first run generates the secrets.
 
     Args:
-        check: tell what would change; touch nothing.
-        diff: have the events tell line by line what changes.
-        verbose: print what Ansible itself says, as it comes.
-        limit: names of nodes or edges: the others are left as they are. Only in an environment that is set up.
-        tags: names of roles, such as ``haproxy``: only these and ``grid`` run. Only in an environment that is set up.
-        regenerate_secrets: names of lost secrets that may be generated again, although the nodes use them.
-        on_generated_secrets: takes the names of the secrets that were generated.
+        check: Only report what would change.
+        diff: Include the changed lines in the events.
+        verbose: Stream Ansible's own output.
+        limit: Only these nodes or edges. Not allowed in the first converge.
+        tags: Only these roles, such as ``haproxy``, and ``grid``. Not allowed in the first converge.
+        regenerate_secrets: Lost secrets that may be generated again although the nodes use them.
+        on_generated_secrets: Called with the names of the generated secrets.
 
     Raises:
-        TrivetError: when the input is bad, a node is unreachable, another run has the lease, or a task fails.
+        TrivetError: The input is invalid, a node is unreachable, another run holds the lease, or a task fails.
     """
     edges = {edge.name for edge in environment.edges}
     names = tuple(name if name in edges else environment.node(name).name for name in limit)
@@ -64,10 +64,10 @@ def converge(
         has_agents = _have_agents(nodes)
         if (names or tags) and not has_agents:
             raise InputError(
-                f"{environment.name} is not set up yet: its first converge needs every node and role",
+                f"{environment.name} is not set up yet: its first converge must include every node and role",
                 f"trivet converge {environment.label}",
             )
-        # Where packages are to come, their repositories must answer.
+        # The first converge installs packages, so their repositories must be reachable.
         refuse(examine(nodes, fetch=not has_agents), environment.label)
         if check:
             check_secrets(environment)
@@ -75,7 +75,7 @@ def converge(
             in_use = _secrets_in_use(nodes, identities)
             ensure_secrets(environment, in_use=in_use, regenerate=regenerate_secrets, on_generated=on_generated_secrets)
         purpose = "converge" + " --check" * check + (f" --tags {','.join(tags)}" if tags else "")
-        # A change that the grid machine runs would write the settings of its older inventory back.
+        # Always update the grid machine: a change that it runs would otherwise restore its outdated settings.
         tags = (*tags, "grid") if tags else ()
         with recorded(nodes, "converge", purpose, leased=has_agents) as run:
             result = run_playbook(
@@ -87,61 +87,59 @@ def converge(
 
 def _check_tags(tags: Sequence[str]) -> None:
     if tags and (unknown := [tag for tag in tags if tag not in tags_of(SITE)]):
-        raise InputError(f"there is no tag {unknown[0]!r}; there are {', '.join(sorted(tags_of(SITE)))}")
+        raise InputError(f"unknown tag {unknown[0]!r}; valid tags: {', '.join(sorted(tags_of(SITE)))}")
 
 
 def _check_reachable(nodes: Nodes) -> None:
     results = nodes.run_on(nodes.environment.machines, ["true"], timeout=15)
-    silent = [f"{result.node} ({result.error})" for result in results if not result.reached]
-    if silent:
-        raise InputError(f"{nodes.environment.name}: not reachable over SSH: {', '.join(silent)}; nothing was touched")
+    unreachable = [f"{result.node} ({result.error})" for result in results if not result.reached]
+    if unreachable:
+        raise InputError(
+            f"{nodes.environment.name}: not reachable over SSH: {', '.join(unreachable)}; nothing was changed"
+        )
 
 
 def _check_identity(environment: Environment, present: Mapping[str, dict[str, Any]]) -> None:
-    """Refuse to make nodes that are set up into others: their peers would not know them after their next restart.
-
-    Raises:
-        InputError: when a node is another one's, or when the secrets that the nodes were set up with are not here.
-    """
+    """Refuse to change a node's identity or secrets, because its peers would reject it after its next restart."""
     if present and not has_secrets(environment):
         raise InputError(
-            f"{', '.join(present)} of {environment.name} were set up already, and {secrets_file(environment)} is "
-            f"missing or has no trivet_secrets; with new secrets they would not know each other; nothing was touched",
-            "bring that file, and the vault password, from the machine that has them",
+            f"{', '.join(present)} of {environment.name} are already set up, but {secrets_file(environment)} is "
+            f"missing or has no trivet_secrets; new secrets would disconnect the nodes; nothing was changed",
+            "copy that file and the vault password from the machine that has them",
         )
     for name, identity in present.items():
         try:
             formats.NODE_SETTINGS.checked(identity)
         except ValueError as error:
-            raise InputError(f"{NODE_FILE} of {name} cannot be read: {error}; nothing was touched") from error
-        wanted = {
+            raise InputError(f"{NODE_FILE} of {name} cannot be read: {error}; nothing was changed") from error
+        expected = {
             "trivet_environment": (environment.name, identity.get("environment")),
             "trivet_node_id": (environment.node(name).node_id, identity.get("id")),
         }
-        # A node that names no mode was set up when there was one alone.
-        # Whether its Debian is that of the inventory is looked at with the machine itself.
-        wanted |= differences(environment.node(name).variables, {MODE.name: MODE.default, **given_terms(identity)})
-        for key, (new, old) in wanted.items():
+        # A node without a recorded mode was set up before there was more than one.
+        # The Debian release is checked separately, against the machine itself.
+        expected |= differences(environment.node(name).variables, {MODE.name: MODE.default, **given_terms(identity)})
+        for key, (new, old) in expected.items():
             if old not in (None, new):
                 raise InputError(
                     f"{environment.inventory}: {key} of {name} is {new!r}, but the node was set up with {old!r}; "
-                    f"nothing was touched",
-                    "restore the old value, or build a second environment on other machines and move to it",
+                    f"nothing was changed",
+                    "restore the old value, or build a second environment on other machines and migrate to it",
                 )
 
 
 def _identities(nodes: Nodes) -> dict[str, dict[str, Any]]:
-    """What the nodes that were set up know of themselves, by name."""
-    found = {}
-    for answer in nodes.run_on(nodes.environment.machines, ["cat", str(NODE_FILE)]):
+    """Return the identity file of each node that is already set up, by name."""
+    identities = {}
+    for result in nodes.run_on(nodes.environment.machines, ["cat", str(NODE_FILE)]):
         with contextlib.suppress(ValueError):
-            if answer.code == 0 and isinstance(identity := json.loads(answer.output), dict):
-                found[answer.node] = identity
-    return found
+            if result.code == 0 and isinstance(identity := json.loads(result.output), dict):
+                identities[result.node] = identity
+    return identities
 
 
 def _secrets_in_use(nodes: Nodes, identities: Mapping[str, dict[str, Any]]) -> set[str]:
-    """Those of the services that a node has. That of the application counts from the first deploy on."""
+    """Return the secrets of the installed services. The application's secret is in use from the first deploy on."""
     used = {name for identity in identities.values() for name in secrets_of(terms_of(given_terms(identity)))}
     active_release = ["ls", "--directory", str(application.INSTANCES.default / CURRENT)]
     if used and not any(result.code == 0 for result in nodes.run_on(nodes.environment.nodes, active_release)):
@@ -150,7 +148,7 @@ def _secrets_in_use(nodes: Nodes, identities: Mapping[str, dict[str, Any]]) -> s
 
 
 def _have_agents(nodes: Nodes) -> bool:
-    """Whether a majority of the nodes has an agent that can give its vote: none has before the first converge."""
+    """Return whether a majority of the nodes has an agent to vote on the lease. None has before the first converge."""
     members = nodes.environment.nodes
     agents = nodes.run_on(members, ["test", "-x", str(AGENT_PROGRAM.default)])
-    return sum(answer.code == 0 for answer in agents) > len(members) // 2
+    return sum(result.code == 0 for result in agents) > len(members) // 2

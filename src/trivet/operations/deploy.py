@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Deploys: from a folder, a commit or a release to a live application, and the way back."""
+"""Deploy a directory, commit or existing release, and roll back."""
 
 from __future__ import annotations
 
@@ -24,19 +24,15 @@ from trivet.operations.load_test import reported
 from trivet.release.build import BuildSettings, Release
 
 PATIENCE_SECONDS = REQUEST_SECONDS + 10.0
-"""How long a customer of the probe waits beside a deploy: a request that is held is answered late, and did not fail."""
+"""The probe's request timeout during a deploy. A held request gets a late response, which is not a failure."""
 
 Say = Callable[[str], None]
-"""Takes a line of the log."""
+"""Called with each log line."""
 
 
 @dataclass(frozen=True, slots=True)
 class Ready:
-    """A deploy that is built and planned.
-
-    Attributes:
-        plan: what would be done; with refusals when it is not to be done now.
-    """
+    """A built release and its deploy plan, which may have failed preconditions."""
 
     plan: DeployPlan
     composed: Composed
@@ -53,20 +49,16 @@ def ready(
     leave_data: bool = False,
     full: bool = False,
 ) -> Iterator[Ready]:
-    """Check the project, build its release and plan the deploy. Nothing of the environment is touched.
+    """Check the project, build its release and plan the deploy, without changing the environment.
 
     Args:
-        leave_data: the release may leave data of the one that serves behind unused.
-        full: requests wait for the deploy hook, and nothing of it is left out.
-        say: takes each line of the log.
-
-    Raises:
-        TrivetError: the files are wrong, the release cannot be built, or the environment cannot run it.
+        leave_data: Allow the release to stop using data that the active release uses.
+        full: Hold requests during the deploy hook, and skip none of its steps.
     """
-    with source.opened(environment, say) as opened:
+    with source.opened(environment, say) as project:
         settings = build_settings(environment)
-        made = planned(environment, deploys, opened, settings, say, leave_data=leave_data)
-        yield replace(made, plan=replace(made.plan, hold="always")) if full else made
+        built = planned(environment, deploys, project, settings, say, leave_data=leave_data)
+        yield replace(built, plan=replace(built.plan, hold="always")) if full else built
 
 
 def planned(
@@ -78,22 +70,15 @@ def planned(
     *,
     leave_data: bool = False,
 ) -> Ready:
-    """Build the release of a checked project and plan the deploy. Nothing of the environment is touched.
-
-    Args:
-        say: takes each line of the build's log.
-
-    Raises:
-        TrivetError: the release cannot be built, or the environment cannot run it.
-    """
-    custom = variables_of(environment)
+    """Build the release of a checked project and plan the deploy, without changing the environment."""
+    variables = variables_of(environment)
     deploys.check()
     release = opened.release(environment, settings, say)
-    beside = opened.releases_beside(settings, say)
-    for one in (release, *beside):
-        check_database(one, environment.terms, environment.name)
-    composed = deploys.composed(opened, release, custom, beside)
-    opened.keep(release, beside)
+    other_releases = opened.releases_beside(settings, say)
+    for item in (release, *other_releases):
+        check_database(item, environment.terms, environment.name)
+    composed = deploys.composed(opened, release, variables, other_releases)
+    opened.keep(release, other_releases)
     return Ready(deploys.plan(opened, release, composed, leave_data=leave_data), composed, release)
 
 
@@ -131,7 +116,7 @@ def prepare(
     leave_data: bool = False,
     full: bool = False,
 ) -> Iterator[PreparedDeploy]:
-    """Prepare the deploy of a built release, else of a folder or commit, else of the active release."""
+    """Prepare a deploy of ``release`` if it is given, else of ``source``, else of the active release."""
     log = log_to(listener)
     with Deploys(environment) as deploys:
         if release or source is None:
@@ -170,6 +155,6 @@ def _reported(
 
 
 def releases(environment: Environment) -> dict[str, dict[str, Any]]:
-    """Releases and instances of each node that answers."""
+    """Return the releases and instances of each reachable node."""
     with Deploys(environment) as deploys:
         return deploys.listed()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What would go wrong in an environment, before anything is touched."""
+"""Run the preflight checks."""
 
 from __future__ import annotations
 
@@ -10,6 +10,6 @@ from trivet.model import Environment
 
 
 def examine(environment: Environment) -> Examination:
-    """Look at every machine of an environment, and try whether a gateway address moves. Nothing stays changed."""
+    """Check every machine, and test whether a gateway address can move. Leaves no changes behind."""
     with Nodes(environment) as nodes:
         return examine_machines(nodes, gateway=True)

@@ -16,13 +16,13 @@ from trivet.node.common.atomic import PRIVATE
 
 @contextlib.contextmanager
 def opened(target: Path | IO[bytes], *, compress: bool) -> Iterator[IO[bytes]]:
-    """A stream for the dump. A file is private, appears only when it is complete, and is compressed if it is *.gz."""
+    """Yield a stream for the dump. A file is private, appears only when complete, and is compressed if named *.gz."""
     if not isinstance(target, Path):
         with _compressed(target, wanted=compress) as stream:
             yield stream
         return
     if target.exists():
-        raise InputError(f"{target} is there already", "name another file by --file")
+        raise InputError(f"{target} already exists", "choose another file with --file")
     staged = target.with_name(f".{target.name}.part")
     try:
         handle = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, PRIVATE)
@@ -38,5 +38,5 @@ def _compressed(stream: IO[bytes], *, wanted: bool) -> Iterator[IO[bytes]]:
     if not wanted:
         yield stream
         return
-    with gzip.GzipFile(fileobj=stream, mode="wb", filename="", compresslevel=6) as packed:
-        yield packed  # type: ignore[misc]
+    with gzip.GzipFile(fileobj=stream, mode="wb", filename="", compresslevel=6) as compressed:
+        yield compressed  # type: ignore[misc]

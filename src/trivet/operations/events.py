@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One timeline of all nodes: failures, decisions and repairs of the agents, and the steps of rolling changes."""
+"""Merge the agents' events and the rollout journals of all nodes into one timeline."""
 
 from __future__ import annotations
 
@@ -14,59 +14,60 @@ from trivet.node.agent.journal import merge
 
 Event = dict[str, Any]
 BY_A_RUN = "run"
-"""Stands for the node of an event that a runner wrote about no node."""
+"""The node name of a journal entry that does not refer to a node."""
 
 
 @dataclass(frozen=True, slots=True)
 class Timeline:
-    """What happened, the oldest first.
+    """Events, oldest first.
 
     Attributes:
-        events: each with ``at`` (epoch seconds by the clock of who wrote it), ``node``, ``kind`` and ``text``.
-        silent: nodes whose events are missing, with the reason.
+        events: Each has ``at`` (epoch seconds, by the writer's clock), ``node``, ``kind`` and ``text``.
+        silent: The error of each node whose events are missing.
     """
 
     events: tuple[Event, ...]
     silent: dict[str, str]
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 def events(environment: Environment, since: float) -> Timeline:
-    """The events of all service nodes later than a moment (epoch seconds). A silent node is part of the answer."""
-    silent: dict[str, str] = {}
+    """Return the events of all service nodes since an epoch time. Unreachable nodes are listed in the result."""
     with Nodes(environment) as nodes:
-        asked = nodes.at_once(lambda node: _events_of(nodes, node, since), environment.nodes)
-        found = [event for answer in asked if isinstance(answer, list) for event in answer]
-        silent = {
-            node.name: answer for node, answer in zip(environment.nodes, asked, strict=True) if isinstance(answer, str)
+        responses = nodes.at_once(lambda node: _events_of(nodes, node, since), environment.nodes)
+        merged = [event for response in responses if isinstance(response, list) for event in response]
+        unreachable = {
+            node.name: response
+            for node, response in zip(environment.nodes, responses, strict=True)
+            if isinstance(response, str)
         }
-        found += _changes(nodes, [node for node in environment.nodes if node.name not in silent], since)
-    return Timeline(tuple(sorted(found, key=lambda event: float(event["at"]))), silent)
+        merged += _changes(nodes, [node for node in environment.nodes if node.name not in unreachable], since)
+    return Timeline(tuple(sorted(merged, key=lambda event: float(event["at"]))), unreachable)
 
 
 def _events_of(nodes: Nodes, node: Node, since: float) -> list[Event] | str:
     try:
-        answer = nodes.agent(node, "events", "--since", str(since))
+        response = nodes.agent(node, "events", "--since", str(since))
     except RemoteError as error:
         return error.message
-    return [{**event, "text": event_text(event)} for event in answer["events"]]
+    return [{**event, "text": event_text(event)} for event in response["events"]]
 
 
 def event_text(event: Mapping[str, Any]) -> str:
-    """An event of an agent in words."""
+    """Format an agent's event as one line."""
     reason = str(event.get("text") or event.get("reason") or event.get("incident") or "")
     by = f"by {event['by']}" if event.get("by") else ""
     remedy = event.get("remedy") or {}
-    act = " ".join([str(remedy.get("kind", "")), *map(str, remedy.get("arguments") or ())]).strip()
+    repair = " ".join([str(remedy.get("kind", "")), *map(str, remedy.get("arguments") or ())]).strip()
     attempt = f"attempt {event['attempt']}" if event.get("attempt") else ""
-    return "; ".join(part for part in (act, reason, attempt, by) if part)
+    return "; ".join(part for part in (repair, reason, attempt, by) if part)
 
 
 def _changes(nodes: Nodes, answering: Iterable[Node], since: float) -> list[Event]:
-    """The lines of the journals of rolling changes that went on after a moment; each node's copy may have gaps."""
+    """Return the journal entries since an epoch time, merged from all nodes because each copy may have gaps."""
     copies: dict[str, list[list[Mapping[str, Any]]]] = {}
     for node in answering:
         try:
@@ -74,17 +75,17 @@ def _changes(nodes: Nodes, answering: Iterable[Node], since: float) -> list[Even
             for item in recent:
                 copies.setdefault(item["id"], []).append(nodes.agent(node, "journal", "read", item["id"])["lines"])
         except RemoteError:
-            continue  # Another node has the lines too.
-    lines = ((name, line) for name, found in copies.items() for line in merge(found))
+            continue  # The other nodes have copies.
+    lines = ((name, line) for name, versions in copies.items() for line in merge(versions))
     return [_change(name, line) for name, line in lines if float(line.get("at", 0)) > since]
 
 
 def _change(journal: str, line: Mapping[str, Any]) -> Event:
-    words = (line.get("step"), line.get("text") or line.get("reason") or line.get("message"))
+    parts = (line.get("step"), line.get("text") or line.get("reason") or line.get("message"))
     return {
         "at": float(line["at"]),
         "node": str(line.get("node") or BY_A_RUN),
         "kind": f"change {line.get('kind')}",
-        "text": ": ".join(str(word) for word in words if word) or journal,
+        "text": ": ".join(str(part) for part in parts if part) or journal,
         "journal": journal,
     }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A program that is not Trivet's and must not run during a change, such as a backup, under the lease."""
+"""Run an external program, such as a backup, under the lease so that no change overlaps with it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from trivet.node.health.facts import LeaseMode
 
 LOOK_SECONDS = 2.0
 END_SECONDS = 30.0
-# Killed by -9 this process can end nothing, and its lease expires: the kernel has the program end then (setpriv(1)).
+# If this process gets SIGKILL, its lease expires. setpriv(1) makes the kernel terminate the program in that case.
 ENDED_WITH_THIS = ("setpriv", "--pdeathsig", "TERM", "--")
 
 
@@ -28,29 +28,27 @@ def run_exclusively(
     hands_off: bool = False,
     tell: Callable[[str], None] = lambda text: None,
 ) -> int:
-    """Run a program of this machine while no change of the environment can begin; its exit code.
-
-    The agents go on repairing beside it.
+    """Run a local program while no change can start, and return its exit code.
 
     Args:
-        command: the program and its arguments.
-        purpose: what for, in words for another operator who is refused meanwhile.
-        hands_off: the agents repair nothing meanwhile either: for a program that works on the nodes itself.
-        tell: takes a line when the program is ended because the lease was lost.
+        command: The program and its arguments.
+        purpose: Shown to an operator whose change is refused in the meantime.
+        hands_off: Also pause the agents' repairs, for a program that works on the nodes.
+        tell: Called with a message if the program is stopped because the lease was lost.
 
     Raises:
-        InputError: when there is no such program; nothing was touched.
-        LeaseHeld: when another run has the environment, or when the lease could not be renewed any more: the program
-            was then asked to end (SIGTERM), and killed after 30 s.
+        InputError: The program does not exist.
+        LeaseHeld: Another run holds the lease, or it could not be renewed. In that case the program gets SIGTERM,
+            and SIGKILL after 30 s.
     """
     for program in (command[0], ENDED_WITH_THIS[0]):
         if shutil.which(program) is None:
-            raise InputError(f"{program} cannot be run: there is no such program here")
+            raise InputError(f"cannot run {program}: command not found")
     mode = LeaseMode.HANDS_OFF if hands_off else LeaseMode.NO_CHANGE
     with Nodes(environment) as nodes, recorded(nodes, "exclusive", purpose, mode=mode) as run:
         code = _run(command, run.lease, tell)
         run.result = {"program": command[0], "exit_code": code}
-        run.failure = f"{command[0]} ended with exit code {code}" if code else ""
+        run.failure = f"{command[0]} exited with code {code}" if code else ""
         return code
 
 
@@ -63,7 +61,7 @@ def _run(command: Sequence[str], lease: HeldLease, tell: Callable[[str], None]) 
             except subprocess.TimeoutExpired:
                 lease.check()
     except LeaseHeld:
-        tell(f"the lease is lost: ending {command[0]}")
+        tell(f"lost the lease: terminating {command[0]}")
         raise
     finally:
         _end(process)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The machines of a grid: which there are, and what becomes of the environments on one that goes."""
+"""List, evacuate and replicate grid machines, and renew the grid's certificate."""
 
 from __future__ import annotations
 
@@ -21,90 +21,80 @@ class DataLossError(InputError):
 
 
 def grid_here() -> Evacuation:
-    """The grid that this machine is the first one of."""
+    """Return the grid that this machine controls."""
     return integration_here(Evacuation)
 
 
 def listed(grid: Evacuation) -> list[dict[str, Any]]:
-    """Each machine: name, state, memory in MiB and how much of it is free, and how many environments live there."""
-    living = Counter(item.member for item in grid.registry.list() if item.state == ACTIVE)
+    """Return each machine's name, state, total and free memory, and number of active environments."""
+    counts = Counter(item.member for item in grid.registry.list() if item.state == ACTIVE)
     return [
         {
-            "name": grid.settings.machines.called(seen.member),
-            "state": "lost" if not seen.answers else "evacuated" if seen.evacuated else "up",
-            "memory_mib": seen.memory_mib,
-            "free_mib": seen.free_mib,
-            "environments": living[seen.member],
+            "name": grid.settings.machines.called(machine.member),
+            "state": "lost" if not machine.answers else "evacuated" if machine.evacuated else "up",
+            "memory_mib": machine.memory_mib,
+            "free_mib": machine.free_mib,
+            "environments": counts[machine.member],
         }
-        for seen in grid.members.seen()
+        for machine in grid.members.seen()
     ]
 
 
 def evacuate(name: str, say: Say, *, accept_data_loss: bool = False) -> None:
-    """Have all environments of a machine live on others, and have it take no more. Each one is an activity.
+    """Move all environments off a machine, and place no new ones on it. Each move is recorded as an activity.
 
     Raises:
-        InputError: there is no such machine, or no other one.
-        ChangeHalted: some stay; the others have gone.
+        ChangeHalted: Some environments could not be moved. The others were.
     """
     grid = grid_here()
     if not accept_data_loss and grid.on(name) and not grid.members.answers(name):
-        raise DataLossError(f"{name} is lost: what its environments did since their last copy goes", "add --yes")
+        raise DataLossError(
+            f"{name} is lost: changes to its environments since their last replication will be discarded", "add --yes"
+        )
     _each(grid.evacuate(name), "evacuate", grid.leave, say)
 
 
 def replicate(say: Say) -> None:
-    """Have another machine keep the data of each environment as they are now.
-
-    Raises:
-        ChangeHalted: some have no new copy; the others have.
-    """
+    """Replicate each active environment's data to another machine. Raise ChangeHalted at the end if any failed."""
     grid = grid_here()
     _each((item for item in grid.registry.list() if item.state == ACTIVE), "", grid.replicate, say)
 
 
 def renew_certificate(*, retry: bool = False) -> Certificate:
-    """Order the router's certificate if it is due. People are told once of a failure, and once of its end.
+    """Renew the router's certificate if it is due. Send one alert when renewal fails, and one when it recovers.
 
     Args:
-        retry: do not wait for the hour after a failure.
-
-    Raises:
-        InputError: this machine orders none.
+        retry: Skip the one-hour wait after a failure.
     """
-    found = look_after(retry=retry)
-    if bool(found.failure) == TOLD.exists():
-        return found
+    certificate = look_after(retry=retry)
+    if bool(certificate.failure) == TOLD.exists():
+        return certificate
     symptom = Symptom(
         service="acme",
         subject="certificate",
         problem="not renewed",
-        reason=f"the certificate of branch environments: {found.failure or 'it is renewed'}",
+        reason=f"the certificate of branch environments: {certificate.failure or 'renewed'}",
         looks=1,
         next_command="trivet grid certificate --retry",
     )
-    if alert_of_grid(symptom, resolved=not found.failure):
-        if found.failure:
+    if alert_of_grid(symptom, resolved=not certificate.failure):
+        if certificate.failure:
             TOLD.touch()
         else:
             TOLD.unlink(missing_ok=True)
-    return found
+    return certificate
 
 
 def _each(
     environments: Iterable[BranchEnvironment], kind: str, act: Callable[[BranchEnvironment, Say], None], say: Say
 ) -> None:
-    """Do something for each environment, whatever becomes of the others.
-
-    Args:
-        kind: of the activity that it is; empty for none.
-    """
+    """Run an action on every environment, even if some fail. Unless ``kind`` is empty, record each as an activity."""
     problems = []
     for item in environments:
         try:
             if kind:
-                with acting(kind, item.project, item.branch, say) as line:
-                    act(item, line)
+                with acting(kind, item.project, item.branch, say) as activity_log:
+                    act(item, activity_log)
             else:
                 act(item, say)
         except TrivetError as error:

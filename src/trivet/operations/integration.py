@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The branch environments of a grid machine: what ``trivet environment create`` and ``trivet environment`` do."""
+"""Resolve branch names, forward commands to the grid machine, and record actions on branch environments."""
 
 from __future__ import annotations
 
@@ -37,29 +37,25 @@ from trivet.push.refs import BRANCH, Push
 from trivet.push.settings import ACTIVITIES, FILE, read_settings
 
 BETWEEN = ":"
-"""Between a project and a branch, in whose name Git takes none."""
+"""Separates a project from a branch. Git does not allow it in branch names."""
 WAKE_SECONDS = 180.0
 
 Say = Callable[[str], None]
-"""Takes a line of the log."""
+"""Called with each log line."""
 Kind = TypeVar("Kind", bound=Integration)
 
 
 def here() -> Integration:
-    """Those of this machine, by the settings that the role ``grid`` wrote, if it did."""
+    """Return this machine's branch environments, with the settings of the ``grid`` role if it has run."""
     return integration_here(Integration)
 
 
 def integration_here(kind: type[Kind]) -> Kind:
-    """As :func:`here`, with what a subclass does beside.
-
-    Args:
-        kind: the class.
-    """
+    """Like :func:`local_integration`, but return an instance of the given subclass."""
     settings = Settings()
     if FILE.is_file():
-        known = read_settings()
-        settings = Settings(domain=known.domain, machines=known.machines)
+        grid_settings = read_settings()
+        settings = Settings(domain=grid_settings.domain, machines=grid_settings.machines)
     return kind(environments_directory(), settings, project_settings, _inherited)
 
 
@@ -68,18 +64,15 @@ def _inherited(project: str) -> dict[str, Any]:
     return inherited_from(environment) if environment else {}
 
 
-# -------------------------------------------------------------------- names
+# Names
 
 
 def named(integration: Integration, name: str, project: str = "") -> tuple[str, str]:
-    """The project and the branch that are meant.
+    """Return the project and the branch that a name refers to.
 
     Args:
-        name: a branch, PROJECT:BRANCH, or the name of an environment as its host has it.
-        project: which one, when the name does not say it: its name, or that of an environment that it goes to.
-
-    Raises:
-        InputError: no project is named, and there is none or more than one.
+        name: BRANCH, PROJECT:BRANCH, or the environment ID that appears in its host name.
+        project: A project or one of its environments. Required if ``name`` has none and there are several.
     """
     project, branch = _parted(name, project)
     for item in integration.registry.list():
@@ -89,52 +82,41 @@ def named(integration: Integration, name: str, project: str = "") -> tuple[str, 
 
 
 def qualified_branch(name: str, project: str) -> str:
-    """The branch as PROJECT:BRANCH."""
+    """Return the branch as PROJECT:BRANCH."""
     return BETWEEN.join(named(here(), name, project))
 
 
 def is_branch(integration: Integration, name: str) -> bool:
-    """Whether a name is that of a branch environment, and not of one with an inventory."""
+    """Return whether a name refers to a branch environment rather than to an inventory."""
     return BETWEEN in name or any(item.id == name for item in integration.registry.list())
 
 
 def _parted(name: str, project: str) -> tuple[str, str]:
-    """What a name says of project and branch."""
-    before, between, branch = name.partition(BETWEEN)
-    return (before, branch) if between else (project, name)
+    """Split PROJECT:BRANCH. A name without a project gets the given one."""
+    prefix, separator, branch = name.partition(BETWEEN)
+    return (prefix, branch) if separator else (project, name)
 
 
 def project_of(integration: Integration, name: str) -> str:
-    """The project of a name, or the only one when it is empty.
-
-    Args:
-        name: of the project, or of an environment that it goes to.
-
-    Raises:
-        InputError: there is none, or more than one.
-    """
+    """Resolve a project or environment name to a project. An empty name selects the only project."""
     known = _projects(integration)
     if name:
         return known.get(name, name)
     if len(projects := sorted(set(known.values()))) != 1:
-        raise InputError(f"name the project; there is {', '.join(projects) or 'none yet'}", "add --project NAME")
+        raise InputError(f"specify a project; available: {', '.join(projects) or 'none'}", "add --project NAME")
     return projects[0]
 
 
 def _projects(integration: Integration) -> dict[str, str]:
-    """The projects of this machine, by their names and by those of the environments that they go to."""
-    found = {item.project: item.project for item in integration.registry.list()}
+    """Map the names of this machine's projects, and of the environments that they deploy to, to project names."""
+    projects = {item.project: item.project for item in integration.registry.list()}
     for project in read_settings().projects.values() if FILE.is_file() else ():
-        found |= {**dict.fromkeys(project.branches.values(), project.name), project.name: project.name}
-    return found
+        projects |= {**dict.fromkeys(project.branches.values(), project.name), project.name: project.name}
+    return projects
 
 
 def _machine_of(integration: Integration, project: str) -> Environment | None:
-    """The environment by whose grid machine a project is reached; None when it is this machine.
-
-    Raises:
-        InputError: an environment has that name, and no grid machine.
-    """
+    """Return the environment whose grid machine hosts the project, or None if this machine hosts it."""
     if not project or project in _projects(integration) or FILE.is_file() or not has_inventory(project):
         return None
     environment = load_environment(project)
@@ -144,186 +126,156 @@ def _machine_of(integration: Integration, project: str) -> Environment | None:
 
 
 def passed_on(name: str, project: str, words: Sequence[str], *, terminal: bool) -> NodeCommand | None:
-    """The command of this machine that has the grid machine do something; None when this is the one.
+    """Return the SSH command that runs ``trivet ARGV`` on the grid machine, or None if this is that machine.
 
     Args:
-        name: of a branch, as :func:`named` takes it.
-        words: arguments of ``trivet``.
-        terminal: whether a person types.
-
-    Raises:
-        InputError: there is no such project, and no environment with a grid machine.
+        name: A branch, as for :func:`resolve_branch`.
+        terminal: Allocate a terminal.
     """
-    before = _parted(name, project)[0]
-    environment = _machine_of(here(), before)
+    prefix = _parted(name, project)[0]
+    environment = _machine_of(here(), prefix)
     if environment is None or environment.grid is None:
         return None
-    # The grid machine knows an environment by its label, whatever path it has here.
+    # The grid machine identifies an environment by its label, not by its path on this machine.
     labelled = [
-        environment.label + word.removeprefix(before) if word.partition(BETWEEN)[0] == before else word
-        for word in words
+        environment.label + argument.removeprefix(prefix) if argument.partition(BETWEEN)[0] == prefix else argument
+        for argument in words
     ]
-    asked = ["env", f"{PERSON_VARIABLE}={to_variable(acting_person())}", "trivet", *labelled]
-    return node_command(environment.grid, asked, terminal=terminal)
+    command = ["env", f"{PERSON_VARIABLE}={to_variable(acting_person())}", "trivet", *labelled]
+    return node_command(environment.grid, command, terminal=terminal)
 
 
 def acting_person() -> str:
-    """Who acts: by the name of a key, or as an administrator of the machine where it was typed."""
-    told = from_variable(os.environ.get(PERSON_VARIABLE, ""))
-    if not told:
+    """Return the current user: the name of a push key, or the administrator who ran the command."""
+    person = from_variable(os.environ.get(PERSON_VARIABLE, ""))
+    if not person:
         return Administrator(f"{os.environ.get('SUDO_USER') or getpass.getuser()}@{gethostname()}")
-    # An earlier controller, which comes as root by SSH, has no mark for administrators. No key has such a name.
-    return Administrator(told) if "@" in told and "SSH_CONNECTION" in os.environ else told
+    # An older controller connects as root and does not mark administrators. Key names never contain "@".
+    return Administrator(person) if "@" in person and "SSH_CONNECTION" in os.environ else person
 
 
-# -------------------------------------------------------------------- what is done
+# Actions
 
 
 @contextmanager
 def acting(kind: str, project: str, branch: str, say: Say) -> Iterator[Say]:
-    """Keep what is done to a branch environment as an activity, with its log, who did it, and how it ended.
+    """Record an action on a branch environment as an activity, with its log, user and result.
 
-    On a machine that the role ``grid`` did not set up nothing is kept. What the console began, it keeps itself.
-
-    Args:
-        kind: what is done, such as ``branch``.
-        say: takes each line.
+    Nothing is recorded if the ``grid`` role has not run here, or if the console already records the action.
     """
     if not ACTIVITIES.is_dir() or activity.KEPT_VARIABLE in os.environ:
         yield say
         return
     push = Push(branch, environment_id(project, branch), "", "")
-    kept = Activity.begin(ACTIVITIES, say, kind=kind, project=project, push=push, by=acting_person())
+    record = Activity.begin(ACTIVITIES, say, kind=kind, project=project, push=push, by=acting_person())
     try:
-        yield kept.line
+        yield record.line
     except TrivetError as error:
-        kept.end(activity.FAILED, error.message)
+        record.end(activity.FAILED, error.message)
         raise
     except BaseException as error:
-        kept.end(activity.FAILED, type(error).__name__)
+        record.end(activity.FAILED, type(error).__name__)
         raise
-    kept.end(activity.DONE, f"{kind} of {branch}: done")
+    record.end(activity.DONE, f"{kind} of {branch}: done")
 
 
 def parent_of(integration: Integration, project: str, branch: str) -> str:
-    """The branch that an environment descends from.
-
-    Raises:
-        InputError: it has no environment, or no parent.
-    """
+    """Return a branch's parent, or raise InputError."""
     parent = integration.registry.get(project, branch).parent
     if parent is None:
-        raise InputError(f"{branch} has no parent: it began without data", "trivet environment merge BRANCH TARGET")
+        raise InputError(
+            f"{branch} has no parent: it was created without data", "trivet environment merge BRANCH TARGET"
+        )
     return parent
 
 
 def merged(project: str, source: str, target: str, say: Say) -> str:
-    """Merge a branch into another one of the project's repository, which deploys that one as a push does.
-
-    Args:
-        say: takes each line of the push, which is an activity of its own.
-
-    Returns:
-        the commit that the target is at.
+    """Merge one branch into another, which deploys it like a push. Return the target's new commit.
 
     Raises:
-        InputError: this machine has no repository of the project, there is nothing to merge, or the two conflict.
-        ChangeHalted: it did not go live; the target stays where it was.
+        InputError: This machine has no repository of the project, there is nothing to merge, or the merge conflicts.
+        ChangeHalted: The deploy failed. The target is unchanged.
     """
     return Branches(read_settings().project(project).repository, acting_person()).merge(source, target, say)
 
 
 def refuse_branch(project: str, branch: str) -> None:
-    """Refuse a branch that Git could not have beside another one of the project.
-
-    Raises:
-        InputError: naming both.
-    """
+    """Raise InputError if Git cannot store this branch name alongside the project's existing branches."""
     if FILE.is_file() and project in (projects := read_settings().projects):
         refuse_names([f"{BRANCH}{branch}"], Branches(projects[project].repository, acting_person()).refs())
 
 
 def begin_branch(project: str, branch: str, parent: str, say: Say) -> None:
-    """Have a branch in the project's repository that begins where its parent is. Nothing where Git has neither."""
+    """Create the Git branch at its parent's commit. Do nothing if Git has neither branch."""
     if not FILE.is_file() or project not in (projects := read_settings().projects):
         return
     branches = Branches(projects[project].repository, acting_person())
-    if not branches.begin(branch, parent) and (there := branches.commit(branch)) != branches.commit(parent):
-        say(f"W: Git has a branch {branch} already, at {there}: push or merge to have its code here")
+    if not branches.begin(branch, parent) and (commit := branches.commit(branch)) != branches.commit(parent):
+        say(f"W: the Git branch {branch} already exists at {commit}: push or merge to deploy its code")
 
 
 def described(integration: Integration, project: str, branch: str) -> dict[str, Any]:
-    """An environment with its containers, its address on this machine, and the login that its host asks for, if any.
-
-    Where there are several machines, also the one that it lives on, and whether that is lost.
-
-    Raises:
-        InputError: the branch has no environment.
-    """
-    found = integration.registry.get(project, branch)
-    machines, lost = integration.settings.machines, not integration.members.answers(found.member)
+    """Return an environment's state, URL, HTTP login and containers, and its machine if the grid has several."""
+    environment = integration.registry.get(project, branch)
+    machines, lost = integration.settings.machines, not integration.members.answers(environment.member)
     return {
-        **found.to_dict(),
-        "url": found.url,
+        **environment.to_dict(),
+        "url": environment.url,
         "login": router.login(),
-        "machine": machines.called(found.member) if machines.others else "",
+        "machine": machines.called(environment.member) if machines.others else "",
         "lost": lost,
-        "containers": {} if lost else Containers(found).states(),
+        "containers": {} if lost else Containers(environment).states(),
     }
 
 
 def serve_waker(idle_seconds: float, cron_seconds: float, port: int) -> None:
-    """Wake environments that are asked for or have crons to run, and put idle ones to sleep; for ever.
+    """Pause idle environments, and resume them for requests and crons. Never returns.
 
     Args:
-        idle_seconds: after which one sleeps; 0 for never.
-        cron_seconds: that one sleeps at least before it is woken for its crons; 0 for never.
-        port: of this machine itself, where the router finds it.
+        idle_seconds: The idle time before an environment is paused; 0 disables pausing.
+        cron_seconds: The minimum pause before an environment is resumed for its crons; 0 disables that.
+        port: The local port that the router connects to.
     """
     Waker(here(), idle_seconds, cron_seconds, port).serve()
 
 
-# -------------------------------------------------------------------- from inside
+# Application access
 
 
 def located(name: str) -> Environment:
-    """The environment that is meant, ready to be entered: one of an inventory, or that of a branch, which is woken.
+    """Load an inventory or a branch environment for running commands in it. A paused branch is resumed.
 
     Args:
-        name: ENV, or PROJECT:BRANCH; on the grid machine also the name that a branch's host has.
-
-    Raises:
-        InputError: there is none.
-        RemoteError: the grid machine does not answer.
+        name: ENV or PROJECT:BRANCH. On the grid machine, also the environment ID of a branch.
     """
     integration = here()
     if not is_branch(integration, name):
         return load_environment(name)
-    through = _machine_of(integration, _parted(name, "")[0])
-    if through is None:
+    remote = _machine_of(integration, _parted(name, "")[0])
+    if remote is None:
         project, branch = named(integration, name)
         if (inventory := inventory_of(project, branch)) is not None:
             return load_environment(inventory)
         return _entered(integration.sleeping.wake(project, branch), None, "")
-    assert through.grid is not None
-    with Nodes(through) as nodes:
-        words = ["trivet", "environment", "wake", name, "--json"]
-        answer = nodes.run(through.grid, words, WAKE_SECONDS)
-    if answer.code != 0:
-        raise RemoteError(f"{through.grid.name}: {answer.error or answer.output.strip()}")
-    said = json.loads(answer.output.splitlines()[-1])
-    return _entered(BranchEnvironment.told(said["environments"][0]), through.grid, f"{through.label}{BETWEEN}")
+    assert remote.grid is not None
+    with Nodes(remote) as nodes:
+        argv = ["trivet", "environment", "wake", name, "--json"]
+        result = nodes.run(remote.grid, argv, WAKE_SECONDS)
+    if result.code != 0:
+        raise RemoteError(f"{remote.grid.name}: {result.error or result.output.strip()}")
+    response = json.loads(result.output.splitlines()[-1])
+    return _entered(BranchEnvironment.told(response["environments"][0]), remote.grid, f"{remote.label}{BETWEEN}")
 
 
 def inventory_of(project: str, branch: str) -> str | None:
-    """The environment with an inventory that a branch goes to; None for one of its own."""
+    """Return the inventory that a branch deploys to, or None if it has a branch environment."""
     projects = read_settings().projects if FILE.is_file() else {}
     return projects[project].branches.get(branch) if project in projects else None
 
 
 def _entered(found: BranchEnvironment, machine: Node | None, prefix: str) -> Environment:
-    """A branch environment as one whose node is entered by Incus; it is called by what an operator types for it."""
+    """Wrap a branch environment as an Environment that is accessed with ``incus exec`` and labeled for commands."""
     environment = as_environment(found)
-    door = ExecTransport((*client(found.member), "exec", "--project", found.incus_project, APPLICATION), machine)
-    nodes = tuple(replace(node, door=door) for node in environment.nodes)
+    transport = ExecTransport((*client(found.member), "exec", "--project", found.incus_project, APPLICATION), machine)
+    nodes = tuple(replace(node, door=transport) for node in environment.nodes)
     return replace(environment, nodes=nodes, inventory=Path(f"{prefix}{found.id}"))

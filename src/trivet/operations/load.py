@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Loads a dump into a database of an application, and manages what the last load has replaced."""
+"""Load a dump into an application's database, and manage the tables that the last load replaced."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from trivet.signals import ended_by_signals
 SHOWN_TABLES = 20
 
 Count = Callable[[int], None]
-"""Takes the number of bytes read so far."""
+"""Called with the number of bytes read so far."""
 
 
 @dataclass
@@ -42,8 +42,8 @@ class Loaded:
 
     Attributes:
         changes: How often each change was made to the dump, by description.
-        removed_tables: Those that the database no longer has.
-        previous: The databases that keep what was replaced.
+        removed_tables: The tables that were dropped.
+        previous: The databases that hold the replaced tables.
     """
 
     tables: int = 0
@@ -57,10 +57,10 @@ class Load:
     """A dump and its target.
 
     Attributes:
-        name: Of the dump's file, for messages.
-        replace: Also remove the tables that the dump lacks.
-        partial: The dump may lack its end.
-        progress: Takes a line when a step starts.
+        name: The dump's file name, for messages.
+        replace: Also drop the tables that are not in the dump.
+        partial: Accept a truncated dump.
+        progress: Called with a message when a step starts.
     """
 
     inside: ApplicationClient
@@ -71,16 +71,16 @@ class Load:
     progress: Callable[[str], None] = lambda _line: None
 
     def __post_init__(self) -> None:
-        """Refuse a database that the application does not have."""
+        """Fail if the application has no such database."""
         self.inside.client(self.relationship, terminal=False)
 
     @property
     def database(self) -> str:
-        """Its name on the server."""
+        """The database's name on the server."""
         return Connection(self.inside, self.relationship).database
 
     def examine(self, stream: IO[bytes], count: Count) -> list[Plan]:
-        """Read a seekable dump to its end, and change nothing. Return a plan for each database that it fills.
+        """Read a seekable dump to its end, and change nothing. Return a plan for each database that it writes to.
 
         Raises:
             InputError: It cannot be loaded.
@@ -90,13 +90,13 @@ class Load:
         return plans
 
     def run(self, stream: IO[bytes], count: Count, plans: Sequence[Plan] | None = None) -> Loaded:
-        """Load it. With ``replace``, the stream need not be seekable.
+        """Load the dump. With ``replace``, the stream need not be seekable.
 
         Args:
             plans: The result of :meth:`examine`, if that has run.
 
         Raises:
-            TrivetError: The dump is faulty, the server refuses a statement, or the verification fails.
+            TrivetError: The dump is invalid, the server rejects a statement, or the verification fails.
         """
         if plans is None:
             plans = [self._plan(self.database)] if self.replace else self.examine(stream, count)
@@ -143,7 +143,7 @@ class Load:
         return Plan(self.name, target, live, Summary(), self.replace, self.partial)
 
     def _connections(self) -> dict[str, Connection]:
-        """The application's databases by name, each with a relationship that can write."""
+        """Return the application's databases by name, each with a relationship that can write."""
         names = [name for name, item in self.inside.relationships.items() if item["scheme"] == "mysql"]
         names.sort(key=lambda name: (name == self.relationship, not name.endswith("-slave")))
         return {item.database: item for item in (Connection(self.inside, name) for name in names)}
@@ -151,13 +151,13 @@ class Load:
 
 @dataclass(frozen=True, slots=True)
 class PreviousDatabase:
-    """What the last load into a database has replaced."""
+    """The tables that the last load into a database replaced."""
 
     inside: ApplicationClient
     relationship: str
 
     def __post_init__(self) -> None:
-        """Refuse a database that the application does not have."""
+        """Fail if the application has no such database."""
         self.inside.client(self.relationship, terminal=False)
 
     @property
@@ -165,12 +165,12 @@ class PreviousDatabase:
         return Connection(self.inside, self.relationship)
 
     def find(self) -> Previous | None:
-        """None if there is none."""
+        """Describe the previous database, or return None if there is none."""
         with Nodes(self.inside.environment) as nodes:
             return previous.find(_server_machine(self._connection, nodes), self._connection.database)
 
     def remove(self) -> None:
-        """Drop it, if it exists."""
+        """Drop the previous database, if it exists."""
         with _exclusive(self._connection, "remove the previous database") as (machine, _check):
             previous.remove(machine, self._connection.database)
 
@@ -186,24 +186,22 @@ class PreviousDatabase:
 
 @contextmanager
 def seekable(stream: IO[bytes]) -> Iterator[IO[bytes]]:
-    """A pipe as a temporary file. It is not in ``/tmp``, which Debian 13 keeps in memory.
-
-    Raises:
-        InputError: There is no space for it.
-    """
-    folder = made(state_directory())
-    with tempfile.TemporaryFile(dir=folder) as file:
+    """Copy a pipe to a temporary file. Avoid ``/tmp``, which Debian 13 keeps in memory."""
+    directory = made(state_directory())
+    with tempfile.TemporaryFile(dir=directory) as file:
         try:
             shutil.copyfileobj(stream, file)
             file.flush()
         except OSError as error:
-            raise InputError(f"standard input cannot be stored in {folder}: {error}", "give a file") from error
+            raise InputError(
+                f"standard input cannot be stored in {directory}: {error}", "pass a file instead"
+            ) from error
         yield file
 
 
 @contextmanager
 def _exclusive(connection: Connection, purpose: str) -> Iterator[tuple[Machine, Callable[[], None]]]:
-    """Yield the server's machine, and a check that no other run has taken the environment."""
+    """Lock the environment. Yield the database server's machine, and a function that checks that the lock is held."""
     environment = connection.inside.environment
     with Nodes(environment) as nodes:
         if connection.inside.node.door is None:
@@ -225,17 +223,17 @@ def _server_machine(connection: Connection, nodes: Nodes) -> Machine:
 
 
 def warnings_of(plan: Plan) -> Iterator[str]:
-    """What a user should know before a load."""
+    """Yield the warnings to show before a load."""
     database = plan.target.name
     if plan.is_script:
         yield f"{plan.name} creates no table, so it runs directly in {database}, and no previous version is kept"
     elif plan.removed_tables:
-        yield f"{database} loses {describe_removed(plan.removed_tables)}"
+        yield f"{database} will lose {describe_removed(plan.removed_tables)}"
         if not plan.summary.is_verifiable:
-            yield f"{plan.name} has no last line that shows whether it is complete"
+            yield f"{plan.name} has no end marker, so it may be truncated"
 
 
 def describe_removed(tables: Sequence[str]) -> str:
-    """The number and the first names of the tables that a load removes."""
+    """Format the number and the first names of the tables that a load drops."""
     more = f" and {len(tables) - SHOWN_TABLES} more" if len(tables) > SHOWN_TABLES else ""
-    return f"{len(tables)} tables that the dump does not have: {', '.join(tables[:SHOWN_TABLES])}{more}"
+    return f"{len(tables)} tables that are not in the dump: {', '.join(tables[:SHOWN_TABLES])}{more}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A change with the probe beside it: what customers would have seen."""
+"""Run a change under the probe, to measure its effect on clients."""
 
 from __future__ import annotations
 
@@ -22,22 +22,22 @@ from trivet.probe.workloads import DEFAULT
 BEFORE_SECONDS = 30
 AFTER_SECONDS = 10
 PATIENCE_SECONDS = 10.0
-"""Beside a change that has no request wait for long."""
+"""The request timeout during a change that does not hold requests."""
 LEAST_IN_FLIGHT = 500
-"""The bound of requests in flight; where requests may wait for longer it is higher."""
+"""The limit on concurrent requests. It is raised for longer timeouts."""
 LONGEST_ROTATION_SECONDS = 3600
 
 Result = TypeVar("Result")
 
 
 def at_entrances(environment: Environment, rate: float, seconds: float, contract: str | None = None) -> ProbeSettings:
-    """A load where an environment's customers come; by default with the contract that its application names."""
+    """Return probe settings for an environment's public addresses. The workload defaults to its application's."""
     return ProbeSettings(
         urls=entrances(environment.public_addresses, environment.domain),
         rate=rate,
         duration=seconds,
         host=environment.domain,
-        # It measures whether customers are served; many a certificate here is Trivet's own.
+        # The probe measures availability, and many environments use a self-signed certificate.
         insecure=True,
         contract=contract or environment.probe_contract or DEFAULT,
     )
@@ -54,22 +54,24 @@ def measured(
     listener: Listener = unheard,
     partial: Callable[[ProbeReport], None] = lambda report: None,
 ) -> tuple[ProbeReport, Result]:
-    """Do some work while the probe asks where customers do; its events are kept beside the journals.
+    """Run ``work`` while the probe sends requests to the public addresses. Return the probe's report and the result.
+
+    The probe's events are stored next to the journals.
 
     Args:
-        rate: requests per second.
-        work: takes the listener that its events must go to.
-        contract: what kind of application is asked; None: what the environment's application names, else the demo.
-        patience: seconds after which a customer gives up; more than the change may have a request wait.
-        before: seconds for which it asks before the work begins, to compare with.
-        listener: takes the work's events, after each step what the probe saw, and at the end where the report is.
-        partial: takes the probe's report when the work fails, before its error goes on.
+        rate: Requests per second.
+        work: Sends its events to the listener that it is passed.
+        contract: The workload; by default that of the environment's application, else ``demo``.
+        patience: The request timeout in seconds. It must exceed the time for which the change holds requests.
+        before: Seconds of baseline load before the work starts.
+        listener: Receives the work's events, the probe's counts after each step, and the report's path.
+        partial: Called with the probe's report if the work fails, before the error is raised.
 
     Raises:
-        TrivetError: when the work fails, there is no shop to probe, or a node's web server is not reached by SSH.
+        TrivetError: The work fails, there is no shop to probe, or a node's web server is unreachable over SSH.
     """
     tunnels = WebTunnels(environment)
-    # They are wanted at the end: nobody is to learn after a change that there are none.
+    # The tunnels are needed at the end to verify orders, so check them before the change.
     tunnels.check()
     settings = replace(
         at_entrances(environment, rate, LONGEST_ROTATION_SECONDS, contract),
@@ -97,15 +99,12 @@ def measured(
 
 
 def reported(environment: Environment, work: Callable[[Listener], Result], *, listener: Listener = unheard) -> Result:
-    """Do some work that is a change, without a probe, and leave its report.
+    """Run a change without the probe, and write its report.
 
     Args:
-        work: takes the listener that its events must go to.
-        listener: takes the work's events, and at the end where the report is; within :func:`measured`, the listener
-            that it gave: then the report is that one's to write, with the figures.
-
-    Raises:
-        TrivetError: when the work fails.
+        work: Sends its events to the listener that it is passed.
+        listener: Receives the work's events and the report's path. If it is the listener that :func:`measured`
+            passed, that function writes the report.
     """
     if isinstance(listener, ReportWriter):
         return work(listener)
@@ -114,27 +113,27 @@ def reported(environment: Environment, work: Callable[[Listener], Result], *, li
 
 
 def _whole(tunnels: WebTunnels, probe: BackgroundProbe, listener: Listener) -> ProbeReport:
-    """The figures. The load ends in any case; where a node is not reached, no order is looked up, and they say so."""
-    with ExitStack() as opened:
+    """Stop the probe and return its report. If a node is unreachable, skip the verification of orders."""
+    with ExitStack() as stack:
         try:
-            opened.enter_context(tunnels)
+            stack.enter_context(tunnels)
         except TrivetError as error:
-            listener(Noted(f"no order is looked up: {error.message}"))
+            listener(Noted(f"cannot verify the orders: {error.message}"))
             return probe.stop(hurry=True)
         return probe.stop()
 
 
 def _partial(probe: BackgroundProbe, listener: Listener) -> ProbeReport | None:
-    """The figures until here; nothing of it may hide the error that is on its way to the operator."""
+    """Stop the probe after a failed change. Never raise TrivetError, which would hide the change's own error."""
     try:
         return probe.stop(hurry=True)
     except TrivetError as error:
-        listener(Noted(f"no whole report of the probe: {error.message}"))
+        listener(Noted(f"cannot get the probe's report: {error.message}"))
         return None
 
 
 class _Measuring(ReportWriter):
-    """Tells after each step what the probe saw."""
+    """A report writer that also emits the probe's counts after each step."""
 
     def __init__(self, label: str, listener: Listener, probe: BackgroundProbe) -> None:
         super().__init__(label, listener)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a Magento needs beside code, database and files when it comes from elsewhere: its keys and its domains."""
+"""Set the encryption keys and domains of a migrated Magento."""
 
 from __future__ import annotations
 
@@ -29,26 +29,26 @@ from trivet.signals import ended_by_signals, shielded
 __all__ = ["VARIABLE", "Address", "Keys", "check_keys", "domains", "given_keys", "set_keys"]
 
 VARIABLE = "CRYPT_KEY"
-"""ece-tools takes it only while ``env.php`` has no key (``Step/Deploy/SetCryptKey``): before the first deploy."""
+"""ece-tools reads it only while ``env.php`` has no key (``Step/Deploy/SetCryptKey``), so before the first deploy."""
 FILE = f"{magento.SETTINGS_FOLDER}/{magento.SETTINGS}"
 DATABASE = "database"
 WRITE = (
     'trap \'rm -f "$1.part"\' EXIT; cp -p "$1" "$1.part"; cat >"$1.part"; test "$(wc -c <"$1.part")" = "$3";'
     ' cp -p "$1" "$2"; mv "$1.part" "$1"'
 )
-"""Replaces a file by its input, once that has come whole. Arguments: the file, a name for the old one, the length."""
+"""Replaces a file with standard input once that is complete. Arguments: the file, its backup's name, the length."""
 
 
 @dataclass(frozen=True, slots=True)
 class Keys:
-    """How keys fit a database.
+    """The result of testing encryption keys against a database.
 
     Attributes:
-        keys: how many they are.
-        encrypted: how many settings they were tried on.
-        unreadable: those of them that they do not open.
-        serves: whether a release does; else there is nothing to try them on.
-        kept: the copy of the file with the former keys; empty where these stay.
+        keys: The number of keys.
+        encrypted: The number of encrypted settings that were tested.
+        unreadable: The settings that the keys cannot decrypt.
+        serves: Whether there is an active release. Without one, nothing is tested.
+        kept: The backup of the file with the previous keys; empty if the keys did not change.
     """
 
     keys: int
@@ -60,7 +60,7 @@ class Keys:
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """A setting with a host name, what it was before, and whether it leads to another place than the environment."""
+    """A setting that contains a host name, its previous value, and whether it points outside the environment."""
 
     scope: str
     path: str
@@ -70,67 +70,61 @@ class Address:
 
 
 def check_keys(inside: ApplicationClient) -> Keys:
-    """Try the keys of the Magento that serves on its encrypted settings."""
+    """Test the active release's keys against its encrypted settings."""
     return _tried(keys_of(_settings_file(inside), f"{FILE} of {inside.environment.name}"), _encrypted(inside))
 
 
 def set_keys(environment: Environment, keys: Sequence[str], *, application: str = "", force: bool = False) -> Keys:
-    """Have keys in the vault, and in the ``env.php`` of the Magento that serves, if one does.
-
-    Args:
-        force: also where they do not fit the database.
+    """Store the keys in the vault, and in the ``env.php`` of the active release if there is one.
 
     Raises:
-        InputError: they do not fit the database; nothing is changed.
+        InputError: The keys cannot decrypt the settings, and ``force`` is not set. Nothing is changed.
     """
-    # A deploy would copy the file before it is written.
+    # Hold the lease, because a concurrent deploy would copy the file before it is written.
     with (
         ended_by_signals(),
         Nodes(environment) as nodes,
         recorded(nodes, "key", "set the encryption key", mode=LeaseMode.NO_CHANGE),
     ):
         try:
-            inside = enter(environment, application=application)
+            client = enter(environment, application=application)
         except RemoteError as error:
             if NO_RELEASE not in error.message:
                 raise
             _keep(environment, keys)
             return Keys(len(keys), serves=False)
-        return exchange_keys(inside, keys, force=force)
+        return exchange_keys(client, keys, force=force)
 
 
 def exchange_keys(inside: ApplicationClient, keys: Sequence[str], *, force: bool) -> Keys:
-    """The part of :func:`set_keys` for a Magento that serves; the caller has the lease."""
+    """Replace the keys of the active release. The caller must hold the lease."""
     environment = inside.environment
     php, name, values = _settings_file(inside), f"{FILE} of {environment.name}", _encrypted(inside)
-    former = keys_of(php, name)
-    if former == tuple(keys):
+    previous_keys = keys_of(php, name)
+    if previous_keys == tuple(keys):
         _keep(environment, keys)
         return _tried(keys, values)
-    closed = [item for item in values if not opens(keys, item.value)]
-    lost = closed if closed == values else [item for item in closed if opens(former, item.value)]
+    unreadable = [item for item in values if not opens(keys, item.value)]
+    lost = unreadable if unreadable == values else [item for item in unreadable if opens(previous_keys, item.value)]
     if lost and not force:
         raise InputError(
-            f"these keys do not open {len(closed)} of {len(values)} encrypted settings of {environment.name}, "
+            f"these keys cannot decrypt {len(unreadable)} of {len(values)} encrypted settings of {environment.name}, "
             f"such as {lost[0].path}",
-            "load the old shop's database first, and give all its keys, the oldest first; --force sets them anyway",
+            "load the old shop's database first, and pass all its keys, oldest first; --force sets them anyway",
         )
     content = with_keys(php, name, keys).encode(errors="surrogateescape")
-    kept = f"{FILE}.before-{time.time_ns() // 10**6}"
+    backup = f"{FILE}.before-{time.time_ns() // 10**6}"
     with shielded():
         _keep(environment, keys)
-        inside.feed(["sh", "-ec", WRITE, "sh", FILE, kept, str(len(content))], content, name)
-    return _tried(keys, values, kept)
+        inside.feed(["sh", "-ec", WRITE, "sh", FILE, backup, str(len(content))], content, name)
+    return _tried(keys, values, backup)
 
 
 def domains(inside: ApplicationClient, pairs: Sequence[str] = ()) -> list[Address]:
-    """The addresses in a Magento's database, after hosts got new names in one transaction.
-
-    Args:
-        pairs: ``OLD=NEW``; none to change nothing.
+    """Replace the hosts given as ``OLD=NEW`` in one transaction, and return the settings that contain a host name.
 
     Raises:
-        InputError: an old host is not there, or the environment does not answer to a new one.
+        InputError: An old host is not in the database, or a new one is not a domain of the environment.
     """
     environment, moves = inside.environment, moves_of(pairs)
     routes = json.loads(base64.b64decode(inside.read(["printenv", "MAGENTO_CLOUD_ROUTES"])))
@@ -141,19 +135,19 @@ def domains(inside: ApplicationClient, pairs: Sequence[str] = ()) -> list[Addres
 
     if unknown := next(filter(is_foreign, moves.values()), None):
         raise InputError(
-            f"{environment.name} does not answer to {unknown}; it has {', '.join(hosts)}",
+            f"{unknown} is not a domain of {environment.name}; its domains are {', '.join(hosts)}",
             f"add it to trivet_domains in the inventory, and run trivet converge {environment.label}",
         )
     table = _table(inside)
     before = _rows(inside, table, f"path REGEXP {literal(PATHS)}")
-    both = list(zip(before, moved(before, moves), strict=True))
-    changed = [new for old, new in both if new != old]
+    old_and_new = list(zip(before, moved(before, moves), strict=True))
+    changed = [new for old, new in old_and_new if new != old]
     if changed:
         updates = "".join(
             f"UPDATE {table} SET value = {literal(new.value)} WHERE config_id = {new.id};\n" for new in changed
         )
         inside.load(DATABASE, [f"BEGIN;\n{updates}COMMIT;\n".encode()])
-    return [Address(new.scope, new.path, new.value, old.value, is_foreign(new.host)) for old, new in both]
+    return [Address(new.scope, new.path, new.value, old.value, is_foreign(new.host)) for old, new in old_and_new]
 
 
 def _keep(environment: Environment, keys: Sequence[str]) -> None:
@@ -165,8 +159,8 @@ def _settings_file(inside: ApplicationClient) -> str:
 
 
 def _tried(keys: Sequence[str], values: Sequence[Setting], kept: str = "") -> Keys:
-    closed = tuple(f"{item.path} ({item.scope})" for item in values if not opens(keys, item.value))
-    return Keys(len(keys), len(values), closed, kept=kept)
+    unreadable = tuple(f"{item.path} ({item.scope})" for item in values if not opens(keys, item.value))
+    return Keys(len(keys), len(values), unreadable, kept=kept)
 
 
 def _encrypted(inside: ApplicationClient) -> list[Setting]:
@@ -174,21 +168,21 @@ def _encrypted(inside: ApplicationClient) -> list[Setting]:
 
 
 def _table(inside: ApplicationClient) -> str:
-    """The table of settings, which may have a prefix; a longer name is somebody's copy of it."""
+    """Return the configuration table, which may have a prefix. Longer matching names are assumed to be copies."""
     names = [name for name in inside.tables(DATABASE) if name.endswith(CONFIG_TABLE)]
     if not names:
         raise InputError(
-            f"the database of {inside.environment.name} has no table {CONFIG_TABLE}: it is no Magento's",
+            f"the database of {inside.environment.name} has no table {CONFIG_TABLE}: it is not a Magento database",
             f"trivet db load {inside.environment.label} FILE --replace",
         )
     return identifier(min(names, key=len))
 
 
 def _rows(inside: ApplicationClient, table: str, condition: str) -> list[Setting]:
-    said = inside.ask(
+    output = inside.ask(
         DATABASE,
         f"SELECT config_id, CONCAT(scope, ' ', scope_id), path, HEX(CONVERT(value USING utf8mb4)) FROM {table}"
         f" WHERE value <> '' AND {condition} ORDER BY scope, scope_id, path",
     )
-    rows = (line.split("\t") for line in said.splitlines())
+    rows = (line.split("\t") for line in output.splitlines())
     return [Setting(int(number), scope, path, bytes.fromhex(value).decode()) for number, scope, path, value in rows]

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How fast the shop is, and why. Each function gives the data of its command's ``--json``.
+"""Query performance data. Each function returns what its command prints with ``--json``.
 
-Each raises ``InputError`` where the environment records no metrics, and ``RemoteError`` when no machine answers.
+Each raises ``InputError`` if metrics are disabled, and ``RemoteError`` if no machine responds.
 """
 
 from __future__ import annotations
@@ -34,30 +34,30 @@ __all__ = [
 
 
 def metrics(environment: Environment, seconds: int = 3600, route: str = "") -> dict[str, Any]:
-    """Charts, routes, slow statements and errors of the last seconds; or one route's, with its profile."""
+    """Return recent charts, routes, slow statements and errors, or those of one route with its profile."""
     with Nodes(environment) as nodes:
         return Reader(nodes).route(route, seconds) if route else Reader(nodes).overview(seconds)
 
 
 def errors(environment: Environment, seconds: int = 86400) -> dict[str, Any]:
-    """The application's errors of the last seconds; those that are new since the last deploy first."""
+    """Return the application's recent errors. Those that are new since the last deploy come first."""
     with Nodes(environment) as nodes:
         return Reader(nodes).errors(seconds)
 
 
 def trace(environment: Environment, request: str) -> dict[str, Any]:
-    """One request from HAProxy to SQL, by its ``X-Request-Id``."""
+    """Trace a request from HAProxy to SQL by its ``X-Request-Id``."""
     with Nodes(environment) as nodes:
         return Reader(nodes).request(request)
 
 
 def profile_page(environment: Environment, url: str) -> dict[str, Any]:
-    """Request a page once as a guest, with a profile. It takes an address, or a path of the main domain."""
+    """Profile one guest request for a URL, or for a path on the main domain."""
     with Nodes(environment) as nodes:
         return Reader(nodes).profiled(page_address(environment, url).geturl())
 
 
 def query(environment: Environment, promql: str) -> list[dict[str, Any]]:
-    """The series of a query now: ``labels`` and ``value``."""
+    """Run an instant query, and return the ``labels`` and ``value`` of each series."""
     with Nodes(environment) as nodes:
         return Reader(nodes).values({"query": promql})["query"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes an inventory folder of the operator's own, checked as every inventory is before it is there."""
+"""Create and validate a new inventory directory."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from trivet.paths import shop_directory
 from trivet.user_input import host_of, is_host, is_ipv4
 
 LABEL = re.compile(r"[a-z0-9](?:[a-z0-9-]{0,40}[a-z0-9])?")
-"""What names of machines may be made of: DNS and Debian take no underscore."""
+"""A valid prefix for machine names. DNS and Debian do not allow underscores."""
 
 
 class Kind(StrEnum):
-    """The three environments of the platform."""
+    """The three environment types of Magento Cloud."""
 
     INTEGRATION = "integration"
     STAGING = "staging"
@@ -35,12 +35,12 @@ class Kind(StrEnum):
 
     @property
     def node_count(self) -> int:
-        """How many service nodes it has."""
+        """The number of service nodes."""
         return 1 if self is Kind.INTEGRATION else 3
 
 
 class Shop(StrEnum):
-    """What an environment serves to begin with."""
+    """The application that a new environment runs."""
 
     MAGENTO = "magento"
     DEMO = "demo"
@@ -63,12 +63,12 @@ MAGENTO: dict[str, Any] = {
 
 @dataclass(frozen=True, slots=True)
 class Rented:
-    """What a provider that makes the machines has an inventory say.
+    """The inventory settings of a provider that creates the machines.
 
     Attributes:
-        settings: its variables.
-        login: variables of Ansible for the way to its machines.
-        secrets: files of the folder that Git is to ignore, each with what it is.
+        settings: The provider's variables.
+        login: Ansible's connection variables.
+        secrets: A description of each file that Git must ignore, by path.
     """
 
     provider: str
@@ -79,19 +79,18 @@ class Rented:
 
 @dataclass(frozen=True, slots=True)
 class Answers:
-    """What an operator says of machines that he has.
+    """The values from which an inventory is created.
 
     Attributes:
-        name: of the environment; its nodes are called NAME-1, NAME-2, NAME-3.
-        nodes: where SSH reaches each, by address or name; followed by ``=`` and the private IPv4 address where that is
-            another one.
-        gateways: free addresses of the nodes' network, one for each node.
-        user: the login; one that is not root's becomes root by sudo.
-        jump: the bastion, as ``ssh -J`` takes it.
-        variables: further ones, such as ``search_repository_local_directory``.
-        balancers: where customers connect to a load balancer; instead of gateways.
-        balancer_networks: where it connects from.
-        rented: None for machines that he has. Else ``nodes`` are the private addresses of those that are to be made.
+        name: The environment's name. Its nodes are called NAME-1, NAME-2 and NAME-3.
+        nodes: Each node's SSH host, followed by ``=`` and its private IPv4 address if that differs.
+        gateways: Unused addresses in the nodes' network, one per node.
+        user: The SSH user: root, or one with sudo.
+        jump: The bastion host, as for ``ssh -J``.
+        variables: Additional variables, such as ``search_repository_local_directory``.
+        balancers: The public addresses of a load balancer, instead of gateways.
+        balancer_networks: The networks that the load balancer connects from.
+        rented: None for existing machines. Otherwise ``nodes`` are the private addresses of the machines to create.
     """
 
     kind: Kind
@@ -113,13 +112,9 @@ class Answers:
 
 
 def new_inventory(folder: Path, answers: Answers) -> Environment:
-    """Write the folder, when what it would say is right; else nothing.
-
-    Raises:
-        InputError: the folder is there and not empty, or an answer does not fit.
-    """
+    """Write the inventory directory, or nothing if it is not empty or a value is invalid."""
     if is_taken(folder):
-        raise InputError(f"{folder} is there already; nothing was written", f"name another folder, or edit {folder}")
+        raise InputError(f"{folder} already exists; nothing was written", f"choose another directory, or edit {folder}")
     answers = _tidied(answers)
     _check(answers)
     folder.parent.mkdir(parents=True, exist_ok=True)
@@ -140,41 +135,39 @@ def new_inventory(folder: Path, answers: Answers) -> Environment:
 
 
 def is_taken(folder: Path) -> bool:
-    """Whether something is there that a new inventory would overwrite."""
+    """Return whether the path is a file or a non-empty directory."""
     return folder.exists() and (not folder.is_dir() or any(folder.iterdir()))
 
 
 def check_name(name: str) -> None:
-    """Refuse a name that no environment can have.
-
-    Raises:
-        InputError: it is one.
-    """
+    """Raise InputError unless the name is a valid environment name."""
     if not LABEL.fullmatch(name):
-        raise InputError(f"{name!r} cannot begin the names of machines: they take small letters, digits and hyphens")
+        raise InputError(f"{name!r} is not a valid environment name: use lower-case letters, digits and hyphens")
 
 
 def files_of(answers: Answers) -> dict[str, str]:
-    """The files of an inventory folder, by their paths in it."""
+    """Return the content of each inventory file, by relative path."""
     secrets = dict(answers.rented.secrets) if answers.rented else {}
     if relay_user(answers.variables):
         secrets[str(PASSWORD_FILE)] = "the password of the mail relay, encrypted"
     if answers.backup.repository:
-        secrets[str(SECRETS_FILE)] = "the credentials of the backup store, if it needs any, encrypted"
+        secrets[str(SECRETS_FILE)] = "the credentials of the backup repository, if any, encrypted"
     ignored = "".join(f"/{path}\n" for path in ("group_vars/all/secrets.yml", *secrets))
-    rows = "".join(f"| `{path}` | {what}, not in Git: **back it up** |\n" for path, what in secrets.items())
+    rows = "".join(
+        f"| `{path}` | {description}, not in Git: **back it up** |\n" for path, description in secrets.items()
+    )
     return {
         "00-trivet.yml": SHARED,
         "hosts.yml": _hosts(answers),
         "group_vars/all/environment.yml": _environment(answers),
         "group_vars/all/application.yml": _application(answers.shop),
-        ".gitignore": f"# Nobody's but yours, even where encrypted: back it up elsewhere.\n{ignored}",
+        ".gitignore": f"# Keep these secrets out of Git, even if encrypted. Back them up elsewhere.\n{ignored}",
         "README.md": README.format(name=answers.name, kind=answers.kind.value, shop=answers.shop.value, secrets=rows),
     }
 
 
 def _tidied(answers: Answers) -> Answers:
-    """The answers without blanks around them, and with the host names that browsers ask for."""
+    """Strip whitespace from the addresses, and normalize the domains as browsers do."""
     return replace(
         answers,
         nodes=["=".join(part.strip() for part in node.split("=")) for node in answers.nodes],
@@ -186,35 +179,31 @@ def _tidied(answers: Answers) -> Answers:
 
 
 def _check(answers: Answers) -> None:
-    """Refuse what an inventory may say and no machine takes.
-
-    Raises:
-        InputError: names the answer.
-    """
+    """Reject values that would load as an inventory but cannot work on the machines."""
     check_name(answers.name)
     for domain in answers.domains:
         if not is_host(domain):
             raise InputError(f"--domain {domain!r} is not a valid host name, such as shop.example.com")
     if answers.gateways and (answers.balancers or answers.balancer_networks):
-        raise InputError("customers come to gateway addresses or through a balancer: give --gateway or --balancer")
+        raise InputError("--gateway and --balancer are mutually exclusive")
     if bool(answers.balancers) != bool(answers.balancer_networks):
-        raise InputError("--balancer and --balancer-network need each other", "trivet init --help")
+        raise InputError("--balancer and --balancer-network must be used together", "trivet init --help")
     count = answers.kind.node_count
-    counted = {"nodes": answers.nodes} | ({} if answers.balancers else {"gateway addresses": answers.gateways})
-    for what, given in counted.items():
-        if len(given) != count:
-            raise InputError(f"{answers.kind.value} has {count} {what}, and {len(given)} are given")
+    required = {"nodes": answers.nodes} | ({} if answers.balancers else {"gateway addresses": answers.gateways})
+    for noun, values in required.items():
+        if len(values) != count:
+            raise InputError(f"{answers.kind.value} requires {count} {noun}, but {len(values)} were given")
     for node in answers.nodes:
         machine, _, private = node.partition("=")
         for address in (machine, private):
             _refuse_more_than_address("--node", address)
         if not is_ipv4(private or machine):
             raise InputError(
-                f"the private IPv4 address of {machine} is not known: say {machine}=ADDRESS",
+                f"the private IPv4 address of {machine} is unknown: use {machine}=ADDRESS",
                 f"ssh {answers.user}@{machine} ip -4 -brief address",
             )
     if answers.backup.machine.partition("=")[2] in (node.rpartition("=")[2] for node in answers.nodes):
-        raise InputError("the backup machine is one of the nodes: its loss would take the backups with it")
+        raise InputError("the backup machine is one of the nodes: losing it would also lose the backups")
     for gateway in answers.gateways:
         _refuse_more_than_address("--gateway", gateway)
     for balancer in answers.balancers:
@@ -222,31 +211,27 @@ def _check(answers: Answers) -> None:
 
 
 def _refuse_more_than_address(option: str, given: str) -> None:
-    """Refuse an address with what another option says.
-
-    Raises:
-        InputError: names that option.
-    """
+    """Reject an address that includes a user, network mask or port, and suggest the correct form."""
     login, _, address = given.rpartition("@")
     if login:
-        raise InputError(f"{option} {given!r} has a login: write {option} {address} --user {login}")
+        raise InputError(f"{option} {given!r} includes a user: use {option} {address} --user {login}")
     match = re.fullmatch(r"(?P<address>\d+\.\d+\.\d+\.\d+)(?P<sign>[/:])(?P<more>\d+)", given)
     if match is None:
         return
     if match["sign"] == "/":
-        raise InputError(f"{option} {given!r} has the mask of its network: write {option} {match['address']}")
+        raise InputError(f"{option} {given!r} includes a network mask: use {option} {match['address']}")
     port = f" --port {match['more']}" if option == "--node" else ""
-    raise InputError(f"{option} {given!r} has a port: write {option} {match['address']}{port}")
+    raise InputError(f"{option} {given!r} includes a port: use {option} {match['address']}{port}")
 
 
 def _hosts(answers: Answers) -> str:
     lines = []
     for number, node in enumerate(answers.nodes, 1):
         machine, _, private = node.partition("=")
-        own = {"ansible_host": machine, "trivet_address": private or machine, "trivet_node_id": number}
+        host_variables = {"ansible_host": machine, "trivet_address": private or machine, "trivet_node_id": number}
         if answers.rented:
-            del own["ansible_host"]
-        lines.append(f"        {answers.name}-{number}: {_flow(own)}")
+            del host_variables["ansible_host"]
+        lines.append(f"        {answers.name}-{number}: {_flow(host_variables)}")
     text = HOSTS.format(
         where=" The provider writes it into host_vars/." if answers.rented else "", nodes="\n".join(lines)
     )
@@ -267,15 +252,17 @@ def _environment(answers: Answers) -> str:
         login["ansible_ssh_common_args"] = f"-J {answers.jump}"
     rented = answers.rented
     if answers.balancers:
-        way = BALANCER.format(addresses=_flow(list(answers.balancers)), networks=_flow(list(answers.balancer_networks)))
+        ingress = BALANCER.format(
+            addresses=_flow(list(answers.balancers)), networks=_flow(list(answers.balancer_networks))
+        )
     else:
-        way = GATEWAYS.format(addresses=_flow(list(answers.gateways)))
+        ingress = GATEWAYS.format(addresses=_flow(list(answers.gateways)))
     return ENVIRONMENT.format(
         name=_flow(answers.name),
         branch=answers.kind.value,
         domains=_flow(list(answers.domains)),
         size=_flow(answers.size),
-        way=way,
+        way=ingress,
         provider=_lines({"trivet_provider": rented.provider, **rented.settings} if rented else OWN_MACHINES),
         login=_lines({**login, **(rented.login if rented else {})}),
         cache="" if answers.shop is Shop.MAGENTO and "cache_enabled" not in answers.variables else "# ",
@@ -294,7 +281,7 @@ def _lines(values: Mapping[str, Any], indent: str = "") -> str:
 
 
 def _flow(value: Any) -> str:
-    """A value in one line of YAML."""
+    """Format a value as one line of YAML."""
     if isinstance(value, Mapping):
         return "{" + ", ".join(f"{_flow(key)}: {_flow(item)}" for key, item in value.items()) + "}"
     if isinstance(value, list):
@@ -305,19 +292,19 @@ def _flow(value: Any) -> str:
 
 
 PLAIN = re.compile(r"[A-Za-z/~][A-Za-z0-9/._@~-]*|\d+\.\d+\.\d+\.\d+")
-"""What YAML takes for text without quotes."""
+"""Strings that need no quotes in YAML."""
 YAML_WORDS = ("y", "n", "yes", "no", "on", "off", "true", "false", "null", "~")
 
 SHARED = """\
 ---
-# What every Trivet environment shares comes with the collection. Every other file here wins over it.
+# Loads the collection's shared variables. Every other file here overrides them.
 plugin: trivet.commerce.shared
 """
 HOSTS = """\
 ---
-# ansible_host: where SSH reaches the machine.{where}
-# trivet_address: its own address in the network that the nodes share.
-# trivet_node_id: its number. Where there are gateway addresses, that of the same number is at home on it.
+# ansible_host: the machine's SSH host.{where}
+# trivet_address: its address in the nodes' private network.
+# trivet_node_id: its number. The gateway address at the same position normally runs on this node.
 all:
   children:
     trivet_nodes:
@@ -327,10 +314,10 @@ all:
     trivet_web:
 """
 GATEWAYS = """\
-# Free addresses of the nodes' network. They move between the nodes, so no machine may have one.
+# Unused addresses in the nodes' network. They move between the nodes, so do not assign them to a machine.
 trivet_gateway_addresses: {addresses}"""
 BALANCER = """\
-# A load balancer is in front: docs/how-to/balancer.md. Where customers connect to it, and where it connects from.
+# The load balancer's public addresses, and the networks that it connects from: docs/how-to/balancer.md.
 trivet_gateway_mode: balancer
 trivet_balancer_addresses: {addresses}
 trivet_balancer_networks: {networks}"""
@@ -338,38 +325,38 @@ OWN_MACHINES = {"trivet_provider": "command"}
 ENVIRONMENT = """\
 ---
 trivet_environment: {name}
-# What the platform would call it. Only `production` has customers, and domains as routes.yaml writes them.
+# The Magento Cloud branch name. Only `production` is live, and uses the domains as written in routes.yaml.
 trivet_branch: {branch}
 # Host names that customers use, the main one first.
 trivet_domains: {domains}
-# CPU total of the nodes: 6, 12, 24, 48 or 96.
+# Total CPUs of the nodes: 6, 12, 24, 48 or 96.
 trivet_size: {size}
 {way}
-# Who makes machines larger: command (your program), aws, hetzner or incus. Only changes of machines need it.
+# The provider: command (your program), aws, hetzner or incus. Needed only to resize, add or replace machines.
 {provider}
 
-# The login of Trivet and Ansible. One that is not root's becomes root by sudo; ansible_become_password may be vaulted.
+# The SSH login of Trivet and Ansible. A user other than root needs sudo; ansible_become_password may be vaulted.
 {login}
-# Networks that may use SSH once the firewall is up; everybody by default.
+# Networks that may use SSH once the firewall is up; all by default.
 # trivet_admin_networks: [198.51.100.0/24]
 
-# Where the search engine's package comes from: a folder of this machine (search_repository_local_directory), or the
+# The source of the search engine package: a local directory (search_repository_local_directory), or the
 # vendor's repository with its key. See docs/how-to/set-up.md#search-packages.
 # search_repository_key_file: /etc/trivet/opensearch.pgp
 # search_repository_key_fingerprint: "as the vendor publishes it"
-# The mail server that takes the shop's messages. Without one none leaves: docs/how-to/mail.md.
+# The SMTP relay. Without one, no mail is sent: docs/how-to/mail.md.
 # base_mail_relay_host: mail.example.com
-# Backups need a store outside the nodes: docs/how-to/backups.md.
-# The shared files want a file system of their own at /srv/glusterfs, unless you allow this:
+# Backups need a repository outside the nodes: docs/how-to/backups.md.
+# The shared files need a separate file system at /srv/glusterfs, unless you allow this:
 # files_brick_on_root_filesystem: true
 # A page cache that Magento purges: docs/how-to/cache.md.
 {cache}cache_enabled: true
-# How fast the shop is, and why: docs/how-to/metrics.md.
+# Performance metrics and profiles: docs/how-to/metrics.md.
 # metrics_enabled: true
-# A certificate from Let's Encrypt, once the domains lead here: docs/how-to/certificates.md.
+# A certificate from Let's Encrypt, once the domains point here: docs/how-to/certificates.md.
 # acme_enabled: true
 # acme_email: you@example.com
-# Name servers on the nodes that leave dead addresses out: docs/how-to/dns.md.
+# Name servers on the nodes that omit unreachable addresses: docs/how-to/dns.md.
 # dns_enabled: true
 # dns_zone: edge.shop.example
 {further}
@@ -377,20 +364,20 @@ trivet_size: {size}
 README = """\
 # {name}
 
-A Trivet environment of kind {kind}, whose application is described as {shop}.
+A Trivet environment of kind {kind}, with the application {shop}.
 
-| file | what |
+| file | content |
 |---|---|
 | `hosts.yml` | the machines |
 | `group_vars/all/environment.yml` | domain, size, gateway addresses, login, settings of services |
-| `group_vars/all/application.yml` | what runs on it |
-| `group_vars/all/secrets.yml` | made by the first converge, encrypted, not in Git: **back it up** |
-{secrets}| `00-trivet.yml` | brings the variables that every environment shares |
+| `group_vars/all/application.yml` | the application |
+| `group_vars/all/secrets.yml` | generated by the first converge, encrypted, not in Git: **back it up** |
+{secrets}| `00-trivet.yml` | loads the variables that every environment shares |
 
-Back up `~/.config/trivet/vault-password` too: it opens the secrets. Run these beside this folder:
+Back up `~/.config/trivet/vault-password` too: it decrypts the secrets. Run these commands in the parent directory:
 
 ```
-trivet doctor {name}      # what is wrong beforehand
+trivet doctor {name}      # preflight checks
 trivet converge {name}
 trivet status {name}
 ```
@@ -400,7 +387,7 @@ With plain Ansible: `ansible-playbook -i {name} trivet.commerce.site`.
 
 
 def create_inventory(folder: str | os.PathLike[str], request: Answers, *, mail_password: str = "") -> Environment:
-    """Write a new inventory folder. Contacts no machine."""
+    """Write a new inventory directory. Contacts no machine."""
     environment = new_inventory(Path(folder), request)
     if mail_password:
         keep_password(environment, mail_password)

@@ -34,7 +34,7 @@ def measure_capacity(
     """Raise the rate by a quarter until the p95 latency exceeds a second. The last step overloads the shop.
 
     Args:
-        cores: The shop's, for a result per core.
+        cores: The number of the shop's cores, for a result per core.
     """
 
     def run_step(step: ProbeSettings) -> ProbeReport | None:
@@ -46,8 +46,8 @@ def measure_capacity(
 
 def run(settings: ProbeSettings, listener: Listener) -> tuple[ProbeReport, bool]:
     """Return the report, and False if Ctrl-C ended the load."""
-    with tempfile.TemporaryDirectory() as folder:
-        probe = BackgroundProbe(settings, Path(folder) / "events.jsonl")
+    with tempfile.TemporaryDirectory() as directory:
+        probe = BackgroundProbe(settings, Path(directory) / "events.jsonl")
         probe.start()
         try:
             while probe.running:

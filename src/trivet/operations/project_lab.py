@@ -25,7 +25,7 @@ BUILD_AUTH = f"{BUILD}{AUTH_VARIABLE}"
 def lab_inventory(folder: Path, settings: Mapping[str, Any]) -> Environment:
     """Write an inventory of three nodes for ``trivet lab up --like``. The lab replaces its addresses."""
     numbers = range(1, Kind.PRODUCTION.node_count + 1)
-    answers = Answers(
+    request = Answers(
         kind=Kind.PRODUCTION,
         name=folder.name,
         nodes=[f"192.0.2.{10 + number}" for number in numbers],
@@ -33,15 +33,11 @@ def lab_inventory(folder: Path, settings: Mapping[str, Any]) -> Environment:
         domains=[DOMAIN],
         variables=settings,
     )
-    return new_inventory(folder, answers)
+    return new_inventory(folder, request)
 
 
 def build_variables(environ: Mapping[str, str]) -> dict[str, str]:
-    """The caller's Composer credentials, by their name for ``trivet variable set``.
-
-    Raises:
-        InputError: No variable can have this value.
-    """
+    """Return the caller's Composer credentials as a build variable, if they are set."""
     if not (credentials := environ.get(AUTH_VARIABLE)):
         return {}
     check_value(BUILD_AUTH, credentials)
@@ -54,18 +50,14 @@ def check_before_lab(like: Environment, directory: Path, variables: Mapping[str,
     Args:
         variables: See :func:`build_variables`.
     """
-    given = {name.removeprefix(BUILD): value for name, value in variables.items()}
-    return check_for(like, directory, active_php=lambda: None, build_variables=given)
+    unprefixed = {name.removeprefix(BUILD): value for name, value in variables.items()}
+    return check_for(like, directory, active_php=lambda: None, build_variables=unprefixed)
 
 
 def require_deployable(project: Project, directory: Path) -> None:
-    """Refuse a project that has errors or is not a Magento.
-
-    Raises:
-        InputError: With every error.
-    """
+    """Raise InputError, listing all errors, if the project has errors or is not a Magento."""
     if not project.ok:
-        # The check advises that command for an environment that does not exist yet.
+        # Drop the advice to run `trivet variable set`, because the environment does not exist yet.
         problems = "\n".join(finding.text.partition("; run trivet variable set")[0] for finding in project.errors)
         if any(BUILD_AUTH in finding.text for finding in project.errors):
             raise InputError(problems, f'export {AUTH_VARIABLE}="$(cat auth.json)", and run this command again')

@@ -32,11 +32,11 @@ def check_project(
         domains: Host names for the routes, the main one first; by default those of a loaded environment.
 
     Raises:
-        InputError: The folder does not exist.
+        InputError: The directory does not exist.
     """
     if isinstance(environment, str):
         return check(directory, environment=environment, domains=domains)
-    # It loads Ansible and the builder, which a check without an environment does not need.
+    # Imported here because it loads Ansible and the builder, which are not needed otherwise.
     from trivet.changes.deploy.preflight import check_for
 
     return check_for(replace(environment, domains=tuple(domains or environment.domains)), directory)
@@ -53,7 +53,7 @@ def own_environment(name: str) -> str | Environment:
 
 
 def recipe_files(directory: Path, *, environment: str | Environment = "production") -> dict[str, str]:
-    """The files of the built-in recipe that a plain Magento repository lacks, by path.
+    """Return the files of the built-in recipe that a plain Magento repository lacks, by path.
 
     Args:
         environment: A loaded environment decides the PHP version, as it does for a deploy.
@@ -64,7 +64,7 @@ def recipe_files(directory: Path, *, environment: str | Environment = "productio
     project = check_project(directory, environment=environment)
     if not project.generated:
         if project.applications:
-            problem = f"{project.applications[0].file} exists already; nothing was written"
+            problem = f"{project.applications[0].file} already exists; nothing was written"
         else:
             problem = project.errors[0].text
         raise InputError(problem, f"trivet project check {directory}")
@@ -86,7 +86,7 @@ def init_project(directory: Path, *, environment: str | Environment = "productio
 
 
 def inventory_settings(directory: Path | None, *, release: str | None = None) -> dict[str, Any]:
-    """The inventory variables that give a repository its Debian release, PHP, MariaDB and OpenSearch.
+    """Return the inventory variables that select Debian, PHP, MariaDB and OpenSearch for a repository.
 
     Args:
         release: The machines' Debian release. By default, the newest one that needs no further package source.

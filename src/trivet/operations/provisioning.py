@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rented machines: from a token to an inventory whose machines run, and the way back. The provider is Hetzner."""
+"""Provision and destroy an environment's machines at Hetzner."""
 
 from __future__ import annotations
 
@@ -44,10 +44,10 @@ __all__ = [
 
 @dataclass(frozen=True, slots=True)
 class ProvisionRequest:
-    """What an operator says of machines that are to be rented; None is the usual.
+    """The options for the machines to create. None selects the default.
 
     Attributes:
-        dedicated: only servers whose cores no other customer has.
+        dedicated: Use only servers with dedicated CPUs.
     """
 
     location: str | None = None
@@ -58,31 +58,27 @@ class ProvisionRequest:
 
 @dataclass(frozen=True, slots=True)
 class Offer:
-    """What a new environment would be, and cost."""
+    """The inventory, price and resources of a proposed environment."""
 
     answers: Answers
     price: Price
     things: list[str]
 
     def accept(self, folder: Path, token: str, *, mail_password: str = "") -> Environment:
-        """Write the inventory folder. Nothing is billed until ``Environment.create_machines``."""
+        """Write the inventory directory. Nothing is billed until ``Environment.create_machines``."""
         environment = create_inventory(folder, self.answers, mail_password=mail_password)
         keep_access(environment, token)
         return environment
 
 
 def check(answers: Answers, wish: ProvisionRequest) -> None:
-    """Refuse what could not end with a shop, before anybody is asked.
-
-    Raises:
-        InputError: names the answer.
-    """
+    """Validate the options before any prompt or API request."""
     hetzner.need_library()
     check_name(answers.name)
     size_named(answers.size)
     for domain in answers.domains:
         if not is_host(host(domain.strip())):
-            raise InputError(f"--domain {domain!r} is no host name, such as shop.example.com")
+            raise InputError(f"--domain {domain!r} is not a valid host name, such as shop.example.com")
     if answers.key:
         public_key(Path(answers.key))
     usual.network_of(wish.network or NETWORK, "--network")
@@ -90,10 +86,10 @@ def check(answers: Answers, wish: ProvisionRequest) -> None:
 
 
 class ProviderCatalog:
-    """Hetzner as a token sees it, before there is an inventory. Nothing is made.
+    """The locations and prices that a Hetzner API token can access. Creates nothing.
 
     Raises:
-        InputError: the library is not installed.
+        InputError: The Hetzner client library is not installed.
     """
 
     def __init__(self, token: str, tell: Tell = silent) -> None:
@@ -102,22 +98,22 @@ class ProviderCatalog:
         from trivet.machines.providers.hetzner.cloud import Cloud
 
         self._endpoint = usual.endpoint_of()
-        other = "make one that may read and write in Hetzner's console: your project, Security, API tokens"
-        self._cloud = Cloud(self._endpoint, token, other, tell)
+        advice = "create a read and write token in Hetzner's console: your project, Security, API tokens"
+        self._cloud = Cloud(self._endpoint, token, advice, tell)
         self._catalogue = Catalogue(self._cloud)
 
     def locations(self) -> dict[str, str]:
-        """Their cities by their names."""
+        """Return the city of each location, by name."""
         return {str(location.name): str(location.city) for location in self._catalogue.locations}
 
     def offer(self, answers: Answers, wish: ProvisionRequest) -> Offer:
-        """The cheapest servers for a size, and all that they need.
+        """Choose the cheapest servers for the size, and the resources that they need.
 
         Args:
-            answers: without machines and addresses.
+            answers: The inventory request, without nodes and addresses.
 
         Raises:
-            InputError: an answer does not fit, Hetzner has no such server, or a name is taken in the project.
+            InputError: A value is invalid, Hetzner has no suitable server, or a name is already used in the project.
         """
         from trivet.machines.providers.hetzner.resources import Resources
 
@@ -136,49 +132,46 @@ class ProviderCatalog:
         numbers = range(answers.kind.node_count)
         missing = Resources(self._cloud, settings).missing(f"{answers.name}-{number + 1}" for number in numbers)
         balancer = settings.address(usual.BALANCER_HOST)
-        whole = replace(
+        complete = replace(
             answers,
             nodes=[settings.address(usual.FIRST_NODE_HOST + number) for number in numbers],
-            # Until it has a public one.
+            # A placeholder until the load balancer has a public address.
             balancers=[balancer],
             balancer_networks=[f"{balancer}/32"],
             rented=_rented(settings, own_key=not answers.key),
         )
         price = self._catalogue.price(settings, answers.size, len(numbers))
-        return Offer(whole, price, [f"{kind.word} {name}" for kind, name in missing])
+        return Offer(complete, price, [f"{kind.word} {name}" for kind, name in missing])
 
 
 def _rented(settings: Settings, *, own_key: bool) -> Rented:
-    known = shlex.quote(f'UserKnownHostsFile="{{{{ inventory_dir }}}}/{files.KNOWN_HOSTS}"')
-    login = {"ansible_ssh_common_args": f"-o {known} -o StrictHostKeyChecking=yes -o IdentitiesOnly=yes"}
-    kept = {str(files.TOKEN): "the token for Hetzner, encrypted"}
+    known_hosts = shlex.quote(f'UserKnownHostsFile="{{{{ inventory_dir }}}}/{files.KNOWN_HOSTS}"')
+    login = {"ansible_ssh_common_args": f"-o {known_hosts} -o StrictHostKeyChecking=yes -o IdentitiesOnly=yes"}
+    secret_files = {str(files.TOKEN): "the token for Hetzner, encrypted"}
     if own_key:
         login["ansible_ssh_private_key_file"] = f"{{{{ inventory_dir }}}}/{files.KEY}"
-        kept[str(files.KEY)] = "the SSH key of the machines"
-    return Rented(hetzner.NAME, settings.variables(), login, kept)
+        secret_files[str(files.KEY)] = "the SSH key of the machines"
+    return Rented(hetzner.NAME, settings.variables(), login, secret_files)
 
 
 def begun(folder: Path, answers: Answers, wish: ProvisionRequest) -> Environment:
-    """The environment that an earlier ``init`` has written into a folder.
-
-    Args:
-        answers: what is said now; what is not the usual must be as it was then.
+    """Load the inventory that an earlier ``init --provider`` wrote.
 
     Raises:
-        InputError: the folder has something else.
+        InputError: The directory has other content, or a non-default option differs from the earlier run.
     """
     if not (folder / files.SETTINGS).is_file():
-        raise InputError(f"{folder} is there already; nothing was written", f"name another folder, or edit {folder}")
+        raise InputError(f"{folder} already exists; nothing was written", f"choose another directory, or edit {folder}")
     environment = load_environment(str(folder.absolute()))
     if environment.provider != hetzner.NAME:
         raise InputError(
-            f"{folder} is there already, with provider {environment.provider}; nothing was written",
-            "name another folder",
+            f"{folder} already exists, with provider {environment.provider}; nothing was written",
+            "choose another directory",
         )
-    settings, usual_answers = Settings.of(environment), Answers(Kind.PRODUCTION, "", (), (), ())
+    settings, defaults = Settings.of(environment), Answers(Kind.PRODUCTION, "", (), (), ())
     compared = {
-        "--kind": (answers.kind is not usual_answers.kind and answers.kind.value, environment.branch),
-        "--size": (answers.size != usual_answers.size and answers.size, environment.size),
+        "--kind": (answers.kind is not defaults.kind and answers.kind.value, environment.branch),
+        "--size": (answers.size != defaults.size and answers.size, environment.size),
         "--domain": (" ".join(host(name.strip()) for name in answers.domains), " ".join(environment.domains)),
         "--location": (wish.location, settings.location),
         "--network": (wish.network, str(settings.network)),
@@ -187,22 +180,21 @@ def begun(folder: Path, answers: Answers, wish: ProvisionRequest) -> Environment
     for option, (given, written) in compared.items():
         if given and given != written:
             raise InputError(
-                f"{option} is {given}, and {folder} was begun with {written}; nothing was touched",
-                f"leave {option} out to go on; or trivet destroy {folder}, remove the folder, and begin anew",
+                f"{option} is {given}, but {folder} was created with {written}; nothing was changed",
+                f"omit {option} to resume; or run trivet destroy {folder}, remove the directory, and start again",
             )
     return environment
 
 
 def has_token(environment: Environment) -> bool:
-    """Whether its folder has one."""
+    """Return whether the inventory has an API token."""
     return Folder(environment.inventory).has_token()
 
 
 def keep_access(environment: Environment, token: str = "") -> None:
-    """Keep a token in its folder, encrypted; and make its SSH key, unless a machine has one already.
+    """Store the encrypted token in the inventory, and generate an SSH key unless a machine already uses one.
 
-    Args:
-        token: empty to leave the one that is there.
+    An empty token keeps the existing one.
     """
     folder = Folder(environment.inventory)
     if token:
@@ -213,15 +205,11 @@ def keep_access(environment: Environment, token: str = "") -> None:
 
 
 def rental_of(environment: Environment, tell: Tell = silent) -> Rental:
-    """What an environment has at its provider.
-
-    Raises:
-        InputError: Trivet has not rented its machines.
-    """
+    """Return the manager of an environment's Hetzner resources. Raise InputError for any other provider."""
     if environment.provider != hetzner.NAME:
         lab = environment.variables.get("trivet_lab")
         raise InputError(
-            f"{environment.inventory}: trivet_provider is {environment.provider}; Trivet has rented nothing for it",
+            f"{environment.inventory}: trivet_provider is {environment.provider}: Trivet did not create its machines",
             f"trivet lab down {lab}" if lab else "delete or reinstall them yourself",
         )
     hetzner.need_library()
@@ -249,14 +237,14 @@ class PreparedDestroy:
     def __init__(self, environment: Environment, tell: Tell) -> None:
         self._rental = rental_of(environment, tell)
         self._things, refusals = self._rental.survey()
-        self.resources = tuple(Resource(thing.kind.word, thing.name, thing.id) for thing in self._things)
+        self.resources = tuple(Resource(resource.kind.word, resource.name, resource.id) for resource in self._things)
         self.refusals = tuple(refusals)
 
     def check(self) -> None:
         """Raise InputError if the resources cannot be removed."""
         if self.refusals:
-            advice = "change that in Hetzner's console, if you mean it"
-            raise InputError(f"{self.refusals[0]}; nothing was touched", advice)
+            advice = "change that in Hetzner's console, and try again"
+            raise InputError(f"{self.refusals[0]}; nothing was changed", advice)
 
     def apply(self) -> None:
         """Remove the resources, with all their data."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the hook of a push asks: build and deploy before a branch moves, and say in the end whether it may."""
+"""The pre-receive hook: build and deploy a push, and accept or reject it."""
 
 from __future__ import annotations
 
@@ -31,16 +31,16 @@ __all__ = ["Client", "ClientGone", "Output", "Record", "pusher", "receive"]
 
 
 class ClientGone(TrivetError):
-    """Who pushed has gone away before anything was changed."""
+    """The client disconnected before anything was changed."""
 
 
 @dataclass(slots=True)
 class Output:
-    """Where the lines of a push go: to the client, as long as it listens.
+    """Sends the log of a push to the client while it is connected.
 
     Attributes:
-        write: takes a line; raises OSError when the client is gone.
-        committed: from now on a client that has gone away changes nothing.
+        write: Sends a line. Raises OSError if the client has disconnected.
+        committed: The deploy has started, so a disconnect no longer cancels it.
     """
 
     write: Callable[[str], None]
@@ -48,11 +48,7 @@ class Output:
     gone: bool = False
 
     def __call__(self, line: str) -> None:
-        """Tell a line.
-
-        Raises:
-            ClientGone: what goes on can be broken off.
-        """
+        """Send a line. Raise ClientGone if the client has disconnected and the push can still be canceled."""
         if self.gone:
             return
         try:
@@ -60,23 +56,23 @@ class Output:
         except OSError as error:
             self.gone = True
             if not self.committed:
-                raise ClientGone("the client has gone away") from error
+                raise ClientGone("the client disconnected") from error
 
 
 def pusher() -> str:
-    """Who pushes, as the connection of the client says it, or who merges: a person or an administrator."""
+    """Return the user or administrator who is pushing or merging."""
     return from_variable(os.environ.get(PERSON_VARIABLE, ""))
 
 
 def receive(name: str, lines: Iterable[str], *, by: str, quarantine: str, output: Output) -> bool:
-    """Build and deploy what a push brings, and say whether its branches may move.
+    """Build and deploy a push, and return whether its refs may be updated.
 
     Args:
-        name: of the project.
-        lines: what Git gives to ``pre-receive``.
-        by: who pushes: the name of a key, or an administrator.
-        quarantine: folder with the new objects.
-        output: takes each line of the log; the last is the verdict.
+        name: The project.
+        lines: The input of Git's ``pre-receive`` hook.
+        by: The name of the pusher's key, or an administrator.
+        quarantine: The directory with the pushed objects.
+        output: Receives the log. Its last line is the result.
     """
     settings = read_settings()
     try:
@@ -93,14 +89,14 @@ def receive(name: str, lines: Iterable[str], *, by: str, quarantine: str, output
         output("Push refused: nothing was changed")
         return False
     if push is None:
-        output("Nothing to deploy: no branch of an environment moves")
+        output("Nothing to deploy: the push updates no branch of an environment")
         return True
-    kept = Activity.begin(ACTIVITIES, output, kind="push", project=name, push=push, by=by)
-    return _Receipt(project, push, kept, output, settings.queue_seconds).taken(quarantine)
+    record = Activity.begin(ACTIVITIES, output, kind="push", project=name, push=push, by=by)
+    return _Receipt(project, push, record, output, settings.queue_seconds).taken(quarantine)
 
 
 class _Receipt:
-    """One push, from its commit to the verdict."""
+    """Handles one push."""
 
     def __init__(self, project: Project, push: Push, kept: Activity, output: Output, seconds: float) -> None:
         self._project = project
@@ -111,7 +107,7 @@ class _Receipt:
         self._queue = Queue(ACTIVITIES, push.environment, seconds, kept.line)
 
     def taken(self, quarantine: str) -> bool:
-        """Do it; whether it is live, with the verdict told and kept."""
+        """Deploy the push, report and record the result, and return whether it succeeded."""
         try:
             with repository.opened(self._project.repository, quarantine) as objects:
                 self._objects = str(objects)
@@ -121,51 +117,51 @@ class _Receipt:
         except BaseException as error:
             self._kept.end(activity.FAILED, f"{type(error).__name__}: {error}")
             raise
-        verdict = f"{self._project.branches.get(self._push.branch, self._push.branch)} serves {self._push.new[:7]}"
-        self._kept.line(verdict)
-        self._kept.end(activity.DONE, verdict)
+        result = f"{self._project.branches.get(self._push.branch, self._push.branch)} now runs {self._push.new[:7]}"
+        self._kept.line(result)
+        self._kept.end(activity.DONE, result)
         return True
 
     def _failed(self, error: TrivetError) -> bool:
-        # A build has told why it failed, and where its log is: that is for those who may enter this machine.
+        # A failed build has already logged its cause. Its error adds only a log path, which the pusher cannot access.
         if not isinstance(error, BuildError):
             self._kept.line(f"E: Error: {error.message}")
             if error.next_command:
                 self._kept.line(f"  next: {error.next_command.replace(self._objects, '.')}")
         if self._output.committed:
-            state, verdict = activity.FAILED, f"Push failed: {self._push.branch} stays where it was"
+            state, result = activity.FAILED, f"Push failed: {self._push.branch} was not updated"
         else:
             state = activity.REFUSED
-            verdict = f"Push refused: nothing was changed, {self._push.environment} goes on serving what it served"
-        self._kept.line(verdict)
-        self._kept.end(state, f"{verdict}: {error.message}")
+            result = f"Push refused: nothing was changed, {self._push.environment} keeps its active release"
+        self._kept.line(result)
+        self._kept.end(state, f"{result}: {error.message}")
         return False
 
     def _through(self, objects: Path) -> None:
-        push, say = self._push, self._kept.line
+        push, log = self._push, self._kept.line
         if push.branch not in self._project.branches:
             self._own_environment(objects)
             return
         environment = _environment(push)
-        say("Validating submodules")
-        with Source(objects, ref=push.new).opened(environment, say) as opened:
-            say(f"Processing activity: {self._kept.record.by} pushed to {push.branch[:1].upper()}{push.branch[1:]}")
-            number = repository.commits(objects, push.old, push.new)
-            say(f"    Found {number} new commit{'' if number == 1 else 's'}" if number else "    Found no new commits")
+        log("Validating submodules")
+        with Source(objects, ref=push.new).opened(environment, log) as project:
+            log(f"Processing activity: {self._kept.record.by} pushed to {push.branch[:1].upper()}{push.branch[1:]}")
+            count = repository.commits(objects, push.old, push.new)
+            log(f"    Found {count} new commit{'' if count == 1 else 's'}" if count else "    Found no new commits")
             with self._queue.turn(self._kept.record.id):
                 self._refuse_overtaken()
-                self._deploy(environment, opened)
+                self._deploy(environment, project)
 
     def _own_environment(self, objects: Path) -> None:
-        """Have the branch live in an environment of its own on this machine."""
-        push, say = self._push, self._kept.line
-        say(f"Processing activity: {self._kept.record.by} pushed to {push.branch}")
+        """Deploy the branch to its own branch environment on this machine."""
+        push, log = self._push, self._kept.line
+        log(f"Processing activity: {self._kept.record.by} pushed to {push.branch}")
         with self._queue.turn(self._kept.record.id):
             self._refuse_overtaken()
             source = Source(objects, ref=push.new)
-            found = here().push(self._project.name, push.branch, source, say, begin=self._begin)
-        say("  Environment routes")
-        say(f"    http://{found.host}/ is served by application `{found.application}`")
+            environment = here().push(self._project.name, push.branch, source, log, begin=self._begin)
+        log("  Environment routes")
+        log(f"    http://{environment.host}/ is served by application `{environment.application}`")
 
     def _begin(self) -> None:
         self._output.committed = True
@@ -175,7 +171,7 @@ class _Receipt:
         push = self._push
         if other := overtaken(self._kept.record, activities(ACTIVITIES, push.environment)):
             raise InputError(
-                f"{other.by} pushed {other.new[:7]} to {push.branch} meanwhile", "git pull, and push again"
+                f"{other.by} pushed {other.new[:7]} to {push.branch} in the meantime", "git pull, and push again"
             )
 
     def _deploy(self, environment: Environment, opened: CheckedProject) -> None:
@@ -186,39 +182,35 @@ class _Receipt:
                     self._live(environment, deploys, opened)
                     return
                 except LeaseHeld:
-                    # Somebody was faster after the last look.
+                    # Another run acquired the lease after the last check.
                     if self._output.committed:
                         raise
 
     def _live(self, environment: Environment, deploys: Deploys, opened: CheckedProject) -> None:
-        say, push = self._kept.line, self._push
+        log, push = self._kept.line, self._push
         settings = build_settings(environment, self._project.name)
-        ready = planned(environment, deploys, opened, settings, lambda line: say(f"    {line}"))
-        refuse(ready.plan)
-        say(f"Redeploying environment {push.environment}")
-        told = messages.Deploying(ready.plan.application, say)
-        bound = deploys.bound(told, StopRequest())
+        built = planned(environment, deploys, opened, settings, lambda line: log(f"    {line}"))
+        refuse(built.plan)
+        log(f"Redeploying environment {push.environment}")
+        listener = messages.Deploying(built.plan.application, log)
+        bound = deploys.bound(listener, StopRequest())
         self._output.committed = True
-        report = bound.apply(ready.plan, ready.composed, ready.release)
+        report = bound.apply(built.plan, built.composed, built.release)
         for line in messages.configuration(opened.project, [opened.application, *opened.beside]):
-            say(line)
+            log(line)
         for line in messages.routes(opened.project, environment.domains, environment.branch):
-            say(line)
-        for node, why in report.lost.items():
-            say(f"  W: {node} was lost meanwhile ({why}): it takes the release when it is back")
+            log(line)
+        for node, reason in report.lost.items():
+            log(f"  W: {node} became unreachable ({reason}); it will activate the release when it is back")
 
 
 def _environment(push: Push) -> Environment:
-    """The environment that a branch goes to.
-
-    Raises:
-        InputError: its inventory did not come here yet.
-    """
+    """Load the environment that the branch deploys to. Its inventory may not be on this machine yet."""
     try:
         return load_environment(push.environment)
     except InputError as error:
         raise InputError(
-            f"the environment of {push.branch} cannot be read here: {error.message}",
+            f"the environment of {push.branch} cannot be loaded on the grid machine: {error.message}",
             CONVERGE.replace("ENV", push.environment),
         ) from error
 

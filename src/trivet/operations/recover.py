@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Recover: the agents' own decisions and acts, led by an operator under the environment's lease.
+"""Run the agents' repairs from the controller, under the environment's lease.
 
-What is wrong and what is done about it is computed here as every agent computes it (:mod:`trivet.node.agent.repair`),
-for each node in turn. So an operator's recovery can do nothing that the rules of the agents do not allow, and needs no
-healer to run.
+Problems and repairs are computed for each node with the agents' own code (:mod:`trivet.node.agent.repair`). A recovery
+therefore does only what the agents' rules allow, and works even if the agents' repair service is not running.
 """
 
 from __future__ import annotations
@@ -27,27 +26,27 @@ from trivet.node.services.database.election import MemberReport, elect
 from trivet.node.specs import deprecated
 
 SERVICES = ("database", "redis", "search", "files")
-"""What can be named: the words of a verdict."""
+"""The services that can be selected, as they are named in a health report."""
 REPORT_SECONDS = 20.0
 ACT_SECONDS = 960.0
-"""MariaDB may take a quarter of an hour to stop, and to start."""
+"""MariaDB may take 15 minutes to stop or start."""
 LOOK_SECONDS = 3.0
 TOTAL_SECONDS = 1800.0
 CALM_LOOKS = 2
-"""Looks in a row without anything to repair or to wait for, after which it is over."""
+"""The number of consecutive checks with nothing to repair or wait for that end a recovery."""
 STALLED_SECONDS = 150.0
-"""So long after the last act nothing more is to come; longer than the pauses between attempts."""
+"""The time without a repair that ends a recovery. It must exceed the delay between attempts."""
 
 Tell = Callable[[str], None]
 
 
 @dataclass(frozen=True, slots=True)
 class Repair:
-    """Something that is wrong on a node, and what would be done about it.
+    """A problem on a node, and its repair.
 
     Attributes:
-        order: the agent's command on the node; None when a human has to decide, or another node acts first.
-        next_command: what the human runs.
+        order: The agent command that repairs it; None if an operator must decide or another node acts first.
+        next_command: The command for the operator to run.
     """
 
     node: str
@@ -60,11 +59,11 @@ class Repair:
 
 @dataclass(frozen=True, slots=True)
 class RecoveryPlan:
-    """What is wrong now, and what would be done.
+    """The current problems and their repairs.
 
     Attributes:
-        silent: nodes that did not answer, with the reason.
-        election: of Galera's members, when no primary component is there: outcome, reason, evidence.
+        silent: The error of each unreachable node.
+        election: The outcome, reason and evidence of the Galera election, if there is no primary component.
     """
 
     environment: str
@@ -73,18 +72,18 @@ class RecoveryPlan:
     election: dict[str, Any] | None
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 @dataclass(frozen=True, slots=True)
 class Recovery:
-    """What was done.
+    """The result of a recovery.
 
     Attributes:
-        done: what each act said, in order.
-        left: what is still wrong, which the agents' rules leave to a human.
-        states: state of each service that was meant, by the verdict at the end.
+        done: The output of each repair, in order.
+        left: The remaining problems, which need an operator.
+        states: The final health of each selected service.
     """
 
     done: tuple[str, ...]
@@ -92,58 +91,50 @@ class Recovery:
     states: dict[str, str]
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 def plan(environment: Environment, service: str | None) -> RecoveryPlan:
-    """What a recovery would do now. Touches nothing.
-
-    Args:
-        service: one of :data:`SERVICES`; None for everything.
-    """
-    wanted = services(service)
+    """Return what a recovery of one service, or of all for None, would do. Changes nothing."""
+    selected = services(service)
     with Nodes(environment) as nodes:
-        look = _look(nodes)
-    steps = tuple(step for view in look.views.values() for step in _steps(view, wanted))
+        snapshot = _look(nodes)
+    steps = tuple(step for view in snapshot.views.values() for step in _steps(view, selected))
     members = members_of(environment)
-    outage = "database" in wanted and len(members) > 1 and not any(item.primary for item in look.reports.values())
-    election = asdict(elect(members, look.reports)) if outage else None
-    return RecoveryPlan(environment.label, steps, look.silent, election)
+    outage = "database" in selected and len(members) > 1 and not any(item.primary for item in snapshot.reports.values())
+    election = asdict(elect(members, snapshot.reports)) if outage else None
+    return RecoveryPlan(environment.label, steps, snapshot.silent, election)
 
 
 def recover(environment: Environment, service: str | None, *, tell: Tell = lambda text: None) -> Recovery:
-    """Repair what the rules allow until nothing is left that they do.
+    """Apply repairs until the rules allow no more.
 
     Raises:
-        LeaseHeld: another run holds the environment; nothing was done.
-        TrivetError: an act failed, or it did not end in time.
+        LeaseHeld: Another run holds the lease.
+        TrivetError: A repair failed, or the recovery timed out.
     """
-    wanted = services(service)
+    selected = services(service)
     purpose = f"recover {service or 'all services'}"
     with Nodes(environment) as nodes, recorded(nodes, "recover", purpose) as run:
-        recovery = _Recovering(nodes, wanted, run, tell).run()
+        recovery = _Recovering(nodes, selected, run, tell).run()
         run.result = {"done": list(recovery.done), "states": recovery.states}
         run.failure = "; ".join(step.reason for step in recovery.left)
         return recovery
 
 
 def services(service: str | None) -> frozenset[str]:
-    """The services of a verdict that a word on the command line means.
-
-    Raises:
-        InputError: it is none of :data:`SERVICES`.
-    """
+    """Return the services that a command-line argument selects; all of them for None."""
     if service is None:
         return frozenset({*SERVICES, "web", "gateway"})
     service = deprecated.WORDS.get(service, service)
     if service not in SERVICES:
-        raise InputError(f"{service!r} cannot be recovered by name: one of {', '.join(SERVICES)}, or none for all")
+        raise InputError(f"cannot recover {service!r}: specify one of {', '.join(SERVICES)}, or omit it for all")
     return frozenset({service})
 
 
 def members_of(environment: Environment) -> tuple[Member, ...]:
-    """The members of the clusters, as the agents know them."""
+    """Return the nodes as the agents' cluster members."""
     return tuple(Member(node.name, node.node_id, node.address) for node in environment.nodes)
 
 
@@ -156,40 +147,40 @@ class _Look:
 
 
 def _look(nodes: Nodes) -> _Look:
-    """What every member's agent would see now."""
+    """Collect the view that each member's agent would have now."""
     environment = nodes.environment
     observation = observe(nodes)
     reports = _reports(nodes, environment.nodes)
     facts = {name: item for name, item in observation.facts.items() if isinstance(item, NodeFacts)}
-    silent = {name: item.reason for name, item in observation.facts.items() if isinstance(item, Unreachable)}
+    unreachable = {name: item.reason for name, item in observation.facts.items() if isinstance(item, Unreachable)}
     members = members_of(environment)
-    # An operator's recovery is what a pause of the agents makes room for.
-    heard = {
+    # Ignore a pause: operators pause the agents in order to run a recovery themselves.
+    member_facts = {
         item.name: replace(facts[item.name], host=replace(facts[item.name].host, pause=None))
         for item in members
         if item.name in facts
     }
     views = {}
     for member in members:
-        if member.name not in heard:
+        if member.name not in member_facts:
             continue
         config = NodeConfig(
             environment.name, member.name, member.node_id, member.address, "", members, terms=environment.terms
         )
-        peers = {name: item for name, item in heard.items() if name != member.name}
-        views[member.name] = View(config, heard[member.name], peers, reports)
+        peers = {name: item for name, item in member_facts.items() if name != member.name}
+        views[member.name] = View(config, member_facts[member.name], peers, reports)
     states = {service: str(observation.verdict.of(service)) for service in services(None)}
-    return _Look(views, reports, silent, states)
+    return _Look(views, reports, unreachable, states)
 
 
 def _reports(nodes: Nodes, members: Iterable[Node]) -> dict[str, MemberReport]:
-    found = {}
+    reports = {}
     for result in nodes.run_on(members, ["trivet-agent", "database", "report"], timeout=REPORT_SECONDS):
         try:
-            found[result.node] = MemberReport.from_dict(json.loads(result.output))
+            reports[result.node] = MemberReport.from_dict(json.loads(result.output))
         except (ValueError, TypeError):
-            continue  # Who does not report is missing from the election, which then refuses.
-    return found
+            continue  # A member without a report is missing from the election, which then refuses to decide.
+    return reports
 
 
 def _steps(view: View, wanted: frozenset[str]) -> Iterable[Repair]:
@@ -199,24 +190,24 @@ def _steps(view: View, wanted: frozenset[str]) -> Iterable[Repair]:
 
 
 def _step(view: View, symptom: Symptom) -> Repair:
-    ours = not symptom.cluster_wide or symptom.each_its_part or owner(view) == view.config.name
+    is_responsible = not symptom.cluster_wide or symptom.each_its_part or owner(view) == view.config.name
     return Repair(
         node=view.config.name,
         service=symptom.service,
         reason=symptom.reason,
-        order=order(symptom.remedy) if symptom.remedy is not None and ours else None,
+        order=order(symptom.remedy) if symptom.remedy is not None and is_responsible else None,
         next_command=symptom.next_command,
-        waits=symptom.waits or not ours,
+        waits=symptom.waits or not is_responsible,
     )
 
 
 def order(remedy: Remedy) -> tuple[str, ...]:
-    """The command of ``trivet-agent`` that does it."""
+    """Return the ``trivet-agent`` arguments that apply a repair."""
     return ("repair", remedy.kind, *remedy.arguments)
 
 
 class _Recovering:
-    """One recovery under way."""
+    """A running recovery."""
 
     def __init__(self, nodes: Nodes, wanted: frozenset[str], run: Recorded, tell: Tell) -> None:
         self._nodes = nodes
@@ -229,26 +220,26 @@ class _Recovering:
         self._policy = Policy(attempts=3, services=wanted, lease_owner=self._owner, boot=0.0)
 
     def run(self) -> Recovery:
-        end = time.monotonic() + TOTAL_SECONDS
-        acted_at, calm = time.monotonic(), 0
+        deadline = time.monotonic() + TOTAL_SECONDS
+        acted_at, idle_checks = time.monotonic(), 0
         while True:
-            look = _look(self._nodes)
-            acted_at = time.monotonic() if self._act_on(look) else acted_at
-            left = [step for view in look.views.values() for step in _steps(view, self._wanted)]
-            calm = 0 if any(step.order or step.waits for step in left) else calm + 1
-            if calm >= CALM_LOOKS or time.monotonic() - acted_at > STALLED_SECONDS:
+            snapshot = _look(self._nodes)
+            acted_at = time.monotonic() if self._act_on(snapshot) else acted_at
+            remaining = [step for view in snapshot.views.values() for step in _steps(view, self._wanted)]
+            idle_checks = 0 if any(step.order or step.waits for step in remaining) else idle_checks + 1
+            if idle_checks >= CALM_LOOKS or time.monotonic() - acted_at > STALLED_SECONDS:
                 return Recovery(
-                    tuple(self._done), tuple(left), {name: look.states[name] for name in sorted(self._wanted)}
+                    tuple(self._done), tuple(remaining), {name: snapshot.states[name] for name in sorted(self._wanted)}
                 )
-            if time.monotonic() > end:
+            if time.monotonic() > deadline:
                 raise TrivetError(
-                    f"not recovered within {TOTAL_SECONDS / 60:.0f} min: {'; '.join(step.reason for step in left)}",
+                    f"timed out after {TOTAL_SECONDS / 60:.0f} min: {'; '.join(step.reason for step in remaining)}",
                     f"trivet status {self._nodes.environment.label}",
                 )
             time.sleep(LOOK_SECONDS)
 
     def _act_on(self, look: _Look) -> bool:
-        """Do what every member's agent would do after this look; whether there was anything."""
+        """Apply the repairs that each member's agent would apply. Return whether there were any."""
         decisions = {
             name: decide(view, self._memory.get(name, {}), time.monotonic(), self._policy)
             for name, view in look.views.items()
@@ -262,36 +253,32 @@ class _Recovering:
                     self._order(self._nodes.environment.node(name), action.symptom, action.symptom.remedy)
                     acted = True
             if any(action.needs_lease for action in decision.actions):
-                return True  # What was taken away is to serve again before the next node's turn.
+                return True  # The repaired service must be back before the next node is changed.
         return acted
 
     def _refuse(self, decisions: Mapping[str, Decision]) -> None:
-        """End when every node is somebody's work, or all attempts were in vain.
-
-        Raises:
-            TrivetError: says whose, or what.
-        """
+        """Raise TrivetError if repairs are withheld on every node, or if a repair has used up its attempts."""
         label = self._nodes.environment.label
         held_back = {name: decision.held_back for name, decision in decisions.items() if decision.held_back}
-        told = [f"{name} is left alone: {why}" for name, why in held_back.items()]
+        messages = [f"skipping {name}: {reason}" for name, reason in held_back.items()]
         if len(held_back) == len(decisions):
-            raise TrivetError("; ".join(told) or "no node answers", f"trivet lock clean {label} --plan")
-        for words in told:
-            if words not in self._done:
-                self._done.append(words)
-                self._tell(words)
+            raise TrivetError("; ".join(messages) or "no node is reachable", f"trivet lock clean {label} --plan")
+        for message in messages:
+            if message not in self._done:
+                self._done.append(message)
+                self._tell(message)
         for name, decision in decisions.items():
             for notice in decision.notices:
                 if notice.news is News.GAVE_UP:
-                    words = f"{name}: {notice.symptom.reason}; tried {notice.attempts} times"
-                    raise TrivetError(words, f"trivet activity events {label}")
+                    message = f"{name}: {notice.symptom.reason}; gave up after {notice.attempts} attempts"
+                    raise TrivetError(message, f"trivet activity events {label}")
 
     def _order(self, node: Node, symptom: Symptom, remedy: Remedy) -> None:
         self._lease.check()
         self._tell(f"{node.name}: {symptom.reason.splitlines()[0]}")
         try:
-            did = self._nodes.agent(node, *order(remedy), "--owner", self._owner, timeout=ACT_SECONDS)["did"]
+            outcome = self._nodes.agent(node, *order(remedy), "--owner", self._owner, timeout=ACT_SECONDS)["did"]
         except RemoteError as error:
-            did = f"failed: {error.message}"
-        self._done.append(f"{node.name}: {did}")
+            outcome = f"failed: {error.message}"
+        self._done.append(f"{node.name}: {outcome}")
         self._tell(self._done[-1])

@@ -21,7 +21,7 @@ MOMENT = re.compile(
     r" ?(?P<zone>Z|UTC|[+-]\d\d:?\d\d)?",
     re.IGNORECASE,
 )
-"""As Trivet prints one, and as people write one: `14.45` is a time in many countries."""
+"""A timestamp as Trivet prints it or as users type it: many countries write a time as `14.45`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -31,8 +31,8 @@ class RestoreRequest:
     Attributes:
         backup: Its id or name; by default the newest.
         to: A point in time after a backup, or ``latest``. Without a time zone it is in UTC.
-        tables: Only these of the database. Needs ``into``.
-        files: A path in the shared folder.
+        tables: Only these tables of the database. Requires ``into``.
+        files: A path in the shared directory.
         into: Restore to this new database or path, and leave the live data unchanged.
     """
 
@@ -52,22 +52,22 @@ def plan(environment: Environment, request: RestoreRequest) -> RestorePlan:
 
 def apply(environment: Environment, request: RestoreRequest | RestorePlan, listener: Listener) -> RestoreReport:
     """Restore, unless a precondition of the plan has failed."""
-    chosen = plan(environment, request) if isinstance(request, RestoreRequest) else request
-    refuse(chosen)
-    return Restore(environment, chosen, listener).apply()
+    restore_plan = plan(environment, request) if isinstance(request, RestoreRequest) else request
+    refuse(restore_plan)
+    return Restore(environment, restore_plan, listener).apply()
 
 
 def validated(request: RestoreRequest) -> RestoreTarget:
-    """Raise InputError if its fields contradict each other."""
+    """Convert a request to a restore target. Raise InputError if its fields contradict each other."""
     database, files, into, everything = request.database, request.files, request.into, request.everything
     if sum((bool(database), bool(files), everything)) != 1:
-        raise InputError("say what: --database NAME, --files [PATH] or --everything")
+        raise InputError("specify exactly one of --database NAME, --files [PATH] or --everything")
     if request.tables and not (database and into):
-        raise InputError("--table needs --database, and --into: tables go beside the live ones")
+        raise InputError("--table requires --database and --into: tables are restored into a separate database")
     if everything and into:
-        raise InputError("--everything has its own place: leave --into out")
+        raise InputError("--everything restores in place: omit --into")
     if request.to and files:
-        raise InputError("files are as they were at a backup: name one by --backup, and leave --to out")
+        raise InputError("files cannot be restored to a point in time: use --backup instead of --to")
     scope = (
         RestoreScope.EVERYTHING
         if everything
@@ -82,22 +82,18 @@ def validated(request: RestoreRequest) -> RestoreTarget:
 
 
 def moment_of(text: str) -> float | None:
-    """Epoch seconds of a moment in UTC; None of an empty text, and LATEST of `latest`.
-
-    Raises:
-        InputError: it is none, or lies ahead.
-    """
+    """Parse a past time, by default in UTC, to epoch seconds. Return None for "", and LATEST for `latest`."""
     if not text:
         return None
     if text.strip().lower() == "latest":
         return LATEST
     try:
-        moment = _parsed(text.strip())
+        parsed = _parsed(text.strip())
     except ValueError as error:
-        raise InputError(f"--to {text!r} is no moment: write it as '2026-11-30 14:03:20', in UTC") from error
-    aware = moment if moment.tzinfo else moment.replace(tzinfo=datetime.UTC)
+        raise InputError(f"--to {text!r} is not a valid time: use the format '2026-11-30 14:03:20', in UTC") from error
+    aware = parsed if parsed.tzinfo else parsed.replace(tzinfo=datetime.UTC)
     if aware > datetime.datetime.now(datetime.UTC):
-        raise InputError(f"--to {text!r} lies ahead: moments are in UTC, unless you write their offset")
+        raise InputError(f"--to {text!r} is in the future: times are in UTC unless they have an offset")
     return aware.timestamp()
 
 
@@ -105,7 +101,7 @@ def _parsed(text: str) -> datetime.datetime:
     match = MOMENT.fullmatch(text)
     if match is None:
         if "." in text or "," in text:
-            # Python takes what follows for a part of an hour.
+            # Python would parse the digits after it as a fraction of an hour.
             raise ValueError(text)
         return datetime.datetime.fromisoformat(text)
     hour, minute, second = (int(match[name] or 0) for name in ("hour", "minute", "second"))

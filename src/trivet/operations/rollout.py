@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rolling updates, and changes of the number of web nodes."""
+"""Rollouts, and scaling of the web nodes."""
 
 from __future__ import annotations
 

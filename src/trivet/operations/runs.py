@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The runs of an environment: what was done to it, by whom, when, and how it ended."""
+"""Read the history of operations on an environment."""
 
 from __future__ import annotations
 
@@ -13,20 +13,12 @@ SHOWN_RUNS = 20
 
 
 def runs(environment: Environment, limit: int = SHOWN_RUNS) -> tuple[RunSummary, ...]:
-    """The newest runs, the newest first: changes, converges, recoveries, cleanings, programs of the operator's.
-
-    Args:
-        limit: how many at most.
-    """
+    """Return the latest runs, newest first: changes, converges, recoveries, flag removals and user programs."""
     with Nodes(environment) as nodes:
         return list_runs(nodes, limit)
 
 
 def run_details(environment: Environment, id: str) -> RunDetails:
-    """One run with the lines of its journal.
-
-    Raises:
-        InputError: when there is none of that id.
-    """
+    """Return one run with its journal entries. Raise InputError if there is no such run."""
     with Nodes(environment) as nodes:
         return read_run(nodes, id)

@@ -1,7 +1,7 @@
 <?php
 
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Runs in a Magento's root folder. Creates a product for each argument unless it exists, and updates the indexes.
+// Runs in Magento's root directory. Creates a product for each argument unless it exists, and updates the indexes.
 
 use Magento\Catalog\Model\Product;
 use Magento\Framework\Api;
@@ -42,7 +42,7 @@ foreach (array_slice($argv, 1) as $name) {
     $products[$id] = ['sku' => $sku, 'name' => $name, 'path' => "/$sku$suffix"];
 }
 
-// What the cron does for indexers on schedule. It skips an index that the cron is updating now.
+// Update scheduled indexers as the cron does. An index that the cron is currently updating is skipped.
 $objects->get(Magento\Indexer\Model\Processor::class)->updateMview();
 
 $stores->setCurrentStore($store->getId());

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Sample products for the empty Magento of a lab: the probe's contract ``magento`` needs one in stock."""
+"""Create sample products in a lab's empty Magento. The ``magento`` workload needs a product in stock."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class SampleProduct:
     """A simple product that has an image and is always in stock.
 
     Attributes:
-        path: Of its page.
+        path: The URL path of its page.
     """
 
     sku: str
@@ -31,17 +31,17 @@ class SampleProduct:
 
 
 def add_sample_products(environment: Environment) -> list[SampleProduct]:
-    """Create the missing ones, and wait until the search finds all.
+    """Create the missing sample products, and wait until the search finds all of them.
 
     Raises:
-        RemoteError: Magento refused a product, or did not index it.
+        RemoteError: Magento rejected a product, or did not index it.
     """
-    inside = enter(environment)
+    client = enter(environment)
     program = PROGRAM.read_text(encoding="utf-8").removeprefix("<?php")
     deadline = time.monotonic() + INDEX_SECONDS
     while True:
         # Magento and its modules may print notices first.
-        result = json.loads(inside.read(["php", "-r", program, "--", *NAMES]).splitlines()[-1])
+        result = json.loads(client.read(["php", "-r", program, "--", *NAMES]).splitlines()[-1])
         if result["indexed"]:
             return [SampleProduct(**product) for product in result["products"]]
         if time.monotonic() > deadline:

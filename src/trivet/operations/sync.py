@@ -24,8 +24,8 @@ class PreparedSync:
         database_bytes: The size of the database; None if it is not copied.
         sanitized_tables: Each table that has a rule, and what the rule does.
         suspicious_columns: Columns without a rule, whose names suggest personal data.
-        mounts: Those whose files are copied.
-        commands: Run in the target afterwards.
+        mounts: The mounts whose files are copied.
+        commands: The commands that run in the target afterwards.
     """
 
     def __init__(self, plan: SyncPlan) -> None:
@@ -38,7 +38,7 @@ class PreparedSync:
         self.commands = plan.rules.after
 
     def to_dict(self) -> dict[str, Any]:
-        """The plan, as ``trivet sync --plan --json`` prints it."""
+        """Return the plan as ``trivet sync --plan --json`` prints it."""
         return self._plan.to_dict()
 
     def apply(self, *, listener: Listener = unheard) -> dict[str, Any]:
@@ -51,7 +51,7 @@ def prepare(source: Environment, target: Environment, project: Path, *, sanitize
     rules = cleaning_rules(project)
     if rules is None and sanitize:
         raise InputError(
-            f"{project / RULES_FILE} is missing: nothing says what becomes of personal data",
-            "write it (for Magento `like: magento` is enough), or add --uncleaned",
+            f"{project / RULES_FILE} is missing: there are no rules for sanitizing personal data",
+            "create it (for Magento `like: magento` is enough), or add --no-sanitize",
         )
     return PreparedSync(plan_sync(source, target, rules or Rules(), cleaned=sanitize, **options))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings a folder into a mount by rsync: only what differs, and from where an earlier run ended."""
+"""Upload a directory into a mount with rsync, which skips unchanged files and resumes partial ones."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from trivet.machines.app_access.application import SHELL, ApplicationClient
 
 RSYNC = (
     *("rsync", "--recursive", "--links", "--hard-links", "--times", "--omit-dir-times", "--omit-link-times"),
-    # To the nanosecond: a file may change within a second and keep its size.
+    # Compare times to the nanosecond: a file may change within a second and keep its size.
     "--modify-window=-1",
-    # Customers never get half a file.
+    # Never serve a partial file.
     "--partial-dir=.rsync-partial",
     *("--chmod=u+rwX", "--protect-args", "--blocking-io", "--8-bit-output", "--stats", "--out-format=%i %n"),
 )
 SERVER = 'read -ra words && exec "${words[@]}"'
-"""Runs in the application. Its first line is the command that rsync wants there, which has no file name in it."""
+"""Runs in the application, and executes rsync's server command from its first input line, which has no file names."""
 NOT_FOUND, VANISHED = 127, 24
-"""Exit codes of a shell without the program, and of rsync when a file went meanwhile."""
+"""The shell's exit code for a missing program, and rsync's for a file that disappeared during the transfer."""
 _FILES = re.compile(r"Number of files: .*\breg: ([\d,]+)")
 
 
 @dataclass(frozen=True, slots=True)
 class Uploaded:
-    """How many files a folder has, and how many of them had to be sent."""
+    """The number of files in the directory, and the number that were sent."""
 
     files: int
     sent: int
@@ -41,64 +41,62 @@ class Uploaded:
 def upload(
     inside: ApplicationClient, mount: str, source: Path, exclude: Sequence[str], tell: Callable[[str], None]
 ) -> Uploaded:
-    """Have the files of a folder in a mount; nothing is removed. Where a side has no rsync, all of them are sent.
+    """Copy a directory's files into a mount, and delete nothing. If either side lacks rsync, send all files.
 
     Args:
-        exclude: patterns of names that stay, as rsync has them.
-        tell: takes the name of each file that is sent.
-
-    Raises:
-        InputError: the application has no such mount, or the source is no folder.
-        RemoteError: they did not all arrive.
+        exclude: rsync patterns of files to skip.
+        on_file: Called with the name of each file that is sent.
     """
     path = inside.need_mount(mount)
     if not source.is_dir():
-        raise InputError(f"{source} is no folder")
-    words = [*(f"--exclude={pattern}" for pattern in exclude), f"{source.absolute()}/", f"node:{path}/"]
-    if shutil.which(RSYNC[0]) and (done := _by_rsync(inside, words, path, tell)):
-        return done
+        raise InputError(f"{source} is not a directory")
+    arguments = [*(f"--exclude={pattern}" for pattern in exclude), f"{source.absolute()}/", f"node:{path}/"]
+    if shutil.which(RSYNC[0]) and (result := _by_rsync(inside, arguments, path, tell)):
+        return result
     if exclude:
-        raise InputError(f"--exclude needs rsync, here and on {inside.node.name}", "apt-get install rsync")
-    number = inside.upload(mount, source, tell)
-    return Uploaded(number, number)
+        raise InputError(f"--exclude requires rsync on this machine and on {inside.node.name}", "apt-get install rsync")
+    count = inside.upload(mount, source, tell)
+    return Uploaded(count, count)
 
 
 def _by_rsync(
     inside: ApplicationClient, words: Sequence[str], path: str, tell: Callable[[str], None]
 ) -> Uploaded | None:
-    """None where the node has no rsync.
+    """Upload with rsync, or return None if the node does not have it.
 
-    The connection is made as for every command, with its bastion, sudo and banner; rsync is handed both its ends.
+    Trivet opens the connection itself, to handle the bastion, sudo and banner, and passes its pipes to rsync.
     """
     command = inside.shell([SHELL, "-c", SERVER], terminal=False).read
-    with tempfile.TemporaryFile("a+b") as said:
-        with command.running(stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=said) as node:
+    with tempfile.TemporaryFile("a+b") as errors:
+        with command.running(stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors) as node:
             assert node.stdin is not None and node.stdout is not None
-            to, back = node.stdin.fileno(), node.stdout.fileno()
-            # rsync waits for the end of this shell, which comes with that of the node's output.
-            joined = f"""{SHELL} -c 'echo "$*" >&{to}; cat <&0 >&{to} & exec cat <&{back} {to}>&-'"""
+            write_fd, read_fd = node.stdin.fileno(), node.stdout.fileno()
+            # rsync waits for this shell to exit, which it does when the node's output ends.
+            remote_shell = (
+                f"""{SHELL} -c 'echo "$*" >&{write_fd}; cat <&0 >&{write_fd} & exec cat <&{read_fd} {write_fd}>&-'"""
+            )
             with subprocess.Popen(
-                [*RSYNC, f"--rsh={joined}", *words],
+                [*RSYNC, f"--rsh={remote_shell}", *words],
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
-                stderr=said,
-                pass_fds=(to, back),
+                stderr=errors,
+                pass_fds=(write_fd, read_fd),
                 env={**os.environ, "LC_ALL": "C"},
             ) as rsync:
                 assert rsync.stdout is not None
                 node.stdin.close()
                 try:
-                    done = _counted(rsync.stdout, tell)
+                    result = _counted(rsync.stdout, tell)
                 except BaseException:
                     rsync.terminate()
                     raise
         if rsync.returncode in (0, VANISHED):
-            return done
+            return result
         if node.returncode == NOT_FOUND:
             return None
-        said.seek(0)
-        why = "; ".join(said.read().decode(errors="replace").strip().splitlines()[:3])
-    raise RemoteError(f"{path} of {inside.node.name}: {why}", "run it again: what has arrived is not sent twice")
+        errors.seek(0)
+        reason = "; ".join(errors.read().decode(errors="replace").strip().splitlines()[:3])
+    raise RemoteError(f"{path} of {inside.node.name}: {reason}", "run the command again; uploaded files are skipped")
 
 
 def _counted(lines: Iterable[bytes], tell: Callable[[str], None]) -> Uploaded:
@@ -108,6 +106,6 @@ def _counted(lines: Iterable[bytes], tell: Callable[[str], None]) -> Uploaded:
         if text.startswith("<f"):
             sent += 1
             tell(text.partition(" ")[2])
-        elif found := _FILES.match(text):
-            files = int(found[1].replace(",", ""))
+        elif match := _FILES.match(text):
+            files = int(match[1].replace(",", ""))
     return Uploaded(files, sent)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The variables that an application gets in an environment: read, set, deleted."""
+"""Read, set and delete an environment's application variables."""
 
 from __future__ import annotations
 
@@ -32,49 +32,34 @@ class Variables(Protocol):
     """The variables of an environment.
 
     Attributes:
-        name: of the environment.
-        told_by: the command that tells a sensitive one.
+        name: The environment's name.
+        told_by: The command that reveals a sensitive value.
     """
 
     name: str
     told_by: str
 
     def applied_by(self, name: str) -> str:
-        """The command by which the application, or its next build, gets a variable."""
+        """Return the command that makes a change of this variable take effect."""
 
     def all(self) -> dict[str, Variable]:
-        """All of them, by name."""
+        """Return all variables by name."""
 
     def set(self, name: str, value: str, *, sensitive: bool) -> bool:
-        """Have a variable; whether anything changed.
-
-        Raises:
-            InputError: name or value cannot be one.
-        """
+        """Set a variable, and return whether it changed. Raise InputError for an invalid name or value."""
 
     def delete(self, name: str) -> None:
-        """Have a variable no more.
-
-        Raises:
-            InputError: there is none.
-        """
+        """Delete a variable. Raise InputError if it does not exist."""
 
 
 def variables_for(name: str) -> Variables:
-    """The variables of an environment with an inventory, or of that of a branch of this machine.
-
-    Args:
-        name: ENV, or PROJECT:BRANCH.
-
-    Raises:
-        InputError: there is no such environment.
-    """
+    """Return the variables of ENV, or of a PROJECT:BRANCH on this machine."""
     integration = here()
     return _OfBranch(integration, name) if is_branch(integration, name) else _OfInventory(load_environment(name))
 
 
 def variables_of_inventory(environment: Environment) -> Variables:
-    """Those of an environment that is loaded already."""
+    """Return the variables of an already loaded inventory."""
     return _OfInventory(environment)
 
 
@@ -88,7 +73,7 @@ class _OfInventory:
 
     @property
     def _environment(self) -> Environment:
-        """Loaded again after each change."""
+        """The inventory, reloaded after each change."""
         self._loaded = self._loaded or load_environment(str(self._inventory))
         return self._loaded
 
@@ -96,9 +81,11 @@ class _OfInventory:
         return f"trivet deploy {self._label} DIR" if name.startswith(BUILD) else f"trivet redeploy {self._label}"
 
     def all(self) -> dict[str, Variable]:
-        hidden = given(self._environment, SENSITIVE)
-        found = variables_of(self._environment)
-        return {name: Variable(name, value, name in hidden, self.name) for name, value in sorted(found.items())}
+        sensitive_names = given(self._environment, SENSITIVE)
+        values = variables_of(self._environment)
+        return {
+            name: Variable(name, value, name in sensitive_names, self.name) for name, value in sorted(values.items())
+        }
 
     def set(self, name: str, value: str, *, sensitive: bool) -> bool:
         changed = set_variable(self._environment, name, value, sensitive=sensitive)
@@ -126,24 +113,24 @@ class _OfBranch:
         return "git push" if name.startswith(BUILD) else f"trivet environment redeploy {self._label}"
 
     def all(self) -> dict[str, Variable]:
-        found = inherited.variables_of(self._registry.lineage(self._found()))
-        return dict(sorted(found.items()))
+        variables = inherited.variables_of(self._registry.lineage(self._found()))
+        return dict(sorted(variables.items()))
 
     def set(self, name: str, value: str, *, sensitive: bool) -> bool:
         check_name(name)
         check_value(name, value)
         with self._registry.turn(self._project, self.name):
-            found = self._found()
-            changed = inherited.have(found, name, value, sensitive=sensitive)
-            self._registry.save(found)
+            environment = self._found()
+            changed = inherited.have(environment, name, value, sensitive=sensitive)
+            self._registry.save(environment)
         return changed
 
     def delete(self, name: str) -> None:
         with self._registry.turn(self._project, self.name):
-            found = self._found()
-            if name not in found.variables:
+            environment = self._found()
+            if name not in environment.variables:
                 origin = self.all().get(name)
-                where = f": it comes from {origin.origin}" if origin else ""
-                raise InputError(f"{self.name} has no variable {name} of its own{where}", "trivet variable list")
-            inherited.drop(found, name)
-            self._registry.save(found)
+                source = f": it is inherited from {origin.origin}" if origin else ""
+                raise InputError(f"{self.name} has no variable {name} of its own{source}", "trivet variable list")
+            inherited.drop(environment, name)
+            self._registry.save(environment)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What GitHub or GitLab have to know so that pushes there come to this machine."""
+"""The settings with which GitHub or GitLab deliver pushes to this machine."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ __all__ = ["Webhook", "webhook_of"]
 
 @dataclass(frozen=True, slots=True)
 class Webhook:
-    """A webhook, and the key by which the repository is read.
+    """A project's webhook and deploy key.
 
     Attributes:
-        address: that GitHub or GitLab send pushes to.
+        address: The URL that GitHub or GitLab sends push events to.
         secret: GitHub's *Secret*, GitLab's *Secret token*.
-        deploy_key: the public half, for the repository's deploy keys; it needs no right to write.
+        deploy_key: The public key to add to the repository's deploy keys. It needs only read access.
     """
 
     project: str
@@ -31,26 +31,21 @@ class Webhook:
     deploy_key: str
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 def webhook_of(name: str) -> Webhook:
-    """The webhook of a project of this machine.
-
-    Args:
-        name: of the project, or of an environment that it goes to; empty for the only one.
-
-    Raises:
-        InputError: there is none, or it follows no other repository.
-    """
+    """Return the webhook of a project, given by its name or an environment's. An empty name selects the only one."""
     if not FILE.is_file():
-        raise InputError("name the environment: its grid machine keeps the projects", "trivet project webhook ENV")
+        raise InputError(
+            "specify an environment: projects are stored on its grid machine", "trivet project webhook ENV"
+        )
     settings = read_settings()
     project = settings.project(project_of(here(), name))
     if not project.origin:
         raise InputError(
-            f"{project.name} follows no other repository: set trivet_projects.{project.name}.origin", CONVERGE
+            f"{project.name} has no upstream repository: set trivet_projects.{project.name}.origin", CONVERGE
         )
     secret, key = FOLDER / project.name, FOLDER / f"{project.name}.key.pub"
     return Webhook(
