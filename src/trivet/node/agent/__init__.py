@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agent of a node: standard library only, shipped as one zipapp by the role ``agent``."""
+"""The node agent, ``trivet-agent``. The role ``agent`` installs it as a zipapp."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet-agent``: one JSON answer on standard output; exit code 0, or 1 with ``{"error": …}``."""
+"""Entry point of ``trivet-agent``. Prints one JSON object; exits with 0, or with 1 and ``{"error": …}``."""
 
 from __future__ import annotations
 
@@ -12,30 +12,29 @@ from trivet.node.agent.commands import answer
 from trivet.node.specs import magento
 
 DONE_WITHOUT = {"serve": ("ssl",), "heal": ("_hashlib",)}
-"""Parts of OpenSSL that a command which runs all the time does not need, and that the standard library loads when they
-are there, at 4 MiB a process: ``asyncio`` does without TLS, ``hashlib`` and ``hmac`` with Python's own SHA-256."""
+"""OpenSSL modules that the daemons must not load, which saves 4 MiB per process. ``asyncio`` works without TLS, and
+``hashlib`` and ``hmac`` fall back to Python's built-in SHA-256."""
 
 OWN_UMASK = ("heal", "backup")
-"""Commands whose units say who reads what they write. Of all others the umask is the usual one: what they write is read
-by other accounts, and the shell of root may have any."""
+"""Commands that keep the umask of their systemd unit. All others use 022, because other accounts read their files
+and root's shell may have any umask."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run one command."""
-    words = sys.argv[1:] if arguments is None else list(arguments)
-    if words[:1] == [magento.PROGRAM]:
+    argv = sys.argv[1:] if arguments is None else list(arguments)
+    if argv[:1] == [magento.PROGRAM]:
         from trivet.node.magento.main import main as run_recipe
 
-        return run_recipe(words[1:])
-    for name in DONE_WITHOUT.get(next(iter(words), ""), ()):
-        sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # An import of it fails, and is expected to.
-    if next(iter(words), "") not in OWN_UMASK:
+        return run_recipe(argv[1:])
+    for name in DONE_WITHOUT.get(next(iter(argv), ""), ()):
+        sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # Makes the import fail.
+    if next(iter(argv), "") not in OWN_UMASK:
         os.umask(0o022)
     try:
-        code, said = answer(words)
+        code, response = answer(argv)
     except KeyboardInterrupt:
         return 130
-    print(json.dumps(said))
+    print(json.dumps(response))
     return code
 
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Does what was decided. Each act says in a few words what it did, or raises ``AgentError``.
+"""Run repair actions. Each returns a short description of what it did, or raises ``AgentError``.
 
-Starts are ordered and not waited for: a member may take an hour to get its state. What needs memory or must not end
-with the agent (the recovery of a position, a bootstrap) runs in a unit of its own.
+Starts do not block, because a member's state transfer may take an hour. Work that needs much memory or must outlive
+the agent (position recovery, bootstrap) runs in a transient unit.
 """
 
 from __future__ import annotations
@@ -27,58 +27,49 @@ from trivet.node.specs.application import UNIT
 
 SYSTEMD_SECONDS = 60.0
 SERVING_SECONDS = 100.0
-"""How long a restarted unit is waited for, so that the next node does not restart its own meanwhile."""
+"""How long to wait for a restarted unit, so that the next node does not restart its unit at the same time."""
 POLL_SECONDS = 1.0
 KEEPS_ITS_CHILDREN = ("glusterd",)
-"""Units whose other processes are not theirs to end: the bricks outlive the management daemon."""
+"""Units of which only the main process is killed: bricks must outlive the management daemon."""
 WANTED = Path("/etc/systemd/system/multi-user.target.wants")
 INSTALLED = Path("/usr/lib/systemd/system")
 PHP_FPM = "php-fpm"
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``repair`` to the agent's command line."""
-    repair = subparsers.add_parser("repair", help="one act of the healer, ordered by an operator's command")
+    repair = subparsers.add_parser("repair", help="run one repair action on behalf of an operator")
     repair.add_argument("kind", choices=tuple(ACTS))
     repair.add_argument("arguments", nargs="*")
-    repair.add_argument("--owner", required=True, help="who orders it (recorded)")
+    repair.add_argument("--owner", required=True, help="who requests the repair (recorded)")
     repair.set_defaults(run=run_repair)
 
 
 def run_repair(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Do one thing, and record who ordered it."""
+    """Run one repair action, and record who requested it."""
     node = NodeConfig.from_mapping(config)
-    did = perform(Remedy(args.kind, tuple(args.arguments)), node, config)
-    EventJournal(EVENTS_DIRECTORY).append(node.name, "repaired", text=did, by=args.owner)
-    return {"node": node.name, "did": did}
+    summary = perform(Remedy(args.kind, tuple(args.arguments)), node, config)
+    EventJournal(EVENTS_DIRECTORY).append(node.name, "repaired", text=summary, by=args.owner)
+    return {"node": node.name, "did": summary}
 
 
 def perform(remedy: Remedy, config: NodeConfig, data: Mapping[str, Any]) -> str:
-    """Do it.
-
-    Args:
-        data: the content of ``node.json``.
-
-    Raises:
-        AgentError: it could not be done.
-    """
+    """Run a repair action. ``data`` is the content of ``node.json``."""
     return ACTS[remedy.kind](remedy.arguments, config, data)
 
 
 def service(unit: str) -> str:
-    """The unit's whole name; PHP-FPM's is that of the instance that serves, or has the version in it.
+    """Return the full unit name. For PHP-FPM it is the active instance's unit, or the versioned one.
 
-    After a change of the version two are installed, of which one starts with the machine. When somebody has disabled
-    it, the latest is meant.
+    After a PHP upgrade two versions are installed. The enabled one is used, or the newest if none is enabled.
     """
     if unit != PHP_FPM:
         return f"{unit}.service"
     if (name := instance.current()) is not None:
         return f"{UNIT}{name}.service"
-    for folder in (WANTED, INSTALLED):
-        if found := [path.name for path in folder.glob("php*-fpm.service")]:
-            return max(found, key=lambda name: [int(number) for number in re.findall(r"\d+", name)])
-    raise AgentError("no PHP-FPM is installed on this machine")
+    for directory in (WANTED, INSTALLED):
+        if unit_names := [path.name for path in directory.glob("php*-fpm.service")]:
+            return max(unit_names, key=lambda name: [int(number) for number in re.findall(r"\d+", name)])
+    raise AgentError("PHP-FPM is not installed on this machine")
 
 
 def _systemctl(verb: str, *words: str) -> None:
@@ -88,8 +79,8 @@ def _systemctl(verb: str, *words: str) -> None:
 def _start(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
     names = [service(unit) for unit in units]
     for name in names:
-        # A unit that failed too often is not started by systemd any more; how often is the agent's to decide now.
-        # systemd refuses to reset one that it has forgotten, as one that is stopped and disabled.
+        # Reset systemd's start limit: the agent limits the attempts now. This fails for a unit that systemd has
+        # unloaded, such as a stopped and disabled one.
         with contextlib.suppress(AgentError):
             _systemctl("reset-failed", name)
     _systemctl("start", "--no-block", *names)
@@ -97,20 +88,20 @@ def _start(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) 
 
 
 def _kill(units: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
-    """Restart what does not react: a stopped process gets no SIGTERM, and MariaDB's unit never sends SIGKILL."""
+    """Kill and restart hung units. A stopped process ignores SIGTERM, and MariaDB's unit never sends SIGKILL."""
     for unit in units:
-        whom = "main" if unit in KEEPS_ITS_CHILDREN else "all"
-        # Nothing to kill is as good.
+        kill_target = "main" if unit in KEEPS_ITS_CHILDREN else "all"
+        # The process may have exited already.
         with contextlib.suppress(AgentError):
-            _systemctl("kill", "--signal=SIGKILL", f"--kill-whom={whom}", service(unit))
+            _systemctl("kill", "--signal=SIGKILL", f"--kill-whom={kill_target}", service(unit))
     names = [service(unit) for unit in units]
     _systemctl("restart", "--no-block", *names)
     return f"killed {', '.join(units)}; restarted {', '.join(names)}; {_wait_active(names)}"
 
 
 def _wait_active(names: Sequence[str]) -> str:
-    end = time.monotonic() + SERVING_SECONDS
-    while time.monotonic() < end:
+    deadline = time.monotonic() + SERVING_SECONDS
+    while time.monotonic() < deadline:
         with contextlib.suppress(AgentError):
             _systemctl("is-active", "--quiet", *names)
             return "active again"

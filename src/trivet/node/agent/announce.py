@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``announce`` and ``withdraw``: a change says that this node may answer with something else than 200.
+"""``announce`` and ``withdraw``: declare that a change may make this node return a status other than 200.
 
-Without it a maintenance page is an outage. An announcement has an owner and an end.
+Without an announcement, a maintenance page counts as an outage. An announcement has an owner and an expiry.
 """
 
 from __future__ import annotations
@@ -17,22 +17,21 @@ from trivet.node.health.config import ANNOUNCED_DIRECTORY, ANNOUNCED_FLAG
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``announce`` and ``withdraw`` to the agent's command line."""
-    announce = subparsers.add_parser("announce", help="the application may answer with something else than 200")
-    announce.add_argument("--owner", required=True, help="the change that does it (recorded)")
-    announce.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="it ends by itself")
+    announce = subparsers.add_parser("announce", help="allow the application to return a status other than 200")
+    announce.add_argument("--owner", required=True, help="the change that announces it (recorded)")
+    announce.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="time until it expires")
     announce.set_defaults(run=run_announce)
-    withdraw = subparsers.add_parser("withdraw", help="anything but 200 is an outage again")
+    withdraw = subparsers.add_parser("withdraw", help="treat a status other than 200 as an outage again")
     withdraw.set_defaults(run=run_withdraw)
 
 
 def run_announce(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Set the flag; one that is there is replaced."""
+    """Set the announcement flag, replacing any existing one."""
     if args.expires <= 0:
-        raise AgentError("--expires needs a positive number of seconds")
+        raise AgentError("--expires must be a positive number of seconds")
     return {"announced": asdict(FlagFiles(ANNOUNCED_DIRECTORY).set(ANNOUNCED_FLAG, args.owner, args.expires))}
 
 
 def run_withdraw(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Remove the flag; harmless when there is none."""
+    """Remove the announcement flag if it is set."""
     return {"withdrawn": FlagFiles(ANNOUNCED_DIRECTORY).clear(ANNOUNCED_FLAG)}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agent as one file. Used on the controller: by the role that installs it, and to tell whether a node has this one.
+"""Build the agent's zipapp on the controller, to install it or to compare it with a node's.
 
-The lookup plugin loads this module by its path, so it imports nothing of Trivet.
+The lookup plugin loads this module by path, so it must not import from Trivet.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from pathlib import Path
 STARTER = """\
 import sys
 
-# Where `trivet-agent compile` keeps what it made of these sources for this Python; without it they are used themselves.
+# The output of `trivet-agent compile` for these sources and this Python. If it is missing, the sources are used.
 sys.path.insert(0, f"/usr/local/lib/trivet/compiled/{key}-{{sys.implementation.cache_tag}}")
 
 from trivet.node.agent.__main__ import main
@@ -24,13 +24,13 @@ sys.exit(main())
 """
 PACKAGE = "# SPDX-License-Identifier: GPL-3.0-or-later\n"
 TIMESTAMP = (1980, 1, 1, 0, 0, 0)
-"""The earliest time that the zip format knows."""
+"""The earliest time that the zip format supports."""
 
 
 def build(root: Path) -> bytes:
-    """The zip application from the package ``trivet`` in ``root``; the same source gives the same bytes.
+    """Build the zipapp from the package ``trivet`` in ``root``.
 
-    With another zlib the bytes may differ; what it starts with (``starter``) does not.
+    The build is reproducible for one zlib version. The result of ``starter`` does not depend on zlib.
     """
     sources = _sources(root)
     buffer = io.BytesIO()
@@ -44,12 +44,12 @@ def build(root: Path) -> bytes:
 
 
 def starter(root: Path) -> str:
-    """What the zip application of the package in ``root`` starts with: it names all sources by their checksum."""
+    """Return the zipapp's ``__main__.py``, which contains a checksum of all sources."""
     return _starter(_sources(root))
 
 
 def _sources(root: Path) -> dict[str, str]:
-    """The sources by their name in the archive."""
+    """Return the source files by their path in the archive."""
     contents = {"trivet/__init__.py": PACKAGE}
     for path in sorted((root / "node").rglob("*.py")):
         contents[f"trivet/{path.relative_to(root).as_posix()}"] = path.read_text(encoding="utf-8")

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the agents of an environment talk: one question and one answer, each signed with the environment's secret.
+"""The channel between the agents of an environment: one request and one response, both signed with a shared secret.
 
-The server begins with a number used once, and the question carries it back beside the asker's own, which the answer
-carries back. So neither can be replayed, and no clock is needed: one that is ten minutes off is among the faults that
-the agents must live with. What is said is no secret, so it is signed (HMAC-SHA-256, RFC 2104) and not encrypted.
+The server sends a nonce, which the request echoes along with the client's own nonce. The response echoes the client's.
+This prevents replays without relying on clocks, which may be minutes off. Messages contain no secrets, so they are
+signed (HMAC-SHA-256, RFC 2104) but not encrypted.
 """
 
 from __future__ import annotations
@@ -27,81 +27,73 @@ from trivet.node.specs import host
 PORT = host.AGENT_CHANNEL_PORT.default
 CONNECT_SECONDS = 1.0
 ANSWER_SECONDS = 8.0
-"""A question may have the facts collected anew."""
+"""Long enough for a request that triggers a fact collection."""
 LARGEST_BYTES = 1024 * 1024
 CONNECTIONS = 8
 SHORTEST_SECRET = 16
 PAUSE_SECONDS = 0.5
 
 Answers = Callable[[str, str, Mapping[str, Any]], Any]
-"""Takes the asker's name, the question and its arguments; raises ``AgentError`` to refuse."""
+"""Called with the sender's name, the request name and its arguments. Raises ``AgentError`` to reject the request."""
 
 log = logging.getLogger(__name__)
 
 
 class Untrusted(RuntimeError):
-    """A message that does not come from where it should, or is not what was asked."""
+    """A message failed authentication, or does not match the request."""
 
 
 class Channel:
-    """This node's end of the channel.
-
-    Raises:
-        ValueError: the secret is too short to keep anybody out.
-    """
+    """This node's end of the channel."""
 
     def __init__(self, config: NodeConfig, secret: str, port: int = PORT) -> None:
         if len(secret) < SHORTEST_SECRET:
-            raise ValueError(f"the secret of the agents' channel needs {SHORTEST_SECRET} characters")
+            raise ValueError(f"the agent channel secret must have at least {SHORTEST_SECRET} characters")
         self._config = config
         self._secret = secret.encode()
         self._port = port
 
-    # ---------------------------------------------------------------- asking
-
     def ask(self, member: Member, question: str, **arguments: Any) -> Any:
-        """Ask the agent of another member.
+        """Send a request to another member's agent, and return its response.
 
         Raises:
-            AgentError: it does not answer in time, or refuses.
-            Untrusted: the answer is not its own.
+            AgentError: The agent timed out or rejected the request.
+            UntrustedMessage: The response failed authentication.
         """
         try:
-            # From the own address, by which the other knows this node: a node may have gateway addresses too.
-            place, own = (member.address, self._port), (self._config.address, 0)
-            with socket.create_connection(place, CONNECT_SECONDS, own) as connection:
+            # Bind to the node address, by which the peer identifies this node. It may also have gateway addresses.
+            remote, local = (member.address, self._port), (self._config.address, 0)
+            with socket.create_connection(remote, CONNECT_SECONDS, local) as connection:
                 connection.settimeout(ANSWER_SECONDS)
                 stream = connection.makefile("rb")
                 greeting = json.loads(_line(stream))
                 nonce = secrets.token_hex(16)
-                asked = {"from": self._config.name, "to": member.name, "ask": question, "with": arguments}
-                self._send(connection, {**asked, "nonce": nonce, "challenge": str(greeting["challenge"])})
-                answer = self._open(_line(stream))
-        except (OSError, ValueError, KeyError, TypeError) as problem:
-            raise AgentError(f"the agent of {member.name} does not answer: {problem}") from problem
-        if (answer.get("from"), answer.get("to"), answer.get("nonce")) != (member.name, self._config.name, nonce):
-            raise Untrusted(f"{member.address} sent an answer that is not for this question")
-        if "error" in answer:
-            raise AgentError(f"{member.name}: {answer['error']}")
-        return answer.get("answer")
-
-    # ---------------------------------------------------------------- answering
+                request = {"from": self._config.name, "to": member.name, "ask": question, "with": arguments}
+                self._send(connection, {**request, "nonce": nonce, "challenge": str(greeting["challenge"])})
+                response = self._open(_line(stream))
+        except (OSError, ValueError, KeyError, TypeError) as error:
+            raise AgentError(f"the agent of {member.name} is not responding: {error}") from error
+        if (response.get("from"), response.get("to"), response.get("nonce")) != (member.name, self._config.name, nonce):
+            raise Untrusted(f"{member.address} sent a response that does not match the request")
+        if "error" in response:
+            raise AgentError(f"{member.name}: {response['error']}")
+        return response.get("answer")
 
     def serve(self, listener: socket.socket, answers: Answers) -> None:
-        """Answer until the listener is closed; a connection that is one too many is dropped."""
-        places = threading.BoundedSemaphore(CONNECTIONS)
+        """Serve requests until the listener is closed. Connections above the limit are dropped."""
+        slots = threading.BoundedSemaphore(CONNECTIONS)
         while True:
             try:
                 connection, (address, _port) = listener.accept()
             except OSError:
                 if listener.fileno() < 0 or not _listens(listener):
                     return
-                time.sleep(PAUSE_SECONDS)  # Out of file descriptors, for a moment.
+                time.sleep(PAUSE_SECONDS)  # Temporarily out of file descriptors.
                 continue
-            if not places.acquire(blocking=False):
+            if not slots.acquire(blocking=False):
                 connection.close()
                 continue
-            arguments = (connection, address, answers, places)
+            arguments = (connection, address, answers, slots)
             threading.Thread(target=self._serve_one, args=arguments, daemon=True).start()
 
     def _serve_one(
@@ -110,11 +102,11 @@ class Channel:
         try:
             with connection:
                 self._answer(connection, address, answers)
-        except Untrusted as problem:
-            # Not answered: who has no secret learns nothing.
-            log.warning("%s: %s", address, problem)
-        except (OSError, ValueError, KeyError, TypeError) as problem:
-            log.info("%s: %s", address, problem)
+        except Untrusted as error:
+            # Send no response, so that a client without the secret learns nothing.
+            log.warning("%s: %s", address, error)
+        except (OSError, ValueError, KeyError, TypeError) as error:
+            log.info("%s: %s", address, error)
         finally:
             places.release()
 
@@ -122,50 +114,44 @@ class Channel:
         connection.settimeout(ANSWER_SECONDS)
         challenge = secrets.token_hex(16)
         connection.sendall(json.dumps({"challenge": challenge}).encode() + b"\n")
-        asked = self._open(_line(connection.makefile("rb")))
-        asker = self._asker(asked, address, challenge)
-        said: dict[str, Any] = {"from": self._config.name, "to": asker, "nonce": asked["nonce"]}
+        request = self._open(_line(connection.makefile("rb")))
+        sender = self._asker(request, address, challenge)
+        response: dict[str, Any] = {"from": self._config.name, "to": sender, "nonce": request["nonce"]}
         try:
-            said["answer"] = answers(asker, str(asked["ask"]), dict(asked["with"]))
-        except RuntimeError as problem:
-            said["error"] = str(problem)
-        self._send(connection, said)
+            response["answer"] = answers(sender, str(request["ask"]), dict(request["with"]))
+        except RuntimeError as error:
+            response["error"] = str(error)
+        self._send(connection, response)
 
     def _asker(self, asked: Mapping[str, Any], address: str, challenge: str) -> str:
-        """The member that asks.
-
-        Raises:
-            Untrusted: it is none, or asks somebody else, or says again what was said before.
-        """
+        """Return the sender's name. Raise ``UntrustedMessage`` for a wrong source or recipient, or a replay."""
         name = str(asked.get("from"))
         addresses = {member.name: member.address for member in self._config.members}
         if addresses.get(name) != address:
-            raise Untrusted(f"{name} does not ask from its own address")
+            raise Untrusted(f"a request from {name} did not come from that node's address")
         if asked.get("to") != self._config.name:
-            raise Untrusted(f"a question of {name} to {asked.get('to')}")
+            raise Untrusted(f"a request from {name} is addressed to {asked.get('to')}")
         if not hmac.compare_digest(str(asked.get("challenge")), challenge):
-            raise Untrusted(f"an old question of {name}")
+            raise Untrusted(f"a request from {name} has an outdated challenge")
         return name
-
-    # ---------------------------------------------------------------- messages
 
     def _send(self, connection: socket.socket, message: Mapping[str, Any]) -> None:
         body = json.dumps(message, default=str).encode()
         connection.sendall(self._sign(body) + b" " + body + b"\n")
 
     def _open(self, line: bytes) -> dict[str, Any]:
-        """The content of a message.
+        """Verify a message's signature, and return its content.
 
         Raises:
-            Untrusted: it is not signed with the environment's secret.
-            ValueError: it is no message.
+            UntrustedMessage: The signature is wrong.
+            ValueError: The content is not a JSON object.
         """
         signature, _, body = line.rstrip(b"\n").partition(b" ")
         if not hmac.compare_digest(signature, self._sign(body)):
-            raise Untrusted("a message is not signed with the secret of this environment")
+            raise Untrusted("the message is not signed with this environment's secret")
         message = json.loads(body)
         if not isinstance(message, dict):
-            raise ValueError("a message is no object")
+            raise ValueError("the message is not a JSON object")
         return message
 
     def _sign(self, body: bytes) -> bytes:
@@ -173,11 +159,7 @@ class Channel:
 
 
 def _line(stream: Any) -> bytes:
-    """One whole line.
-
-    Raises:
-        ValueError: it does not end.
-    """
+    """Read one line. Raise ``ValueError`` if it is incomplete."""
     line: bytes = stream.readline(LARGEST_BYTES)
     if not line.endswith(b"\n"):
         raise ValueError("the connection was closed")
@@ -185,12 +167,11 @@ def _line(stream: Any) -> bytes:
 
 
 def _listens(listener: socket.socket) -> bool:
-    """Whether a socket still takes connections."""
     return bool(listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN))
 
 
 def listening(address: str, port: int = PORT) -> socket.socket:
-    """The channel's port on an address, which this node need not have yet (IP_FREEBIND)."""
+    """Listen on an address, which need not be assigned to this node yet (IP_FREEBIND)."""
     listener = socket.socket()
     listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     with contextlib.suppress(OSError):

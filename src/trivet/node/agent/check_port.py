@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The check port: one line in, one line out.
+"""The server for HAProxy's agent checks: one request line, one response line.
 
-Three HAProxies ask it for each of their servers every two seconds, some twelve times a second. By asyncio's streams,
-with a task, a timeout and five rounds of the loop for each question, fifty a second were 2 % of a core. Here a
-connection whose line has come is answered and closed in the round in which it is accepted, and the kernel reports
-a connection only once its line is there (``TCP_DEFER_ACCEPT``).
+Three HAProxies send about twelve checks per second. asyncio streams need a task, a timeout and five loop iterations per
+check (2 % of a core at fifty per second). Instead, the kernel reports a connection only once its line has arrived
+(``TCP_DEFER_ACCEPT``), and it is answered and closed in the iteration that accepts it.
 """
 
 from __future__ import annotations
@@ -20,14 +19,14 @@ REQUEST_SECONDS = 2.0
 REQUEST_BYTES = 64
 BACKLOG = 256
 REST_SECONDS = 0.5
-"""How long no connection is accepted when there are no file descriptors left."""
+"""How long to stop accepting connections when no file descriptors are left."""
 
 Replies = Callable[[str], str | Awaitable[str]]
-"""Takes the line of a question."""
+"""Maps a request line to its response."""
 
 
 class CheckPort:
-    """Answers on one listening socket, until it is closed; made while the event loop runs."""
+    """Serves one listening socket until closed. Must be created in a running event loop."""
 
     def __init__(self, listener: socket.socket, replies: Replies) -> None:
         listener.setblocking(False)
@@ -38,7 +37,6 @@ class CheckPort:
         self._loop.add_reader(listener, self._accept)
 
     def close(self) -> None:
-        """Answer no more."""
         self._loop.remove_reader(self._listener)
         self._listener.close()
 
@@ -55,11 +53,11 @@ class CheckPort:
         line = b""
         with contextlib.suppress(OSError):
             line = connection.recv(REQUEST_BYTES)
-        said = self._replies(_question(line)) if line.endswith(b"\n") else None
-        if isinstance(said, str):
-            _send(connection, said)
+        response = self._replies(_question(line)) if line.endswith(b"\n") else None
+        if isinstance(response, str):
+            _send(connection, response)
         else:
-            task = self._loop.create_task(self._converse(connection, line, said))
+            task = self._loop.create_task(self._converse(connection, line, response))
             self._waiting.add(task)
             task.add_done_callback(self._waiting.discard)
 
@@ -68,13 +66,13 @@ class CheckPort:
             self._loop.add_reader(self._listener, self._accept)
 
     async def _converse(self, connection: socket.socket, line: bytes, said: Awaitable[str] | None) -> None:
-        """Answer what cannot be answered at once: a question of which only a part is there, or one that takes time."""
+        """Handle the slow path: the request is incomplete, or the response must be awaited."""
         with contextlib.closing(connection), contextlib.suppress(OSError, TimeoutError):
             async with asyncio.timeout(REQUEST_SECONDS):
                 while said is None:
-                    more = await self._loop.sock_recv(connection, REQUEST_BYTES)
-                    line += more
-                    if not more or len(line) > REQUEST_BYTES:
+                    chunk = await self._loop.sock_recv(connection, REQUEST_BYTES)
+                    line += chunk
+                    if not chunk or len(line) > REQUEST_BYTES:
                         return
                     if b"\n" in line:
                         answer = self._replies(_question(line))
@@ -91,13 +89,13 @@ def _question(line: bytes) -> str:
 
 
 def _send(connection: socket.socket, said: str) -> None:
-    # A line fits into the buffer of a new connection.
+    # One line always fits into the send buffer of a new connection.
     with contextlib.closing(connection), contextlib.suppress(OSError):
         connection.send(f"{said}\n".encode())
 
 
 def listening(address: str, port: int = CHECK_PORT) -> socket.socket:
-    """The check port on an address, which this node need not have yet (IP_FREEBIND)."""
+    """Listen on an address, which need not be assigned to this node yet (IP_FREEBIND)."""
     listener = socket.socket()
     listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     listener.setsockopt(socket.IPPROTO_IP, getattr(socket, "IP_FREEBIND", 15), 1)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The commands of ``trivet-agent``: where each one lives, its arguments, and the answer to one of them."""
+"""Parse and dispatch the commands of ``trivet-agent``."""
 
 from __future__ import annotations
 
@@ -53,39 +53,35 @@ MODULES = {
     "metrics": "services.metrics.command",
     "alert": "agent.alerts",
 }
-"""Which module of ``trivet.node`` has a command. Only that one is loaded: a hand-over waits for every import."""
+"""The module under ``trivet.node`` for each command. Only that one is imported: imports delay a switchover."""
 
 
 def named(command: str) -> str:
-    """What a command is called today."""
+    """Map a deprecated command name to the current one."""
     return deprecated.WORDS.get(command, command)
 
 
 def build_parser(command: str | None = None) -> argparse.ArgumentParser:
-    """The command line, of one command or (with an unknown one) of all; each sets ``run(args, config)``."""
+    """Build the parser for one command, or for all if it is unknown. Each command sets ``run(args, config)``."""
     parser = argparse.ArgumentParser(
         prog="trivet-agent",
-        description="One JSON answer on standard output; exit code 0, or 1 with {'error': …}.",
+        description="Print one JSON object. Exit with 0 on success, or with 1 and {'error': …} on failure.",
     )
     subparsers = parser.add_subparsers(required=True)
-    wanted = [MODULES[command]] if command in MODULES else dict.fromkeys(MODULES.values())
-    for name in wanted:
+    modules = [MODULES[command]] if command in MODULES else dict.fromkeys(MODULES.values())
+    for name in modules:
         importlib.import_module(f"trivet.node.{name}").add_commands(subparsers)
     return parser
 
 
 def answer(words: Sequence[str]) -> tuple[int, dict[str, Any]]:
-    """Run one command: its exit code, and what it says.
-
-    Raises:
-        SystemExit: the words are no command, or ask for help (:mod:`argparse`).
-    """
+    """Run a command, and return its exit code and response. argparse exits on invalid arguments and ``--help``."""
     words = [*map(named, words[:1]), *words[1:]]
     args = build_parser(next(iter(words), None)).parse_args(words)
     try:
         config = json.loads(NODE_FILE.read_text(encoding="utf-8"))
-        said: dict[str, Any] = args.run(args, config)
-    except (RuntimeError, OSError, ValueError) as problem:
-        # AgentError and GatewayError are RuntimeErrors; the other two tell of this node's files and configuration.
-        return 1, {"error": str(problem)}
-    return 0, said
+        response: dict[str, Any] = args.run(args, config)
+    except (RuntimeError, OSError, ValueError) as error:
+        # AgentError and GatewayError are RuntimeErrors. The other two come from this node's files and configuration.
+        return 1, {"error": str(error)}
+    return 0, response

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``compile``: makes the agent's modules ready for this node's Python.
+"""``compile``: byte-compile the agent for this node's Python.
 
-The agent comes as one archive of sources, since the Python of the node is not known where it is made. Compiled anew at
-every start, they would cost a command a third of its time, and a process that runs all the time a megabyte that is
-never given back. The archive's first lines name the folder, by the archive's content and by the Python: what is in it
-is never old.
+The agent is shipped as source, because the controller does not know the node's Python version. Compiling at every start
+would take a third of a command's time, and a megabyte in each daemon. The output directory is named after the archive's
+checksum and the Python version, so its content is never stale.
 """
 
 from __future__ import annotations
@@ -22,44 +21,39 @@ from typing import Any
 from trivet.node.common.errors import AgentError
 
 KEPT = 2
-"""Processes that were started from the archive before still run for a moment."""
+"""Includes the previous version, which running processes may still use."""
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``compile`` to the agent's command line."""
-    subparsers.add_parser("compile", help="make the agent ready for this Python").set_defaults(run=run_compile)
+    subparsers.add_parser("compile", help="byte-compile the agent for this Python").set_defaults(run=run_compile)
 
 
 def run_compile(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Compile the archive that this runs from."""
-    place = Path(sys.path[0])
-    changed = not place.is_dir()
+    """Compile the archive that this process runs from."""
+    target = Path(sys.path[0])
+    changed = not target.is_dir()
     if changed:
-        compile_archive(Path(sys.argv[0]), place)
-        remove_old(place.parent)
-    return {"compiled": str(place), "changed": changed}
+        compile_archive(Path(sys.argv[0]), target)
+        remove_old(target.parent)
+    return {"compiled": str(target), "changed": changed}
 
 
 def compile_archive(archive: Path, place: Path) -> None:
-    """Fill a folder with the compiled modules of an archive; it is there as a whole or not at all.
-
-    Raises:
-        AgentError: a module cannot be compiled.
-    """
+    """Compile an archive's modules into a directory, which is created atomically."""
     place.parent.mkdir(mode=0o755, parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=place.parent) as folder:
-        staged = Path(folder) / "modules"
+    with tempfile.TemporaryDirectory(dir=place.parent) as temporary:
+        staged = Path(temporary) / "modules"
         with zipfile.ZipFile(archive) as content:
             content.extractall(staged, [name for name in content.namelist() if name.startswith("trivet/")])
         if not compileall.compile_dir(staged, ddir=str(archive), quiet=1, legacy=True):
-            raise AgentError(f"{archive} cannot be compiled")
+            raise AgentError(f"cannot compile {archive}")
         for source in staged.rglob("*.py"):
             source.unlink()
         staged.rename(place)
 
 
 def remove_old(folder: Path) -> None:
-    """Keep the newest few."""
-    found = sorted(folder.iterdir(), key=lambda path: path.stat().st_mtime, reverse=True)
-    for path in found[KEPT:]:
+    """Remove all but the newest compiled versions."""
+    versions = sorted(folder.iterdir(), key=lambda path: path.stat().st_mtime, reverse=True)
+    for path in versions[KEPT:]:
         shutil.rmtree(path, ignore_errors=True)

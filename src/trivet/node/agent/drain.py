@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Drain flags: one file per service, which every HAProxy learns of by its agent check.
+"""Drain flags: one file per service, reported to every HAProxy through its agent check.
 
-``/run/trivet/drain`` is a link to a directory on disk: a node that was drained, stopped and made larger comes back
-drained, and stays so until its gate has passed or the flag has expired.
+``/run/trivet/drain`` links to a directory on disk. A node that is drained and then rebooted, as for a resize, stays
+drained until it passes its readiness check or the flag expires.
 """
 
 from __future__ import annotations
@@ -23,26 +23,24 @@ SERVICES = DRAINABLE
 
 
 def selected(service: str, config: Mapping[str, Any]) -> tuple[str, ...]:
-    """The services that a word on the command line names."""
+    """Expand a service argument, which may be ``all``."""
     return drainable(terms_of(given_terms(config))) if service == "all" else (service,)
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``drain`` and ``undrain`` to the agent's command line."""
-    drain = subparsers.add_parser("drain", help="ask every proxy to send this node no new work")
+    drain = subparsers.add_parser("drain", help="stop every proxy from sending new work to this node")
     drain.add_argument("service", choices=(*SERVICES, "all"))
-    drain.add_argument("--owner", required=True, help="who drains (recorded)")
-    drain.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="the flag ends by itself")
+    drain.add_argument("--owner", required=True, help="who drains it (recorded)")
+    drain.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="time until it expires")
     drain.set_defaults(run=run_drain)
-    undrain = subparsers.add_parser("undrain", help="take part again")
+    undrain = subparsers.add_parser("undrain", help="let the proxies send work to this node again")
     undrain.add_argument("service", choices=(*SERVICES, "all"))
     undrain.set_defaults(run=run_undrain)
 
 
 def run_drain(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Set the flags."""
     if args.expires <= 0:
-        raise AgentError("--expires needs a positive number of seconds")
+        raise AgentError("--expires must be a positive number of seconds")
     services = selected(args.service, config)
     _refuse(services, config)
     flags = FlagFiles(DRAIN_DIRECTORY)
@@ -52,19 +50,14 @@ def run_drain(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
 
 
 def _refuse(services: Iterable[str], config: Mapping[str, Any]) -> None:
-    """Ask those services that have a say whether they may be drained now.
-
-    Raises:
-        AgentError: one may not.
-    """
-    says = parts("drain", Drain)
+    """Raise ``AgentError`` if a service's precondition for draining is not met."""
+    preconditions = parts("drain", Drain)
     for service in services:
-        if service in says:
-            says[service].refuse(NodeConfig.from_mapping(config))
+        if service in preconditions:
+            preconditions[service].refuse(NodeConfig.from_mapping(config))
 
 
 def run_undrain(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Remove the flags."""
     flags = FlagFiles(DRAIN_DIRECTORY)
     cleared = [service for service in selected(args.service, config) if flags.clear(service)]
     return {"undrained": cleared, "changed": bool(cleared)}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This node's event journal: what failed, what the agent decided and did. One JSON object per line, only appended.
+"""This node's event journal: failures, and the agent's decisions and repairs. Append-only JSON lines.
 
-Old lines go with whole files: the journal is renamed when it has grown, and the oldest of a few is removed.
+The file is rotated by size, and the oldest rotated file is removed.
 """
 
 from __future__ import annotations
@@ -21,25 +21,23 @@ EVENTS_DIRECTORY = host.EVENTS_DIRECTORY.default
 NEWEST = "events.jsonl"
 LARGEST_BYTES = 1024 * 1024
 KEPT_FILES = 4
-"""Beside the one that is written to."""
+"""Rotated files, not counting the current one."""
 
 Event = dict[str, Any]
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``events`` to the agent's command line."""
-    events = subparsers.add_parser("events", help="what failed here, and what the agent did")
-    events.add_argument("--since", type=float, default=0.0, metavar="EPOCH", help="only later ones")
+    events = subparsers.add_parser("events", help="list failures and repairs on this node")
+    events.add_argument("--since", type=float, default=0.0, metavar="EPOCH", help="only events after this time")
     events.set_defaults(run=run_events)
 
 
 def run_events(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """The events of this node, the oldest first."""
     return {"node": config["name"], "events": list(EventJournal(EVENTS_DIRECTORY).read(args.since))}
 
 
 class EventJournal:
-    """The journal in a directory; several processes may append."""
+    """The event files in a directory. Safe for concurrent writers."""
 
     def __init__(self, directory: Path, largest: int = LARGEST_BYTES, kept: int = KEPT_FILES) -> None:
         self._directory = directory
@@ -47,14 +45,10 @@ class EventJournal:
         self._kept = kept
 
     def append(self, node: str, kind: str, **values: Any) -> Event:
-        """Write an event to the disk.
-
-        Args:
-            kind: what happened, in one word or two.
-        """
+        """Append an event, and sync it to disk."""
         event = {"at": round(time.time(), 3), "node": node, "kind": kind, **values}
         self._directory.mkdir(parents=True, exist_ok=True)
-        # A file of its own for the lock: the journal itself is renamed.
+        # Lock a separate file, because rotation renames the journal.
         with (self._directory / "lock").open("w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             self._rotate()
@@ -65,7 +59,7 @@ class EventJournal:
         return event
 
     def read(self, since: float = 0.0) -> Iterator[Event]:
-        """Events later than a moment (epoch seconds), the oldest first; torn lines are left out."""
+        """Yield the events after ``since`` (epoch seconds), oldest first. Skip incomplete lines."""
         for number in range(self._kept, -1, -1):
             try:
                 text = self._file(number).read_text(encoding="utf-8", errors="replace")
@@ -88,7 +82,7 @@ class EventJournal:
 
 
 def _whole(stream: TextIO) -> bool:
-    """Whether the last line has an end; a power cut may have left half of one."""
+    """Return false if the last line is incomplete, as after a power failure."""
     size = stream.seek(0, os.SEEK_END)
     if size == 0:
         return True

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``heal``: look, decide, act, record. Unit ``trivet-heal.service``.
+"""``heal``: the daemon that checks this node, repairs it and records what it did (``trivet-heal.service``).
 
-A process of its own beside ``serve``: that one has no rights and must answer within milliseconds, while this one
-restarts units and waits for programs. When it dies or is stopped, nothing is repaired, and nothing else changes.
+It is separate from ``serve``, which is unprivileged and must respond within milliseconds. If the healer stops, repairs
+stop, and nothing else is affected.
 
-A node that is well is looked at cheaply every few seconds (:mod:`trivet.node.agent.liveness`) and thoroughly now and then;
-what GlusterFS has to heal, four fifths of the price of a thorough look, is then asked for less often still. When
-something changes, it is looked at thoroughly every time for a while; what then stays as it is, is looked at now and
-then again: a node that is down for days must not cost the others anything.
+A healthy node gets a cheap liveness check every few seconds (:mod:`trivet.node.agent.liveness`), a full health check
+less often, and the GlusterFS heal report (80 % of a full check's cost) still less often. After a change of state, every
+check is a full one for a while. Then the normal interval applies again, so a node that is down for days does not load
+the others.
 """
 
 from __future__ import annotations
@@ -63,31 +63,31 @@ from trivet.node.status.facts import facts_from_dict
 
 SETTINGS_FILE = host.HEAL_FILE.default
 LEASE_SECONDS = 180.0
-"""Longer than an act that takes something away is waited for."""
+"""Longer than the timeout of any disruptive repair action."""
 LONG_LEASE_SECONDS = galera.START_SECONDS + 60.0
 PEER_SECONDS = 9.0
 FRESH_SECONDS = 10.0
-"""Facts that a peer asks for are collected anew when they are older, while something is wrong."""
+"""Maximum age of the facts returned to a peer while there is a problem."""
 ROUTINE_LOOKS = 1.5
-"""How old a peer's facts may be while nothing is wrong, in times between looks. Nothing is ever done after one look."""
+"""Maximum age of a peer's facts while all is healthy, in check intervals. A single check never triggers a repair."""
 RESTLESS_SECONDS = 120.0
-"""How long every look is a thorough one after a change; longer than any symptom has to last."""
+"""How long every check is a full one after a change of state. Longer than any symptom needs to trigger a repair."""
 
 HEAL_REPORT_SECONDS = 300.0
-"""How old what is to heal may be while nothing is wrong. The pulse sees the entries that wait and the bricks that are
-not heard, so this is only in case that it does not."""
+"""Maximum age of the GlusterFS heal report while all is healthy. It is only a fallback: the liveness check detects
+pending entries and disconnected bricks."""
 
 COLLECTED: Collectors = {name: (part.own or part.full, part.facts) for name, part in PARTS.items()}
-"""What the healer asks of its node: it repairs the node, and not what the front page says beyond that."""
+"""The healer's collectors. They cover this node only, so the shop's front page is not requested."""
 ROUTINE: Collectors = {name: (part.own or part.often or part.full, part.facts) for name, part in PARTS.items()}
-"""The same without what there is to heal."""
+"""The same collectors without the GlusterFS heal report."""
 
 log = logging.getLogger(__name__)
 
 
 @dataclass(frozen=True)
 class Settings:
-    """How the healer works; ``heal.json`` of role ``agent``."""
+    """The content of ``heal.json``, which the role ``agent`` writes."""
 
     secret: str
     pulse_seconds: float
@@ -96,11 +96,7 @@ class Settings:
 
     @classmethod
     def from_mapping(cls, data: Mapping[str, Any]) -> Settings:
-        """Read the content of ``heal.json``.
-
-        Raises:
-            ValueError: a value is missing or does not fit.
-        """
+        """Raise ``ValueError`` if a value is missing or invalid."""
         formats.NODE_SETTINGS.checked(data)
         try:
             return cls(
@@ -109,19 +105,19 @@ class Settings:
                 look_seconds=float(data["look_seconds"]),
                 alerts=alerts_from(data),
             )
-        except (KeyError, TypeError) as problem:
-            raise ValueError(f"{SETTINGS_FILE} does not fit: {problem!r}") from problem
+        except (KeyError, TypeError) as error:
+            raise ValueError(f"{SETTINGS_FILE} is invalid: {error!r}") from error
 
 
 @dataclass(frozen=True)
 class Places:
-    """Where a node keeps what the healer reads and writes."""
+    """The healer's files and directories."""
 
     events: Path = EVENTS_DIRECTORY
     pause: Path = PAUSE_DIRECTORY
     lease: Path = LEASE_FILE
     memory: Path = host.HEAL_MEMORY_FILE.default
-    """In /run: its moments are those of the monotonic clock, which begins with the machine."""
+    """In /run, because its timestamps come from the monotonic clock, which restarts at boot."""
 
 
 PLACES = Places()
@@ -129,7 +125,7 @@ PLACES = Places()
 
 @dataclass(frozen=True)
 class OwnFacts:
-    """What this node says of itself, and when that was read (monotonic clock)."""
+    """This node's facts, and when they were collected (monotonic clock)."""
 
     facts: NodeFacts
     report: MemberReport
@@ -137,12 +133,12 @@ class OwnFacts:
 
     @property
     def age(self) -> float:
-        """Seconds since it was read."""
+        """Seconds since the collection."""
         return time.monotonic() - self.at
 
 
 class FactCollector:
-    """Collects this node's facts, one collection at a time, whoever asks."""
+    """Collects and caches this node's facts. Only one collection runs at a time."""
 
     def __init__(self, config: NodeConfig) -> None:
         self._config = config
@@ -150,10 +146,10 @@ class FactCollector:
         self._last: OwnFacts | None = None
 
     def look(self, oldest: float = 0.0, *, heal: bool = False) -> OwnFacts:
-        """The facts of this node, at most ``oldest`` seconds old.
+        """Return facts that are at most ``max_age`` seconds old.
 
         Args:
-            heal: whether facts collected now hold what there is to heal.
+            heal: Include the GlusterFS heal report if a new collection is needed.
         """
         with self._lock:
             if self._last is None or self._last.age > oldest:
@@ -166,7 +162,7 @@ class FactCollector:
 
 
 class Healer:
-    """The agent that repairs its node, and with the others the cluster."""
+    """Repairs this node, and the cluster together with the other nodes' healers."""
 
     def __init__(
         self,
@@ -200,29 +196,27 @@ class Healer:
     def _others(self) -> list[Member]:
         return [member for member in self._config.members if member.name != self._config.name]
 
-    # ---------------------------------------------------------------- the loop
-
     def run(self) -> None:
-        """Look, decide and act until systemd says stop."""
+        """Run the check loop until systemd stops the process."""
         self.listen()
         self._record("agent started")
         notify("READY=1")
-        beat = watchdog_seconds() or self._settings.pulse_seconds
+        watchdog_interval = watchdog_seconds() or self._settings.pulse_seconds
         while True:
-            began = time.monotonic()
+            started = time.monotonic()
             notify("WATCHDOG=1")
             self.step()
-            left = began + self._settings.pulse_seconds - time.monotonic()
-            time.sleep(max(0.5, min(left, beat)))
+            remaining = started + self._settings.pulse_seconds - time.monotonic()
+            time.sleep(max(0.5, min(remaining, watchdog_interval)))
 
     def listen(self) -> socket.socket:
-        """Answer the other agents from now on, until the returned listener is closed."""
+        """Serve the other agents in a background thread, until the returned listener is closed."""
         listener = listening(self._config.address, self._port)
         threading.Thread(target=self._channel.serve, args=(listener, self.answer), daemon=True).start()
         return listener
 
     def step(self) -> None:
-        """One look, and what follows from it; nothing while an earlier repair is still under way."""
+        """Run a health check if one is due, and start the resulting repairs. Do nothing during a repair."""
         if self.busy or not self._worth_a_look():
             return
         self._looked = time.monotonic()
@@ -238,24 +232,21 @@ class Healer:
             self._acting.start()
 
     def _worth_a_look(self) -> bool:
-        """Whether a thorough look is due: by its time, after a unit was started anew, or while something is wrong.
-
-        What stays wrong as it is, is not looked at so often for ever.
-        """
-        silent = liveness.silent(self._config)
-        if silent != self._silent:
-            self._silent = silent
+        """Return whether a full check is due: by the interval, after a unit restart, or after a recent problem."""
+        failures = liveness.silent(self._config)
+        if failures != self._silent:
+            self._silent = failures
             self._stir()
-        before, self._runs = self._runs, liveness.runs(self._config.units)
-        # systemd brings back what falls before the pulse misses it.
-        anew = any(self._runs[path] != number for path, number in before.items() if path in self._runs)
-        wrong = bool(silent or self._present)
+        previous_runs, self._runs = self._runs, liveness.runs(self._config.units)
+        # systemd may restart a crashed unit before the liveness check sees it down.
+        restarted = any(self._runs[path] != number for path, number in previous_runs.items() if path in self._runs)
+        has_problem = bool(failures or self._present)
         now = time.monotonic()
         due = now - self._looked >= self._settings.look_seconds
-        return due or anew or (wrong and now < self._restless_until)
+        return due or restarted or (has_problem and now < self._restless_until)
 
     def _heal_report_due(self, *, wrong: bool) -> bool:
-        """Whether to ask now what there is to heal; always while something is wrong."""
+        """Return whether to request the GlusterFS heal report now, and if so record the time."""
         now = time.monotonic()
         due = wrong or now - self._asked_heal >= HEAL_REPORT_SECONDS
         if due:
@@ -267,63 +258,54 @@ class Healer:
 
     @property
     def busy(self) -> bool:
-        """Whether a repair is under way."""
+        """Whether a repair is running."""
         return self._acting is not None and self._acting.is_alive()
 
     @property
     def _present(self) -> frozenset[str]:
-        """What was wrong at the last look."""
+        """The keys of the incidents that were present at the last check."""
         return frozenset(key for key, incident in self._memory.items() if incident.gone_since is None)
 
     def view(self) -> View:
-        """What this node and those that answer say now."""
-        wrong = self._silent or self._present
-        oldest = FRESH_SECONDS if wrong else ROUTINE_LOOKS * self._settings.look_seconds
-        questions: dict[str, Callable[[], tuple[NodeFacts, MemberReport]]] = {
-            f"{self._config.name} asks {peer.name}": partial(self._peer, peer, oldest) for peer in self._others
+        """Collect the facts of this node and of the peers that respond."""
+        has_problem = self._silent or self._present
+        max_age = FRESH_SECONDS if has_problem else ROUTINE_LOOKS * self._settings.look_seconds
+        calls: dict[str, Callable[[], tuple[NodeFacts, MemberReport]]] = {
+            f"{self._config.name} requests the facts of {peer.name}": partial(self._peer, peer, max_age)
+            for peer in self._others
         }
-        # At the same time: while something hangs, each of them takes seconds.
-        itself = f"{self._config.name} looks at itself"
-        questions[itself] = partial(self._itself, heal=self._heal_report_due(wrong=bool(wrong)))
-        looks = together(questions, PEER_SECONDS)
-        own = looks.pop(itself)
-        # Not there in time on a machine that is very slow: waited for.
+        # In parallel: each collection takes seconds while a service hangs.
+        own_key = f"{self._config.name} collects its own facts"
+        calls[own_key] = partial(self._itself, heal=self._heal_report_due(wrong=bool(has_problem)))
+        results = together(calls, PEER_SECONDS)
+        own = results.pop(own_key)
+        # On a very slow machine the local collection may time out. Wait for it.
         facts, report = self._itself(oldest=PEER_SECONDS) if isinstance(own, NoAnswer) else own
-        heard = [look for look in looks.values() if not isinstance(look, NoAnswer)]
-        reports = {said.node: said for _, said in heard} | {self._config.name: report}
-        return View(self._config, facts, {peer.node: peer for peer, _ in heard}, reports)
+        responses = [result for result in results.values() if not isinstance(result, NoAnswer)]
+        reports = {peer_report.node: peer_report for _, peer_report in responses} | {self._config.name: report}
+        return View(self._config, facts, {peer.node: peer for peer, _ in responses}, reports)
 
     def _itself(self, oldest: float = 0.0, *, heal: bool = False) -> tuple[NodeFacts, MemberReport]:
-        look = self._looker.look(oldest, heal=heal)
-        return look.facts, look.report
+        collected = self._looker.look(oldest, heal=heal)
+        return collected.facts, collected.report
 
     def _peer(self, member: Member, oldest: float) -> tuple[NodeFacts, MemberReport]:
-        """A peer's facts and report, at most so many seconds old.
-
-        Raises:
-            NoAnswer: it does not say, or it is not who it should be.
-        """
+        """Fetch a peer's facts and election report. Raise ``NoAnswer`` if it fails or is the wrong node."""
         try:
-            answer = self._channel.ask(member, "look", oldest=oldest)
-            facts, report = facts_from_dict(answer["facts"]), MemberReport.from_dict(answer["report"])
-        except (AgentError, Untrusted, ValueError, TypeError, KeyError) as problem:
-            raise NoAnswer(str(problem)) from problem
+            response = self._channel.ask(member, "look", oldest=oldest)
+            facts, report = facts_from_dict(response["facts"]), MemberReport.from_dict(response["report"])
+        except (AgentError, Untrusted, ValueError, TypeError, KeyError) as error:
+            raise NoAnswer(str(error)) from error
         if (facts.node, report.node) != (member.name, member.name):
-            raise NoAnswer(f"{member.name} answers as {facts.node}")
+            raise NoAnswer(f"{member.name} identifies itself as {facts.node}")
         return facts, report
 
-    # ---------------------------------------------------------------- answering peers
-
     def answer(self, asker: str, question: str, arguments: Mapping[str, Any]) -> Any:
-        """Answer a question of another agent.
-
-        Raises:
-            AgentError: this node does not know the question, or does not give its vote.
-        """
+        """Handle another agent's request. Raise ``AgentError`` for an unknown request or a refused vote."""
         if question == "look":
-            look = self._looker.look(max(FRESH_SECONDS, float(arguments["oldest"])))
-            report = replace(look.report, age_seconds=look.age)
-            return {"facts": look.facts.to_dict(), "report": report.to_dict()}
+            collected = self._looker.look(max(FRESH_SECONDS, float(arguments["oldest"])))
+            report = replace(collected.report, age_seconds=collected.age)
+            return {"facts": collected.facts.to_dict(), "report": report.to_dict()}
         if question == "report":
             return galera.report(self._config).to_dict()
         if question == "given vote":
@@ -335,31 +317,25 @@ class Healer:
             return self._vote.acquire(owner, str(arguments["purpose"]), seconds, LeaseMode.REPAIR)
         if question == "return vote":
             return self._vote.release(owner)
-        raise AgentError(f"unknown question: {question}")
+        raise AgentError(f"unknown request: {question}")
 
     def _refuse_when_paused(self) -> None:
         if flag := self._pauses.get(PAUSE_FLAG):
             raise AgentError(f"{self._config.name} is paused by {flag.owner}")
 
-    # ---------------------------------------------------------------- acting
-
     def _act(self, actions: tuple[Action, ...]) -> None:
         for action in actions:
-            words = {"service": action.symptom.service, "incident": action.symptom.key, "attempt": action.attempt}
-            began = time.monotonic()
+            details = {"service": action.symptom.service, "incident": action.symptom.key, "attempt": action.attempt}
+            started = time.monotonic()
             try:
-                did = self._perform(action)
-            except (RuntimeError, OSError, ValueError) as problem:
-                self._record("repair failed", **words, text=str(problem), seconds=round(time.monotonic() - began, 1))
+                summary = self._perform(action)
+            except (RuntimeError, OSError, ValueError) as error:
+                self._record("repair failed", **details, text=str(error), seconds=round(time.monotonic() - started, 1))
             else:
-                self._record("repaired", **words, text=did, seconds=round(time.monotonic() - began, 1))
+                self._record("repaired", **details, text=summary, seconds=round(time.monotonic() - started, 1))
 
     def _perform(self, action: Action) -> str:
-        """Do one thing, if nobody has taken the lease or paused since the look.
-
-        Raises:
-            AgentError: it was not done.
-        """
+        """Run a repair action, unless the node was paused or the lease was taken since the check."""
         remedy = action.symptom.remedy
         assert remedy is not None
         self._refuse_when_paused()
@@ -373,42 +349,30 @@ class Healer:
             return actions.perform(remedy, self._config, self._data)
 
     def _refuse_while_leased(self) -> None:
-        """Make sure that no member that answers gave its vote to somebody who keeps healers off.
-
-        Raises:
-            AgentError: somebody has.
-        """
-        questions = {
-            f"{self._config.name} asks {peer.name} for its vote": partial(self._channel.ask, peer, "given vote")
+        """Raise ``AgentError`` if any responding member has voted for a lease that blocks repairs."""
+        calls = {
+            f"{self._config.name} requests the vote of {peer.name}": partial(self._channel.ask, peer, "given vote")
             for peer in self._others
         }
-        for vote in (self._vote.vote(), *together(questions, PEER_SECONDS).values()):
+        for vote in (self._vote.vote(), *together(calls, PEER_SECONDS).values()):
             if isinstance(vote, dict) and keeps_off(str(vote["owner"]), vote.get("mode")):
-                raise AgentError(f"{vote['owner']} has taken the lease for: {vote['purpose']}")
+                raise AgentError(f"{vote['owner']} holds the lease for: {vote['purpose']}")
 
     def _elect_again(self, position: str) -> None:
-        """Ask every member once more, now that nobody else may act.
-
-        Raises:
-            AgentError: this node is not elected any more, at this position.
-        """
+        """Repeat the election under the lease. Raise ``AgentError`` unless this node still wins at ``position``."""
         reports = {self._config.name: galera.report(self._config)}
         for member in self._others:
             with contextlib.suppress(AgentError, Untrusted, TypeError, ValueError):
                 reports[member.name] = MemberReport.from_dict(self._channel.ask(member, "report"))
         election = elect(self._config.members, reports)
         if not election.acts(self._config.name) or election.position != position:
-            raise AgentError(f"not bootstrapped: {election.reason}")
+            raise AgentError(f"bootstrap cancelled: {election.reason}")
 
     @contextmanager
     def _lease(self, purpose: str, seconds: float) -> Iterator[None]:
-        """Have the votes of a majority of the members.
-
-        Raises:
-            AgentError: somebody else has them, or too few answer.
-        """
+        """Hold the votes of a majority of the members. Raise ``AgentError`` if too few are granted."""
         owner = f"{AGENT_OWNER}{self._config.name}"
-        refusals = []
+        errors = []
         votes = 0
         try:
             for member in self._config.members:
@@ -418,25 +382,23 @@ class Healer:
                     else:
                         self._channel.ask(member, "vote", purpose=purpose, seconds=seconds)
                     votes += 1
-                except RuntimeError as problem:
-                    refusals.append(str(problem))
+                except RuntimeError as error:
+                    errors.append(str(error))
             if votes * 2 <= len(self._config.members):
-                raise AgentError(f"no lease: {'; '.join(refusals)}")
+                raise AgentError(f"cannot acquire the lease: {'; '.join(errors)}")
             yield
         finally:
             self._vote.release(owner)
             for member in self._others:
-                # A vote that is not given back ends by itself.
+                # A vote that cannot be released expires.
                 with contextlib.suppress(AgentError, Untrusted):
                     self._channel.ask(member, "return vote")
-
-    # ---------------------------------------------------------------- telling
 
     def _tell(self, decision: Decision) -> None:
         if decision.held_back != self._held_back:
             self._held_back = decision.held_back
             kind = "holds back" if decision.held_back else "repairs again"
-            self._record(kind, text=decision.held_back or "nobody works on this node")
+            self._record(kind, text=decision.held_back or "nothing blocks repairs any more")
         for notice in decision.notices:
             self._tell_of(notice)
         for action in decision.actions:
@@ -450,20 +412,20 @@ class Healer:
             threading.Thread(target=self._alert, args=(alert,), daemon=True).start()
 
     def _alert(self, alert: Mapping[str, Any]) -> None:
-        for problem in self._settings.alerts.send(alert):
-            self._record("alert failed", text=problem, incident=alert["incident"])
+        for error in self._settings.alerts.send(alert):
+            self._record("alert failed", text=error, incident=alert["incident"])
 
     def _record(self, kind: str, **values: Any) -> None:
         log.info("%s %s", kind, json.dumps(values, default=str))
         try:
             self._journal.append(self._config.name, kind, **values)
-        except OSError as problem:
-            # A full disk must not keep the agent from repairing.
-            log.warning("the event was not written: %s", problem)
+        except OSError as error:
+            # A full disk must not block repairs.
+            log.warning("cannot write the event: %s", error)
 
 
 def load_memory(path: Path) -> Memory:
-    """What an earlier life of this process remembered; nothing when it cannot be read."""
+    """Load the incidents that a previous process saved. Return none if the file is unreadable."""
     try:
         return memory_from_dict(json.loads(path.read_text(encoding="utf-8")))
     except (OSError, ValueError, TypeError, KeyError, AttributeError):
@@ -471,27 +433,21 @@ def load_memory(path: Path) -> Memory:
 
 
 def save_memory(path: Path, memory: Memory) -> None:
-    """Keep the attempts over a restart of this process: otherwise they would never end."""
+    """Save the incidents, so that restarting this process does not reset the attempt limit."""
     with contextlib.suppress(OSError):
         path.parent.mkdir(parents=True, exist_ok=True)
         replace_file(path, json.dumps(memory_to_dict(memory)), sync=False)
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``heal`` to the agent's command line."""
-    subparsers.add_parser("heal", help="look, decide, repair, record").set_defaults(run=run_heal)
+    subparsers.add_parser("heal", help="monitor and repair this node (daemon)").set_defaults(run=run_heal)
 
 
 def run_heal(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Heal until systemd says stop.
-
-    Raises:
-        AgentError: this is a web node: its repairs are the members' business, and it has none.
-    """
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     node = NodeConfig.from_mapping(config)
     if node.web_only:
-        raise AgentError(f"{node.name} is no member of the environment's clusters")
+        raise AgentError(f"{node.name} is a web node: the healer runs only on service nodes")
     settings = Settings.from_mapping(json.loads(SETTINGS_FILE.read_text(encoding="utf-8")))
     Healer(node, config, settings).run()
     return {}

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This node's copy of the journals: what each run did to the environment, one JSON line per event.
+"""This node's copy of the run journals: one JSON line per event.
 
-A journal lives with the environment and not on the machine that runs the change: every node keeps a copy, so that any
-operator can read and continue a change whose runner is gone. A line has a number (``seq``) that the runner gives it;
-appending a line that is there is harmless, and a node that was away has gaps that a reader fills from the others.
+Every node stores a copy, so any operator can read and resume a change whose runner has died. The runner numbers the
+lines (``seq``). Appending a line twice is harmless, and a reader fills one node's gaps from the other nodes' copies.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ from trivet.node.specs import host
 
 JOURNAL_DIRECTORY = host.JOURNAL_DIRECTORY.default
 KEPT_JOURNALS = 50
-"""Of changes, and as many of other runs: a hundred converges push no rotation out."""
+"""Applies to changes and to other runs separately, so that many converges do not displace a rollout's journal."""
 FINAL_KINDS = {
     "done": "done",
     "aborted": "aborted",
@@ -32,80 +31,76 @@ FINAL_KINDS = {
     "refused": "refused",
     "run failed": "failed",
 }
-"""Kinds of line after which a run is over, and the state that each means. A step that failed does not end a change."""
+"""The line kinds that end a run, and the resulting state. A failed step does not end a change."""
 OPEN_STATES = ("running", "halted")
-"""States of a run that is not over. Whether its runner lives is the lease's to say."""
+"""States of an unfinished run. Only the lease shows whether its runner is alive."""
 
 Line = Mapping[str, Any]
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``journal …`` to the agent's command line."""
-    commands = subparsers.add_parser("journal", help="this node's copy of the journals").add_subparsers(required=True)
-    append = commands.add_parser("append", help="write lines to the disk; those that are there are left alone")
+    commands = subparsers.add_parser("journal", help="manage this node's copy of the journals").add_subparsers(
+        required=True
+    )
+    append = commands.add_parser("append", help="append lines, skipping those that exist")
     append.add_argument("id", type=journal_id)
-    append.add_argument("lines", nargs="+", metavar="JSON", help="one object with a seq each")
+    append.add_argument("lines", nargs="+", metavar="JSON", help="JSON objects, each with a seq")
     append.set_defaults(run=run_append)
-    read = commands.add_parser("read", help="the lines of a journal")
+    read = commands.add_parser("read", help="print the lines of a journal")
     read.add_argument("id", type=journal_id)
     read.set_defaults(run=run_read)
-    commands.add_parser("list", help="all journals, the newest last").set_defaults(run=run_list)
+    commands.add_parser("list", help="list the journals, oldest first").set_defaults(run=run_list)
     stop = commands.add_parser("stop", help="ask the runner of a change to stop at its next safe point")
     stop.add_argument("id", type=journal_id)
-    stop.add_argument("--by", required=True, help="who asks")
+    stop.add_argument("--by", required=True, help="who requests the stop")
     stop.set_defaults(run=run_stop)
 
 
 def journal_id(text: str) -> str:
-    """Refuse what could leave the directory.
-
-    Raises:
-        argparse.ArgumentTypeError: the text is no name of a journal.
-    """
+    """Validate a journal id, so that it cannot escape the directory."""
     if not re.fullmatch(r"[0-9A-Za-z][0-9A-Za-z@:._-]{0,120}", text):
-        raise argparse.ArgumentTypeError(f"{text!r} is no name of a journal")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a valid journal id")
     return text
 
 
 def run_append(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Append lines; answers only when they are on the disk, and says whether somebody asked the runner to stop."""
+    """Append lines and sync them to disk. The response includes any pending stop request."""
     lines = [json.loads(line) for line in args.lines]
     if not all(isinstance(line, dict) and isinstance(line.get("seq"), int) for line in lines):
-        raise AgentError("every line of a journal is an object with a number seq")
+        raise AgentError("every journal line must be an object with an integer seq")
     path = _path(args.id)
-    fresh = not path.exists()
+    is_new = not path.exists()
     path.parent.mkdir(parents=True, exist_ok=True)
     with path.open("a+", encoding="utf-8", errors="replace") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)
         stream.seek(0)
         text = stream.read()
-        present = {line["seq"]: line for line in parse(text)}
-        # A power cut may have left half a line: what follows begins on a line of its own.
-        torn = "\n" if text and not text.endswith("\n") else ""
-        # A runner that lost the lease without knowing must not take another's line for its own. An earlier line may be
-        # that of a runner that was killed, while this node did not answer the one that went on: it stays.
+        existing = {line["seq"]: line for line in parse(text)}
+        # A power failure may have left an incomplete last line.
+        separator = "\n" if text and not text.endswith("\n") else ""
+        # Detect a runner that has lost the lease without noticing. Only the newest line is compared: an earlier one may
+        # be from a killed runner, if this node was unreachable when the run was resumed. That line is kept.
         newest = lines[-1]
-        if present.get(newest["seq"], newest) != newest:
-            raise AgentError(f"line {newest['seq']} of {args.id} is there already, written by another runner")
-        missing = [line for line in lines if line["seq"] not in present]
+        if existing.get(newest["seq"], newest) != newest:
+            raise AgentError(f"line {newest['seq']} of {args.id} was already written by another runner")
+        missing = [line for line in lines if line["seq"] not in existing]
         if missing:
-            stream.write(torn + "".join(json.dumps(line) + "\n" for line in missing))
+            stream.write(separator + "".join(json.dumps(line) + "\n" for line in missing))
             stream.flush()
             os.fsync(stream.fileno())
     if any(line.get("kind") == "resumed" for line in missing):
         _stop_request(args.id).unlink(missing_ok=True)
-    if fresh:
+    if is_new:
         _forget_old()
     return {"id": args.id, "appended": len(missing), "stop_requested_by": _who_stops(args.id)}
 
 
 def run_read(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """The lines that this node has."""
     return {"id": args.id, "lines": _lines(args.id)}
 
 
 def run_stop(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Leave a request that the runner finds with its next line; a resume takes it away."""
+    """Store a stop request, which the runner receives with its next append. Resuming the run removes it."""
     if not _path(args.id).exists():
         raise AgentError(f"there is no journal {args.id} on this node")
     _stop_request(args.id).write_text(args.by, encoding="utf-8")
@@ -113,50 +108,49 @@ def run_stop(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, 
 
 
 def run_list(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """What each journal is about, and how it stands."""
     return {"journals": [summary(name, _lines(name)) for name in _names()]}
 
 
 def read(path: Path) -> list[dict[str, Any]]:
-    """The whole lines of a journal's file; none where there is no file."""
+    """Read the complete lines of a journal file, if it exists."""
     return parse(path.read_text(encoding="utf-8", errors="replace")) if path.exists() else []
 
 
 def parse(text: str) -> list[dict[str, Any]]:
-    """The whole lines of a journal's text, by number; a torn line is left out."""
-    found: dict[int, dict[str, Any]] = {}
+    """Parse a journal, ordered by ``seq``. Skip incomplete lines."""
+    by_seq: dict[int, dict[str, Any]] = {}
     for row in text.splitlines():
         try:
             line = json.loads(row)
         except ValueError:
             continue
         if isinstance(line, dict) and isinstance(line.get("seq"), int):
-            found.setdefault(line["seq"], line)
-    return [found[number] for number in sorted(found)]
+            by_seq.setdefault(line["seq"], line)
+    return [by_seq[number] for number in sorted(by_seq)]
 
 
 def merge(copies: Iterable[Sequence[Line]]) -> list[dict[str, Any]]:
-    """One journal from the copies of several nodes."""
-    found: dict[int, dict[str, Any]] = {}
+    """Merge the copies of a journal from several nodes."""
+    by_seq: dict[int, dict[str, Any]] = {}
     for copy in copies:
         for line in copy:
-            found.setdefault(line["seq"], dict(line))
-    return [found[number] for number in sorted(found)]
+            by_seq.setdefault(line["seq"], dict(line))
+    return [by_seq[number] for number in sorted(by_seq)]
 
 
 def is_change(what: Mapping[str, Any]) -> bool:
-    """Whether a run leaves something half-done when it is broken off, so that others wait until it was gone on with.
+    """Return whether an interrupted run must be resumed before other runs may start.
 
-    A converge, a recovery, a cleaning and a program of the operator's do not: they are begun anew.
+    Converges, recoveries, cleanups and operator commands are simply run again.
 
     Args:
-        what: ``change`` of a summary; empty where a copy has the end of a journal only, which is then kept for one.
+        change: ``change`` of a summary. Empty if the copy lacks the journal's start, which counts as a change.
     """
     return bool(what.get("resumable", True))
 
 
 def state_of(lines: Sequence[Line]) -> str:
-    """How a run stands: ``running`` (its runner may be dead), ``halted``, or how it ended."""
+    """Return ``running`` (the runner may be dead), ``halted``, or the final state."""
     state = "running"
     for line in lines:
         kind = line.get("kind")
@@ -170,25 +164,21 @@ def state_of(lines: Sequence[Line]) -> str:
 
 
 def summary(name: str, lines: Sequence[Line]) -> dict[str, Any]:
-    """A journal in a few words, and the median seconds of its steps (a plan's expectations come from these).
+    """Summarize a journal, including the median duration of each step, which plans use for their estimates.
 
-    One that cannot be read says why, and hides no other.
+    An unreadable journal gets an ``error`` key instead of raising, so that the others are still listed.
     """
-    found = {**_summary(name, ()), "state": state_of(lines)}
+    result = {**_summary(name, ()), "state": state_of(lines)}
     try:
-        found = _summary(name, lines)
+        result = _summary(name, lines)
         check_format(lines)
-    except (ValueError, TypeError, AttributeError) as problem:
-        found["error"] = f"its journal cannot be read: {problem}"
-    return found
+    except (ValueError, TypeError, AttributeError) as error:
+        result["error"] = f"cannot read the journal: {error}"
+    return result
 
 
 def check_format(lines: Sequence[Line]) -> None:
-    """Any line may name a format: a later Trivet may have gone on with the run.
-
-    Raises:
-        ValueError: this Trivet does not read it.
-    """
+    """Raise ``ValueError`` for an unsupported format. Every line is checked: a newer Trivet may have resumed."""
     for line in lines:
         formats.JOURNAL.checked(line)
 
@@ -229,7 +219,7 @@ def _who_stops(name: str) -> str | None:
 
 
 def _names() -> list[str]:
-    # Names begin with the time.
+    # Names start with a timestamp, so this order is chronological.
     return sorted(path.stem for path in JOURNAL_DIRECTORY.glob("*.jsonl"))
 
 
@@ -238,11 +228,11 @@ def _lines(name: str) -> list[dict[str, Any]]:
 
 
 def _forget_old() -> None:
-    """Keep the newest journals of changes and of other runs, and those of changes that are not over."""
-    found = [summary(name, _lines(name)) for name in _names()]
-    changes = [item for item in found if is_change(item["change"])]
-    others = [item for item in found if not is_change(item["change"])]
-    over = [item for item in changes[:-KEPT_JOURNALS] if item["state"] not in OPEN_STATES]
-    for item in (*over, *others[:-KEPT_JOURNALS]):
+    """Remove old journals, except those of unfinished changes."""
+    summaries = [summary(name, _lines(name)) for name in _names()]
+    changes = [item for item in summaries if is_change(item["change"])]
+    others = [item for item in summaries if not is_change(item["change"])]
+    finished = [item for item in changes[:-KEPT_JOURNALS] if item["state"] not in OPEN_STATES]
+    for item in (*finished, *others[:-KEPT_JOURNALS]):
         _path(item["id"]).unlink(missing_ok=True)
         _stop_request(item["id"]).unlink(missing_ok=True)

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This node's vote in the lease that keeps two runners, the agent and the backup apart.
+"""This node's vote in the lease, which provides mutual exclusion between runners, healers and backups.
 
-A lease is held by whoever has the votes of a majority of the nodes (Gray and Cheriton, "Leases", 1989). A node gives
-its vote to one owner until the vote expires by the node's own clock, or is given back. That is the wall clock, since a
-vote must outlive a reboot of its node: a step of the clock shortens or lengthens a vote.
+The lease is held by the owner that has the votes of a majority of the nodes (Gray and Cheriton, "Leases", 1989). A vote
+lasts until it is released or expires. Expiry uses the node's wall clock, because a vote must survive a reboot, so a
+clock step shortens or lengthens it.
 
-A lease has a mode (:class:`trivet.node.health.facts.LeaseMode`). A healer's vote goes beside that of a lease which only
-wants no change meanwhile, in both orders; every other vote is alone.
+Votes are exclusive, except that a ``repair`` and a ``no-change`` vote may coexist
+(:class:`trivet.node.health.facts.LeaseMode`).
 """
 
 from __future__ import annotations
@@ -28,12 +28,11 @@ Answer = dict[str, Any]
 
 
 class LeaseRefused(RuntimeError):
-    """Somebody else has this node's vote."""
+    """Another owner has this node's vote."""
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``lease …`` to the agent's command line; each sub-command sets ``run(args, config) -> dict``."""
-    parser = subparsers.add_parser("lease", help="this node's vote in the environment's lease")
+    parser = subparsers.add_parser("lease", help="manage this node's vote in the environment's lease")
     commands = parser.add_subparsers(dest="lease_command", required=True)
 
     def add(
@@ -44,39 +43,36 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
         return command
 
     acquire = add("acquire", run_acquire, "give the vote to an owner, or renew it")
-    acquire.add_argument("--owner", required=True, help="who: unique for each run")
-    acquire.add_argument("--purpose", required=True, help="what for, in words for an operator")
-    acquire.add_argument("--seconds", type=float, required=True, help="until it expires")
+    acquire.add_argument("--owner", required=True, help="the owner, unique for each run")
+    acquire.add_argument("--purpose", required=True, help="the purpose, as shown to operators")
+    acquire.add_argument("--seconds", type=float, required=True, help="time until the vote expires")
     acquire.add_argument(
-        "--mode", choices=list(LeaseMode), default=LeaseMode.HANDS_OFF, help="what others are kept from meanwhile"
+        "--mode", choices=list(LeaseMode), default=LeaseMode.HANDS_OFF, help="which other work the lease excludes"
     )
-    release = add("release", run_release, "take the vote back from an owner")
+    release = add("release", run_release, "release an owner's vote")
     release.add_argument("--owner", required=True)
-    add("show", run_show, "who has the vote")
+    add("show", run_show, "show who has the vote")
 
 
 def run_acquire(args: argparse.Namespace, config: Mapping[str, Any]) -> Answer:
-    """Give the vote, unless another owner has it, has not let it expire, and is kept from its work by this one."""
     return {"lease": VoteFile(LEASE_FILE).acquire(args.owner, args.purpose, args.seconds, args.mode)}
 
 
 def run_release(args: argparse.Namespace, config: Mapping[str, Any]) -> Answer:
-    """Take the vote back; harmless when the owner does not have it."""
     return {"released": VoteFile(LEASE_FILE).release(args.owner)}
 
 
 def run_show(args: argparse.Namespace, config: Mapping[str, Any]) -> Answer:
-    """Who has the vote; an expired one counts as none."""
     return {"lease": vote()}
 
 
 def vote() -> Answer | None:
-    """This node's vote; None when nobody has it, or it has expired."""
+    """Return this node's vote, or None if it is free or expired."""
     return VoteFile(LEASE_FILE).vote()
 
 
 def is_given(path: Path) -> bool:
-    """Whether somebody has this node's vote, for who may neither write the file nor wait for it."""
+    """Return whether this node's vote is taken. Needs no write access and never blocks."""
     try:
         with path.open(encoding="utf-8") as stream:
             fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
@@ -84,35 +80,31 @@ def is_given(path: Path) -> bool:
     except FileNotFoundError:
         return False
     except BlockingIOError:
-        # It is being written: somebody takes the vote, renews it or gives it back, and the next look tells which.
+        # The vote is being acquired, renewed or released. The next poll will show which.
         return True
 
 
 class VoteFile:
-    """A node's vote, in a file that outlives a reboot.
+    """A node's vote, stored in a file that survives reboots.
 
-    The file is the vote; a healer's that was given beside it is its key ``repair``.
+    A healer's concurrent vote is stored under the key ``repair``.
     """
 
     def __init__(self, path: Path) -> None:
         self._path = path
 
     def acquire(self, owner: str, purpose: str, seconds: float, mode: str = LeaseMode.HANDS_OFF) -> Answer:
-        """Give the vote to an owner, or renew it.
-
-        Raises:
-            LeaseRefused: another owner has it, it has not expired, and the two modes exclude each other.
-        """
+        """Grant or renew the vote. Raise ``LeaseRefused`` if another owner has it in a conflicting mode."""
         with self._locked() as stream:
             votes = _read(stream)
-            for present in votes:
-                if present["owner"] != owner and not _go_together(mode, present.get("mode")):
+            for existing in votes:
+                if existing["owner"] != owner and not _go_together(mode, existing.get("mode")):
                     raise LeaseRefused(
-                        f"the lease is held by {present['owner']} since {present['since_text']} for: "
-                        f"{present['purpose']}; it expires in {present['expires'] - time.time():.0f} s"
+                        f"the lease is held by {existing['owner']} since {existing['since_text']} for: "
+                        f"{existing['purpose']}; it expires in {existing['expires'] - time.time():.0f} s"
                     )
             now = time.time()
-            since = next((present["since"] for present in votes if present["owner"] == owner), now)
+            since = next((existing["since"] for existing in votes if existing["owner"] == owner), now)
             lease = {
                 "owner": owner,
                 "purpose": purpose,
@@ -121,20 +113,20 @@ class VoteFile:
                 "since_text": time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(since)),
                 "expires": now + seconds,
             }
-            _write(stream, [*(present for present in votes if present["owner"] != owner), lease])
+            _write(stream, [*(existing for existing in votes if existing["owner"] != owner), lease])
         return lease
 
     def release(self, owner: str) -> bool:
-        """Take the vote back from an owner; whether he had it."""
+        """Release an owner's vote, and return whether there was one."""
         with self._locked() as stream:
             votes = _read(stream)
-            kept = [present for present in votes if present["owner"] != owner]
-            if len(kept) < len(votes):
-                _write(stream, kept)
-        return len(kept) < len(votes)
+            remaining = [existing for existing in votes if existing["owner"] != owner]
+            if len(remaining) < len(votes):
+                _write(stream, remaining)
+        return len(remaining) < len(votes)
 
     def vote(self) -> Answer | None:
-        """The vote, a healer's only where it is the only one; None when nobody has it, or it has expired."""
+        """Return the unexpired vote, if any. A healer's vote is returned only if it is the only one."""
         with self._locked() as stream:
             return next(iter(_read(stream)), None)
 
@@ -152,20 +144,20 @@ def _go_together(one: str, other: object) -> bool:
 
 
 def _read(stream: TextIO) -> list[Answer]:
-    """The votes that have not expired, a healer's last."""
+    """Return the unexpired votes, with a healer's last."""
     stream.seek(0)
     try:
         lease: Answer = json.loads(stream.read() or "{}")
     except ValueError:
-        # A torn write of a machine that lost its power: the vote was never acknowledged.
+        # An incomplete write after a power failure. That vote was never acknowledged.
         return []
-    beside = lease.pop("repair", {})
-    return [vote for vote in (lease, beside) if vote.get("expires", 0) > time.time()]
+    repair_vote = lease.pop("repair", {})
+    return [vote for vote in (lease, repair_vote) if vote.get("expires", 0) > time.time()]
 
 
 def _write(stream: TextIO, votes: list[Answer]) -> None:
-    first, *beside = sorted(votes, key=lambda vote: vote["mode"] == LeaseMode.REPAIR) or [{}]
-    content = {**first, "repair": beside[0]} if beside else first
+    first, *concurrent = sorted(votes, key=lambda vote: vote["mode"] == LeaseMode.REPAIR) or [{}]
+    content = {**first, "repair": concurrent[0]} if concurrent else first
     stream.seek(0)
     stream.truncate()
     stream.write(json.dumps(content))

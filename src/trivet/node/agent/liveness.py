@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cheap look: is there anything that a thorough look should see?
+"""A cheap liveness check that decides whether a full health check is needed.
 
-A whole collection starts a dozen programs, of which GlusterFS' heal report connects to every brick. A node that is well
-should not pay for that every few seconds. This starts nothing, and has no service asked once more: HAProxy checks them
-all every second, in their own protocols, and says in one answer what it found. What this finds may be nothing (a
-primary that is handed over just now); what it does not see is left to the next thorough look.
+A full collection starts a dozen programs, and the GlusterFS heal report connects to every brick. This check starts no
+program and queries no service. Instead it reads the results of HAProxy's own checks, which run every second. It may
+report false positives, as during a switchover. What it misses is found by the next full check.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ from trivet.node.services.proxy.haproxy import Server, parse_stat, stat_command
 
 SECONDS = 2.0
 SYSTEM_SLICES = (Path("/sys/fs/cgroup/system.slice"), Path("/sys/fs/cgroup/systemd/system.slice"))
-"""Where systemd keeps the control groups of services; the second where the kernel has hierarchies of version 1, too."""
+"""The cgroup directories of systemd services: for cgroup v2, and for hosts that also have v1 hierarchies."""
 PHP_FPM = "php-fpm"
 
 
@@ -30,40 +29,40 @@ STARTED = tuple(path for repair in REPAIRS.values() for path in repair.written_a
 
 
 def silent(config: NodeConfig) -> tuple[str, ...]:
-    """What is not as it should be; empty on a node that is well. Takes at most 2 s."""
+    """Return the names of everything that fails the check. Takes at most 2 s."""
     deadline = Deadline(SECONDS)
-    answers = together(questions(config, deadline), deadline.left())
-    found = ((name,) if isinstance(answer, NoAnswer) else answer for name, answer in answers.items())
-    return tuple(sorted(thing for things in found for thing in things))
+    results = together(questions(config, deadline), deadline.left())
+    failures = ((name,) if isinstance(result, NoAnswer) else result for name, result in results.items())
+    return tuple(sorted(failure for group in failures for failure in group))
 
 
 def questions(config: NodeConfig, deadline: Deadline) -> dict[str, Question]:
-    """The questions, by a name that nobody else gives a question of this process."""
-    asked: dict[str, Question] = {
-        "pulse of the units": lambda: without_processes(config.units),
-        "pulse of the proxies": lambda: unserved(config, servers(deadline)),
+    """Return the checks by name. Names must be unique in the process."""
+    checks: dict[str, Question] = {
+        "liveness of the units": lambda: without_processes(config.units),
+        "liveness of the proxies": lambda: unserved(config, servers(deadline)),
     }
     for repair in REPAIRS.values():
-        asked |= repair.pulse(config, deadline)
-    return asked
+        checks |= repair.pulse(config, deadline)
+    return checks
 
 
 def without_processes(units: tuple[str, ...], slices: tuple[Path, ...] = SYSTEM_SLICES) -> tuple[str, ...]:
-    """Units whose control group has no process; systemd removes the group of a unit that ends."""
-    return tuple(unit for unit in units if not any(_has_process(folder, unit) for folder in slices))
+    """Return the units whose cgroup has no process. systemd removes the cgroup when a unit stops."""
+    return tuple(unit for unit in units if not any(_has_process(directory, unit) for directory in slices))
 
 
 def runs(units: tuple[str, ...], slices: tuple[Path, ...] = SYSTEM_SLICES) -> dict[str, int]:
-    """What changes with every start of a unit, by the path that it was read from: systemd makes a control group for it.
+    """Return markers that change whenever a unit starts, by path.
 
-    Where a unit's group outlives it, it is a file that the unit writes anew.
+    A marker is the inode of the unit's cgroup. If the cgroup outlives the unit, it is the mtime of a start file.
     """
-    seen: dict[str, int] = {}
-    for path in (*STARTED, *(group for folder in slices for unit in units for group in _groups(folder, unit))):
+    markers: dict[str, int] = {}
+    for path in (*STARTED, *(group for directory in slices for unit in units for group in _groups(directory, unit))):
         with contextlib.suppress(OSError):
             status = path.stat()
-            seen[str(path)] = status.st_mtime_ns if path in STARTED else status.st_ino
-    return seen
+            markers[str(path)] = status.st_mtime_ns if path in STARTED else status.st_ino
+    return markers
 
 
 def _groups(folder: Path, unit: str) -> Iterable[Path]:
@@ -83,23 +82,19 @@ def _has_process(folder: Path, unit: str) -> bool:
 
 
 def servers(deadline: Deadline) -> list[Server]:
-    """All servers of this node's HAProxy.
-
-    Raises:
-        NoAnswer: HAProxy does not say.
-    """
+    """Return all servers of this node's HAProxy. Raise ``NoAnswer`` if it does not respond."""
     return parse_stat(unix_dialogue(HAPROXY_SOCKET, f"{stat_command()}\n", deadline))
 
 
 def unserved(config: NodeConfig, found: list[Server]) -> tuple[str, ...]:
-    """What HAProxy does not find on this node, or finds to be primary on two."""
+    """Return the backends in which this node's server is down, or that have two primaries."""
     up = Up(
         {
             backend: frozenset(item.name for item in found if item.backend == backend and _answers(item))
             for backend in {item.backend for item in found}
         }
     )
-    return tuple(thing for repair in REPAIRS.values() for thing in repair.unserved(config, up))
+    return tuple(failure for repair in REPAIRS.values() for failure in repair.unserved(config, up))
 
 
 def _answers(server: Server) -> bool:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``pause`` and ``resume``: whether the agent of this node repairs anything. A pause has an owner and an end."""
+"""``pause`` and ``resume``: suspend automatic repairs on this node. A pause has an owner and an expiry."""
 
 from __future__ import annotations
 
@@ -15,27 +15,26 @@ from trivet.node.health.config import PAUSE_DIRECTORY, PAUSE_FLAG
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``pause`` and ``resume`` to the agent's command line."""
-    pause = subparsers.add_parser("pause", help="repair nothing on this node for a time")
+    pause = subparsers.add_parser("pause", help="suspend automatic repairs on this node")
     pause.add_argument("--owner", required=True, help="who pauses (recorded)")
-    pause.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="the pause ends by itself")
+    pause.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="time until it expires")
     pause.set_defaults(run=run_pause)
-    resume = subparsers.add_parser("resume", help="repair again")
+    resume = subparsers.add_parser("resume", help="resume automatic repairs")
     resume.add_argument("--owner", required=True, help="who resumes (recorded)")
     resume.set_defaults(run=run_resume)
 
 
 def run_pause(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Set the flag; one that is there is replaced."""
+    """Set the pause flag, replacing any existing one."""
     if args.expires <= 0:
-        raise AgentError("--expires needs a positive number of seconds")
+        raise AgentError("--expires must be a positive number of seconds")
     flag = FlagFiles(PAUSE_DIRECTORY).set(PAUSE_FLAG, args.owner, args.expires)
     EventJournal(EVENTS_DIRECTORY).append(str(config["name"]), "paused", by=args.owner, expires=flag.expires)
     return {"paused": asdict(flag)}
 
 
 def run_resume(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Remove the flag; harmless when there is none."""
+    """Remove the pause flag if it is set."""
     resumed = FlagFiles(PAUSE_DIRECTORY).clear(PAUSE_FLAG)
     if resumed:
         EventJournal(EVENTS_DIRECTORY).append(str(config["name"]), "resumed", by=args.owner)

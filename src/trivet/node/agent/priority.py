@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Work of the agent that must not slow down the customers for whose sake it is done."""
+"""Lower the CPU priority of agent work, so that it does not slow down the shop."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ NICENESS = 15
 
 @contextlib.contextmanager
 def unhurried() -> Iterator[None]:
-    """Have this thread, and what it starts meanwhile, leave a core to whatever serves on this node."""
-    usual = os.getpriority(os.PRIO_PROCESS, 0)
+    """Run this thread, and the processes that it starts, at a lower CPU priority."""
+    original = os.getpriority(os.PRIO_PROCESS, 0)
     os.nice(NICENESS)
     try:
         yield
     finally:
-        # In a session the next question may be the one that releases the clients. Only root may, and sessions are its.
+        # A session's next command may release held clients. Only root can raise the priority; sessions run as root.
         with contextlib.suppress(PermissionError):
-            os.setpriority(os.PRIO_PROCESS, 0, usual)
+            os.setpriority(os.PRIO_PROCESS, 0, original)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who gets an alert, in which form, and by which way."""
+"""Format and deliver alerts for each kind of receiver."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from trivet.node.common.post import SECONDS, post_json
 from trivet.node.services.host import mail
 
 KEYS = {"mail": "to", "slack": "url", "teams": "url", "webhook": "url", "command": "command"}
-"""Of each kind, the key that says where an alert goes."""
+"""The key that holds the destination, for each receiver kind."""
 FAILURES = (OSError, ValueError, RuntimeError, subprocess.SubprocessError)
 
 Alert = Mapping[str, Any]
@@ -26,8 +26,8 @@ class Receiver:
     """One item of ``agent_alert_receivers``.
 
     Attributes:
-        target: an address, a URL, or a program with its arguments.
-        escalated_only: it hears only of what needs a human, and of the end of that.
+        target: An e-mail address, a URL, or a command with its arguments.
+        escalated_only: Send only incidents that need an operator, and their resolution.
     """
 
     kind: str
@@ -36,50 +36,46 @@ class Receiver:
 
     @property
     def name(self) -> str:
-        """For messages. The path of a URL is a secret."""
+        """A name for messages. It omits the URL's path, which is a secret."""
         return f"{self.kind} {urlsplit(self.target[0]).hostname if KEYS[self.kind] == 'url' else self.target[0]}"
 
     @classmethod
     def from_mapping(cls, data: Mapping[str, Any]) -> Receiver:
-        """Read an item, which the role has checked.
-
-        Raises:
-            ValueError: it does not fit.
-        """
+        """Parse an item that the role has validated. Raise ``ValueError`` if its kind or destination is missing."""
         kind = str(data.get("kind"))
-        given = data.get(KEYS.get(kind, ""))
-        if not given:
-            raise ValueError(f"a receiver of alerts needs one of the kinds {', '.join(KEYS)}, and its address")
-        target = tuple(map(str, given)) if kind == "command" else (str(given),)
+        destination = data.get(KEYS.get(kind, ""))
+        if not destination:
+            raise ValueError(f"an alert receiver must have a kind ({', '.join(KEYS)}) and a destination")
+        target = tuple(map(str, destination)) if kind == "command" else (str(destination),)
         return cls(kind, target, str(data.get("escalated_only")).lower() == "true")
 
     def send(self, alert: Alert) -> None:
-        """Send an alert once. Raises one of :data:`FAILURES`."""
+        """Send an alert without retries. Raise one of :data:`DELIVERY_ERRORS` on failure."""
         if self.kind == "command":
             text = json.dumps(alert)
             subprocess.run(self.target, input=text, text=True, capture_output=True, timeout=SECONDS, check=True)
         elif self.kind == "mail":
             mail.hand_over(self.target[0], _mail(self.target[0], alert))
         else:
-            form = {"slack": _slack, "teams": _teams}.get(self.kind)
-            post_json(self.target[0], form(alert) if form else alert)
+            formatter = {"slack": _slack, "teams": _teams}.get(self.kind)
+            post_json(self.target[0], formatter(alert) if formatter else alert)
 
 
 def _lines(alert: Alert) -> list[str]:
-    """A headline, and what else a person needs."""
-    state = "needs a human" if alert["human_needed"] else alert["state"]
-    lines = [f"{alert['environment']}: {alert['service']} {state}: {alert['reason']}", f"Told by {alert['node']}."]
+    """Return the alert as text: a headline, then the details."""
+    state = "needs an operator" if alert["human_needed"] else alert["state"]
+    lines = [f"{alert['environment']}: {alert['service']} {state}: {alert['reason']}", f"Reported by {alert['node']}."]
     return [*lines, *([f"Next: {alert['next_command']}"] if alert["next_command"] and state != "resolved" else [])]
 
 
 def _slack(alert: Alert) -> dict[str, Any]:
-    """Slack takes these three characters for markup even in plain text."""
+    """Build a Slack message. Slack treats ``&``, ``<`` and ``>`` as markup even in plain text."""
     text = "\n".join(_lines(alert)).replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
     return {"text": text, "mrkdwn": False}
 
 
 def _teams(alert: Alert) -> dict[str, Any]:
-    """An adaptive card, as a workflow takes it. A TextBlock would be read as Markdown; a TextRun is not."""
+    """Build an adaptive card for a Teams workflow. Unlike a TextBlock, a TextRun is not parsed as Markdown."""
     runs = [{"type": "TextRun", "text": line} for line in _lines(alert)]
     runs[0]["weight"] = "Bolder"
     card = {
@@ -92,7 +88,7 @@ def _teams(alert: Alert) -> dict[str, Any]:
 
 
 def _mail(to: str, alert: Alert) -> str:
-    # Here, not above: it is large, and most of the time nothing is told.
+    # Imported lazily: the module is large, and alerts are rare.
     from email.message import EmailMessage
 
     lines = _lines(alert)

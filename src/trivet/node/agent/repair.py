@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether, when and how often the agent does something about what it sees. Pure.
+"""Decide whether, when and how often the healer repairs a symptom. Pure.
 
-A symptom must be there for several looks in a row, so that what mends itself is left to do so. A remedy is tried a few
-times with growing pauses and then no more: a repair that does not help is a fault of its own. What concerns the whole
-cluster is the work of one node, which every node computes alike; since two nodes may for a moment hear different
-members, such work is done under the lease of a majority as well (:mod:`trivet.node.agent.lease`).
+A symptom must persist for several consecutive checks, so that transient problems are left alone. A repair is retried a
+few times with exponential backoff, then abandoned. Cluster-wide repairs are done by one node, which every node computes
+the same way. Nodes may briefly disagree on who is reachable, so these repairs also take the lease
+(:mod:`trivet.node.agent.lease`).
 """
 
 from __future__ import annotations
@@ -21,39 +21,39 @@ from trivet.node.health.facts import LeaseMode, NodeFacts
 from trivet.node.specs.registry import SERVICES, drainable, present
 
 AGENT_OWNER = "agent@"
-"""How the owner of a lease begins that an agent took for a repair."""
+"""The prefix of the lease owner when an agent takes the lease for a repair."""
 
 
 @dataclass(frozen=True)
 class Policy:
-    """How patient the agent is; times in seconds."""
+    """The healer's retry limits and delays. Times are in seconds."""
 
     attempts: int = 5
     first_pause: float = 30.0
     growth: float = 2.0
-    """Each pause is so many times the one before: 30, 60, 120, 240 s."""
+    """The backoff factor: delays are 30, 60, 120 and 240 s."""
     earn_back: float = 120.0
-    """A symptom that stays away for so long gives an attempt back: the repair held. All five are there again after ten
-    minutes, which is also how long Kubernetes lets a container run until it resets its back-off."""
+    """One attempt is restored for each such period without the symptom. All five are restored after ten minutes, which
+    is also when Kubernetes resets a container's backoff."""
     services: frozenset[str] = frozenset(SERVICES)
-    """Whose symptoms are looked at."""
+    """The services whose symptoms are handled."""
     lease_owner: str = AGENT_OWNER
-    """How the owner of a lease begins that does not hold this one back."""
+    """Leases whose owner has this prefix do not block repairs."""
     boot: float = 30.0
-    """A machine that has just started is given this time to start its services."""
+    """Grace period after boot, for the services to start."""
 
     def earned(self, calm: float) -> int:
-        """How many attempts so many seconds without the symptom give back."""
+        """Return the number of attempts restored after this many seconds without the symptom."""
         return int(calm // self.earn_back)
 
     def pause_after(self, attempts: int) -> float:
-        """Seconds between an attempt, counted from 1, and the next one."""
+        """Return the delay after the given attempt, counted from 1."""
         return self.first_pause * self.growth ** (attempts - 1)
 
 
 @dataclass(frozen=True)
 class Incident:
-    """What is remembered of a symptom between looks. Moments are those of the monotonic clock."""
+    """The state of a symptom across checks. Timestamps come from the monotonic clock."""
 
     symptom: Symptom
     since: float
@@ -64,7 +64,7 @@ class Incident:
     last_kind: str | None = None
     gave_up: bool = False
     gone_since: float | None = None
-    """Since when it is not seen any more; its attempts are remembered for a while."""
+    """When the symptom disappeared. Its attempts are remembered for a while."""
 
 
 Memory = Mapping[str, Incident]
@@ -72,19 +72,19 @@ Memory = Mapping[str, Incident]
 
 @dataclass(frozen=True)
 class Action:
-    """Something to do now."""
+    """A repair to run now."""
 
     symptom: Symptom
     attempt: int
 
     @property
     def needs_lease(self) -> bool:
-        """Whether a majority of the nodes must agree that this node acts."""
+        """Whether this node needs the lease to run it."""
         return self.symptom.alone or (self.symptom.cluster_wide and not self.symptom.each_its_part)
 
 
 class News(enum.StrEnum):
-    """What there is to tell of an incident."""
+    """A state change of an incident."""
 
     NOTICED = "noticed"
     GAVE_UP = "gave up"
@@ -93,32 +93,32 @@ class News(enum.StrEnum):
 
 @dataclass(frozen=True)
 class Notice:
-    """News of an incident, each told once."""
+    """A notification about an incident. Each is issued once."""
 
     news: News
     symptom: Symptom
     since: float
     attempts: int
     alert: bool
-    """Whether this node is the one that tells people."""
+    """Whether this node sends the alert."""
 
 
 @dataclass(frozen=True)
 class Decision:
-    """What a look leads to."""
+    """The outcome of a health check."""
 
     memory: Memory
     actions: tuple[Action, ...] = ()
     notices: tuple[Notice, ...] = ()
     held_back: str | None = None
-    """Why nothing at all is done now."""
+    """Why all repairs are blocked."""
     cluster_held_back: str | None = None
-    """Why nothing is done for the whole cluster."""
+    """Why cluster-wide repairs are blocked."""
 
 
 @dataclass
 class _Draft:
-    """A decision being made."""
+    """A decision under construction."""
 
     view: View
     now: float
@@ -130,32 +130,30 @@ class _Draft:
 
 
 def decide(view: View, memory: Memory, now: float, policy: Policy) -> Decision:
-    """What to do after a look.
-
-    Args:
-        now: seconds of the monotonic clock.
-    """
-    if why := held_back(view, policy):
-        # What is seen while somebody works says nothing about the time after.
-        waiting = {key: replace(incident, looks=0) for key, incident in memory.items()}
-        return Decision(waiting, held_back=why)
+    """Decide on repairs and notifications after a health check. ``now`` is from the monotonic clock."""
+    if reason := held_back(view, policy):
+        # Checks made while repairs are blocked do not count towards a symptom's threshold.
+        reset = {key: replace(incident, looks=0) for key, incident in memory.items()}
+        return Decision(reset, held_back=reason)
     draft = _Draft(view, now, policy, cluster_held_back(view))
-    looked_at = (symptom for symptom in symptoms(view) if symptom.service in policy.services)
-    found = {symptom.key: symptom for symptom in looked_at if not withheld(view, symptom)}
-    for symptom in found.values():
+    relevant = (symptom for symptom in symptoms(view) if symptom.service in policy.services)
+    active = {symptom.key: symptom for symptom in relevant if not withheld(view, symptom)}
+    for symptom in active.values():
         _treat(draft, _seen_again(memory.get(symptom.key), symptom, draft))
     for key, incident in memory.items():
-        if key not in found:
+        if key not in active:
             _part_with(draft, incident)
     return Decision(draft.memory, tuple(draft.actions), tuple(draft.notices), None, draft.cluster_held_back)
 
 
 def _seen_again(known: Incident | None, symptom: Symptom, draft: _Draft) -> Incident:
     if known is not None and known.gone_since is not None:
-        left = known.attempts - draft.policy.earned(draft.now - known.gone_since)
-        gave_up = known.gave_up and left >= draft.policy.attempts
-        known = replace(known, since=draft.now, looks=0, told=False, gone_since=None, attempts=left, gave_up=gave_up)
-        if left <= 0:
+        attempts = known.attempts - draft.policy.earned(draft.now - known.gone_since)
+        gave_up = known.gave_up and attempts >= draft.policy.attempts
+        known = replace(
+            known, since=draft.now, looks=0, told=False, gone_since=None, attempts=attempts, gave_up=gave_up
+        )
+        if attempts <= 0:
             known = None
     if known is None:
         return Incident(symptom, since=draft.now, looks=1)
@@ -163,7 +161,7 @@ def _seen_again(known: Incident | None, symptom: Symptom, draft: _Draft) -> Inci
 
 
 def _treat(draft: _Draft, incident: Incident) -> None:
-    """Note an incident that is there, and what is to be done and told about it."""
+    """Record an active incident, and add any notification or repair that is due."""
     symptom = incident.symptom
     if incident.looks >= symptom.looks:
         if not incident.told and (not symptom.waits or owner(draft.view) == draft.view.config.name):
@@ -182,13 +180,13 @@ def _attempt(draft: _Draft, incident: Incident, kind: str) -> Incident:
         return incident
     action = Action(incident.symptom, incident.attempts + 1)
     if incident.symptom.alone and any(other.symptom.alone for other in draft.actions):
-        return incident  # One thing at a time is taken away.
+        return incident  # Only one disruptive repair at a time.
     draft.actions.append(action)
     return replace(incident, attempts=action.attempt, last_attempt=draft.now, last_kind=kind)
 
 
 def _due(incident: Incident, now: float, policy: Policy) -> bool:
-    """Whether the pause after the last attempt is over; the next step of a repair needs none."""
+    """Return whether the backoff delay has passed. A different action, as the next step, needs no delay."""
     if incident.last_attempt is None or incident.symptom.remedy is None:
         return True
     if incident.symptom.remedy.kind != incident.last_kind and incident.attempts < policy.attempts:
@@ -197,7 +195,7 @@ def _due(incident: Incident, now: float, policy: Policy) -> bool:
 
 
 def _our_turn(draft: _Draft, symptom: Symptom) -> bool:
-    """Whether this node is the one to act, and may."""
+    """Return whether this node is responsible for the repair and is allowed to run it."""
     if not symptom.cluster_wide:
         return True
     if draft.cluster_held_back is not None:
@@ -206,7 +204,7 @@ def _our_turn(draft: _Draft, symptom: Symptom) -> bool:
 
 
 def _part_with(draft: _Draft, incident: Incident) -> None:
-    """Note that an incident is not there any more."""
+    """Record that an incident's symptom has disappeared."""
     if incident.gone_since is None:
         if incident.told:
             draft.notices.append(_notice(draft, News.RESOLVED, incident))
@@ -222,14 +220,14 @@ def _notice(draft: _Draft, news: News, incident: Incident) -> Notice:
 
 
 def owner(view: View) -> str | None:
-    """The node that acts for the whole cluster: the lowest id of those that are heard and may repair.
+    """Return the node that runs cluster-wide repairs: the lowest id that responds and is able to repair.
 
-    None without a majority of the members: then nobody does.
+    Return None if no majority of the members responds.
     """
     if len(view.heard) * 2 <= len(view.config.members):
         return None
-    able = [member for member in view.config.members if (facts := view.heard.get(member.name)) and _able(facts)]
-    return min(able, key=lambda member: member.node_id).name if able else None
+    candidates = [member for member in view.config.members if (facts := view.heard.get(member.name)) and _able(facts)]
+    return min(candidates, key=lambda member: member.node_id).name if candidates else None
 
 
 def _able(facts: NodeFacts) -> bool:
@@ -237,18 +235,18 @@ def _able(facts: NodeFacts) -> bool:
 
 
 def held_back(view: View, policy: Policy) -> str | None:
-    """Why this node repairs nothing at all: somebody works on it or on the cluster, or may do so."""
+    """Return why all repairs on this node are blocked, or None."""
     host = view.own.host
     if host.error is not None:
-        return f"the flags of this node are not known: {host.error}"
+        return f"cannot read the flags of this node: {host.error}"
     if host.pause is not None:
         return f"paused by {host.pause.owner}"
     if lease := _foreign_lease(view, policy):
         return lease
     if host.package_lock:
-        return "packages are being worked on"
+        return "the package manager is running"
     if host.uptime_seconds < policy.boot:
-        return "the machine has just started"
+        return "the machine has just booted"
     services = [service for service in present(view.config.terms) if service in drainable(view.config.terms)]
     drains = [drain for service in services if (drain := view.own.drained(service))]
     if len(drains) == len(services):
@@ -257,7 +255,7 @@ def held_back(view: View, policy: Policy) -> str | None:
 
 
 def _foreign_lease(view: View, policy: Policy) -> str | None:
-    """The lease of a rotation or a converge, whichever node voted for it; beside a backup repairs go on."""
+    """Describe a lease that blocks repairs, if any node voted for one. A backup's lease does not block them."""
     for facts in (view.own, *view.peers.values()):
         vote = facts.host.vote
         if vote is not None and keeps_off(vote.owner, vote.mode, policy.lease_owner):
@@ -266,51 +264,43 @@ def _foreign_lease(view: View, policy: Policy) -> str | None:
 
 
 def keeps_off(owner: str, mode: object, own: str = AGENT_OWNER) -> bool:
-    """Whether a vote keeps healers from their work.
+    """Return whether a vote blocks repairs.
 
     Args:
-        mode: a :class:`LeaseMode`; a vote of an older agent has none, and keeps everybody off.
-        own: how the owners begin that work together with this one.
+        mode: A :class:`LeaseMode`. An older agent's vote has none, and always blocks.
+        own_prefix: Owners with this prefix never block.
     """
     return mode != LeaseMode.NO_CHANGE and not owner.startswith(own)
 
 
 def cluster_held_back(view: View) -> str | None:
-    """Why this node does nothing for the whole cluster: too few are heard, or somebody works on one of them."""
+    """Return why cluster-wide repairs are blocked, or None."""
     if len(view.heard) * 2 <= len(view.config.members):
-        return "a majority of the members is not heard"
+        return "no majority of the members is reachable"
     for name, facts in view.heard.items():
         if facts.host.error is not None:
-            return f"the flags of {name} are not known: {facts.host.error}"
+            return f"cannot read the flags of {name}: {facts.host.error}"
         if facts.host.pause is not None:
             return f"{name} is paused by {facts.host.pause.owner}"
         if facts.host.package_lock:
-            return f"packages are being worked on on {name}"
+            return f"the package manager is running on {name}"
     return None
 
 
 def withheld(view: View, symptom: Symptom) -> bool:
-    """Whether somebody keeps what a symptom is about out of service on purpose."""
+    """Return whether the symptom's unit is disabled or its service is drained on purpose."""
     if symptom.subject in view.own.host.disabled_units:
         return True
     concerned = view.heard.values() if symptom.cluster_wide else (view.own,)
     return any(facts.drained(symptom.service) is not None for facts in concerned)
 
 
-# ---------------------------------------------------------------- between two lives of the agent
-
-
 def memory_to_dict(memory: Memory) -> dict[str, Any]:
-    """The memory as JSON-able plain data."""
     return {key: asdict(incident) for key, incident in memory.items()}
 
 
 def memory_from_dict(data: Mapping[str, Any]) -> Memory:
-    """Read what :func:`memory_to_dict` gave.
-
-    Raises:
-        TypeError, ValueError: ``data`` is no memory.
-    """
+    """Invert :func:`memory_to_dict`. Raise ``TypeError`` or ``ValueError`` for invalid data."""
     return dict(_incidents(data))
 
 

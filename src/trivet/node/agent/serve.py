@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``serve``: answers HAProxy's agent checks, and runs the hold ports.
+"""``serve``: the daemon that responds to HAProxy's agent checks and runs the hold ports.
 
-What HAProxy 2.6.12 was seen to make of the words of an agent check:
+How HAProxy 2.6.12 treats the responses to an agent check:
 
-- ``ready`` cancels maintenance and drain, whoever set them: said at every check it would undo a hand-over.
-- ``drain`` stays until ``ready`` is said; ``up`` does not end it.
-- ``up 0%`` and ``up 100%`` set the weight. With weight 0 a server gets no new work, sessions in flight go on, and
-  ``show stat`` goes on to call it UP with weight 0. Maintenance set over the runtime API is not touched.
-- No answer changes nothing: the server keeps its last weight. A dead agent takes no node out.
+- ``ready`` cancels any maintenance or drain state, so sending it at every check would undo a switchover.
+- ``drain`` lasts until ``ready``; ``up`` does not end it.
+- ``up 0%`` and ``up 100%`` set the weight. At weight 0 a server gets no new work, its sessions continue, and
+  ``show stat`` still reports it as UP. Maintenance set through the runtime API is unaffected.
+- Without a response the server keeps its weight, so a dead agent does not take its node out of service.
 
-So the answers are the two weights, and nothing else. After a reload the weight comes from the saved state at once, and
-from the next check within two seconds. The interval is that long since 24 servers of three proxies ask every agent:
-at half a second their 48 connections a second cost HAProxy and the agent some 3 % of a core each, on every node.
+The agent therefore sends only the two weights. After a reload, HAProxy takes the weight from its state file, then from
+the next check. Checks run every two seconds, because 24 servers on three proxies query every agent: at half a second,
+HAProxy and the agent would each use about 3 % of a core on every node.
 """
 
 from __future__ import annotations
@@ -51,22 +51,22 @@ from trivet.node.services.proxy.hold import AsyncRuntime, HoldPort
 from trivet.node.specs.registry import CONTRACTS
 
 KEEP_SECONDS = 2.0
-"""How often overdue flags and holds are looked for; a hold lasts so much longer than its limit at most."""
+"""How often to check for expired flags and holds. A hold can exceed its limit by this much."""
 PEER_SECONDS = 0.5
 FORMER_SECONDS = 0.5
-"""How often the sessions from before a reload are looked at: as often as HAProxy checks the writer."""
+"""How often to check sessions from before a reload. Equal to HAProxy's check interval for the writer."""
 
 log = logging.getLogger(__name__)
 
 
 def answer(service: str, flags: FlagFiles) -> str:
-    """What HAProxy is told about a service of this node."""
+    """Return the agent check response for a service on this node."""
     drained = service in SERVICES and flags.get(service) is not None
     return DRAINED_ANSWER if drained else TAKING_ANSWER
 
 
 class Responder:
-    """What the check port answers."""
+    """Handles requests to the check port."""
 
     def __init__(self, flags: FlagFiles, runtime: AsyncRuntime, ports: Iterable[HoldPort]) -> None:
         self._flags = flags
@@ -74,7 +74,7 @@ class Responder:
         self._ports = list(ports)
 
     def reply(self, question: str) -> str | Awaitable[str]:
-        """``writer`` and ``held`` are for other agents and for the command line; all else is a service."""
+        """Handle ``writer`` and ``held``, which agents and commands send. Any other request is a service name."""
         if question == "writer":
             return self._writer()
         if question == "held":
@@ -91,7 +91,7 @@ class Responder:
 
 
 async def writer_of(address: str) -> str | None:
-    """Whom another node writes to: a name, "" for nobody yet, None when its agent does not say."""
+    """Return the writer that another node uses: a name, "" if it has none yet, or None without a response."""
     try:
         async with asyncio.timeout(PEER_SECONDS):
             reader, writer = await asyncio.open_connection(address, CHECK_PORT, limit=4096)
@@ -106,9 +106,9 @@ async def writer_of(address: str) -> str | None:
 
 
 class Keeper:
-    """Ends what somebody left behind and what must not last a minute: expired drain flags, and holds never released.
+    """Removes expired drain flags and releases overdue holds, which must not last a minute.
 
-    All else that expires is undone by ``flags expire``, which may do what this process may not, and may block.
+    Other expired flags are cleared by ``flags expire``, which has more privileges and may block.
     """
 
     def __init__(self, flags: FlagFiles, runtime: AsyncRuntime, lease: Path = LEASE_FILE) -> None:
@@ -117,10 +117,9 @@ class Keeper:
         self._lease = lease
 
     async def keep(self) -> None:
-        """Look for overdue flags and holds for ever."""
         while True:
             for service in self._flags.remove_expired():
-                log.warning("the drain flag of %s has expired and was removed", service)
+                log.warning("removed the expired drain flag of %s", service)
             with contextlib.suppress(AgentError):
                 await self._end_overdue_holds()
             await asyncio.sleep(KEEP_SECONDS)
@@ -129,40 +128,40 @@ class Keeper:
         for switch in parse_stat(await self._runtime.ask(stat_command(HANDOVER_BACKEND))):
             limit = HOLD_LIMITS[switch.name]
             if not switch.up and switch.unchanged_seconds >= limit and not self._is_run_s(switch.name):
-                log.warning("%s was held for %.0f s or longer: released", switch.name, limit)
+                log.warning("releasing %s: held for at least %.0f s", switch.name, limit)
                 await self._runtime.tell(f"set server {HANDOVER_BACKEND}/{switch.name} state ready")
 
     def _is_run_s(self, backend: str) -> bool:
-        """Whether the run that holds a backend is alive: a deploy hook may take longer than any limit."""
+        """Return whether a live run holds the backend. A deploy hook may take longer than any hold limit."""
         return backend in HELD_BY_RUN and is_given(self._lease)
 
 
 async def watch_former_sessions() -> None:
-    """End, for ever, the sessions from before a reload of HAProxy whose server is lost."""
+    """Keep closing sessions from before an HAProxy reload whose server is no longer usable."""
     while True:
         with contextlib.suppress(AgentError):
             for server in await asyncio.to_thread(end_lost):
-                log.warning("%s is no longer used: a session from before a reload was ended", server)
+                log.warning("%s is no longer used: closed a session from before a reload", server)
         await asyncio.sleep(FORMER_SECONDS)
 
 
 async def watchdog() -> None:
-    """Show systemd that the event loop still turns, at half of its patience."""
+    """Send keep-alive notifications to systemd's watchdog while the event loop runs."""
     while seconds := watchdog_seconds():
         notify("WATCHDOG=1")
         await asyncio.sleep(seconds)
 
 
 async def serve(config: NodeConfig) -> None:
-    """Run until a part fails; systemd starts the agent again."""
+    """Run until a task fails. systemd then restarts the agent."""
     flags, runtime = FlagFiles(DRAIN_DIRECTORY), AsyncRuntime()
     others = [member.address for member in config.members if member.address != config.address]
 
     async def ask_peers() -> list[str | None]:
         return list(await asyncio.gather(*map(writer_of, others)))
 
-    here = {backend.name for contract in config.terms.present(CONTRACTS) for backend in contract.backends}
-    ports = [HoldPort(backend, port, runtime, ask_peers) for backend, port in HOLD_PORTS.items() if backend in here]
+    backends = {backend.name for spec in config.terms.present(CONTRACTS) for backend in spec.backends}
+    ports = [HoldPort(backend, port, runtime, ask_peers) for backend, port in HOLD_PORTS.items() if backend in backends]
     responder = Responder(flags, runtime, ports)
     async with contextlib.AsyncExitStack() as stack:
         for address in (config.address, "127.0.0.1"):
@@ -177,12 +176,10 @@ async def serve(config: NodeConfig) -> None:
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``serve`` to the agent's command line."""
-    subparsers.add_parser("serve", help="answer agent checks, hold connections").set_defaults(run=run_serve)
+    subparsers.add_parser("serve", help="serve agent checks and hold ports (daemon)").set_defaults(run=run_serve)
 
 
 def run_serve(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Serve until systemd says stop."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     asyncio.run(serve(NodeConfig.from_mapping(config)))
     return {}

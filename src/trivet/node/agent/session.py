@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``session``: answers one question after the other, for as long as whoever asks keeps the connection.
+"""``session``: run many commands in one process, until standard input is closed.
 
-While clients are held, every start of a program is time that they wait: Python and its modules are a tenth of a second
-on an idle core, and several tenths on a busy one. A session is started before, with the modules that will be needed.
+Starting Python and importing modules takes 0.1 s on an idle core and several times that on a busy one, which held
+clients would have to wait. A session is started in advance and preloads the modules that it needs.
 
-Each line of standard input is the words of a command as a JSON list; each line of standard output is
-``{"code": …, "answer": {…}}``, after a first one that says that it listens.
+Each input line is a command's arguments as a JSON list. The first output line signals readiness. Each further one is
+``{"code": …, "answer": {…}}``.
 """
 
 from __future__ import annotations
@@ -26,47 +26,45 @@ READY = {"session": "ready"}
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``session`` to the agent's command line."""
-    session = subparsers.add_parser("session", help="answer commands from standard input, a JSON list a line")
-    session.add_argument("load", nargs="*", type=named, choices=tuple(MODULES), help="commands to be ready for")
+    session = subparsers.add_parser("session", help="run commands from standard input, one JSON list per line")
+    session.add_argument("load", nargs="*", type=named, choices=tuple(MODULES), help="commands to preload")
     session.set_defaults(run=run_session)
 
 
 def run_session(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Answer until standard input ends."""
     with unhurried():
         for command in args.load:
             importlib.import_module(f"trivet.node.{MODULES[command]}")
     _say(READY)
     answered = 0
-    with _questions() as questions:
-        for line in questions:
+    with _questions() as requests:
+        for line in requests:
             _say(_answer(line))
             answered += 1
     return {"answered": answered}
 
 
 def _questions() -> TextIO:
-    """Standard input, which the programs that a command starts do not get: they would swallow the next question."""
-    kept = os.dup(sys.stdin.fileno())
-    with Path(os.devnull).open("rb") as nothing:
-        os.dup2(nothing.fileno(), sys.stdin.fileno())
-    return os.fdopen(kept, encoding="utf-8")
+    """Return standard input, and replace it with /dev/null so that child processes cannot consume requests."""
+    descriptor = os.dup(sys.stdin.fileno())
+    with Path(os.devnull).open("rb") as null_device:
+        os.dup2(null_device.fileno(), sys.stdin.fileno())
+    return os.fdopen(descriptor, encoding="utf-8")
 
 
 def _answer(line: str) -> dict[str, Any]:
     try:
-        words = json.loads(line)
-        if not isinstance(words, list) or not all(isinstance(word, str) for word in words):
-            raise ValueError("not a list of words")
-        code, said = answer(words)
-    except (ValueError, SystemExit) as problem:
-        return {"code": 2, "answer": {"error": f"no command: {line.strip()} ({problem})"}}
-    except Exception as problem:
-        # Whatever it is, the next question may be the one that releases the clients.
-        return {"code": 1, "answer": {"error": f"{type(problem).__name__}: {problem}"}}
-    return {"code": code, "answer": said}
+        argv = json.loads(line)
+        if not isinstance(argv, list) or not all(isinstance(word, str) for word in argv):
+            raise ValueError("not a list of strings")
+        code, response = answer(argv)
+    except (ValueError, SystemExit) as error:
+        return {"code": 2, "answer": {"error": f"invalid command: {line.strip()} ({error})"}}
+    except Exception as error:
+        # Keep the session alive after any error: the next command may release held clients.
+        return {"code": 1, "answer": {"error": f"{type(error).__name__}: {error}"}}
+    return {"code": code, "answer": response}
 
 
-def _say(words: Mapping[str, Any]) -> None:
-    print(json.dumps(words), flush=True)
+def _say(message: Mapping[str, Any]) -> None:
+    print(json.dumps(message), flush=True)

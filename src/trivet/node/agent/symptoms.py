@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong on this node that the agent could repair, from the facts of one look. Pure."""
+"""Derive the symptoms of this node from the facts of one health check. Pure."""
 
 from __future__ import annotations
 
@@ -28,28 +28,31 @@ ORDER = (
     "acme",
     "metrics",
 )
-"""The order of a repair, after the machine's own: what others rest on comes first."""
+"""The repair order after ``host``: dependencies first."""
 OVERLOADED = 3
-"""From so many services on that do not answer at once, it is the node that is slow, and a restart makes it slower."""
+"""If this many services hang at once, the node is overloaded, and restarts would make that worse."""
 
 REPAIRS = parts("repair", Repair)
 NOTHING_KNOWN = Repair(symptoms=lambda _view: iter(()))
-"""Of a service that has nothing to say of its repair."""
+"""For services without a ``repair`` module."""
 
 
 def symptoms(view: View) -> list[Symptom]:
-    """Everything that is wrong here, in the order of a repair: what others rest on comes first."""
-    found = [*REPAIRS["host"].symptoms(view), *_flapping(view)]
-    found += [symptom for service in ORDER for symptom in REPAIRS[service].symptoms(view)]
-    silent = [symptom for symptom in found if symptom.problem == "hangs"]
-    if len(silent) < OVERLOADED:
-        return found
-    words = "too many services do not answer at once: the node is overloaded"
-    return [replace(item, remedy=None, reason=f"{item.reason}; {words}") if item in silent else item for item in found]
+    """Return all symptoms on this node, in repair order."""
+    detected = [*REPAIRS["host"].symptoms(view), *_flapping(view)]
+    detected += [symptom for service in ORDER for symptom in REPAIRS[service].symptoms(view)]
+    hanging = [symptom for symptom in detected if symptom.problem == "hangs"]
+    if len(hanging) < OVERLOADED:
+        return detected
+    explanation = "too many services are not responding: the node is overloaded"
+    return [
+        replace(item, remedy=None, reason=f"{item.reason}; {explanation}") if item in hanging else item
+        for item in detected
+    ]
 
 
 def _flapping(view: View) -> Iterator[Symptom]:
-    """Units that fall over and over: systemd starts them again and again, so that they are never found down."""
+    """Yield the units in a restart loop. systemd keeps restarting them, so a check never finds them down."""
     for unit, flap in flapping(view.own.host).items():
         service = service_of_unit(unit, view.config.terms)
         repair = REPAIRS.get(service, NOTHING_KNOWN)
@@ -60,7 +63,7 @@ def _flapping(view: View) -> Iterator[Symptom]:
                 subject=unit,
                 problem="flapping",
                 reason=f"{unit} {flap}",
-                # What it is made of has lasted already.
+                # A restart loop has already lasted a while, so one check is enough.
                 looks=1,
                 remedy=repair.after_falls(view, unit),
                 alone=True,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a service says to systemd (sd_notify), and how often it must say that it lives."""
+"""sd_notify and the systemd watchdog."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import socket
 
 
 def notify(message: str) -> None:
-    """Tell systemd (sd_notify); nothing when systemd did not ask for it."""
+    """Send an sd_notify message. Do nothing without ``NOTIFY_SOCKET``."""
     path = os.environ.get("NOTIFY_SOCKET")
     if not path:
         return
@@ -18,5 +18,5 @@ def notify(message: str) -> None:
 
 
 def watchdog_seconds() -> float:
-    """How often to say that the service works: half of systemd's patience; 0 when systemd does not ask."""
+    """Return the keep-alive interval: half of the watchdog timeout, or 0 without a watchdog."""
     return int(os.environ.get("WATCHDOG_USEC", "0")) / 2_000_000

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``units …``: keep services from starting with the machine for a time, and back.
+"""``units …``: temporarily disable services at boot, and enable them again.
 
-The mark is written before the unit is disabled and removed after it is enabled: whatever dies in between, no unit
-stays disabled without somebody who is to enable it.
+The flag is written before a unit is disabled, and removed after it is enabled. So after a crash, every disabled unit
+still has a flag whose expiry enables it.
 """
 
 from __future__ import annotations
@@ -22,73 +22,58 @@ SYSTEMD_SECONDS = 60.0
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``units …`` to the agent's command line."""
-    commands = subparsers.add_parser("units", help="which services start with the machine").add_subparsers(
-        required=True
-    )
-    disable = commands.add_parser("disable", help="keep services from starting with the machine for a time")
+    commands = subparsers.add_parser("units", help="enable or disable services at boot").add_subparsers(required=True)
+    disable = commands.add_parser("disable", help="temporarily disable services at boot")
     disable.add_argument("unit", nargs="+", type=service_name)
-    disable.add_argument("--owner", required=True, help="who disables (recorded)")
-    disable.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="then they are enabled again")
+    disable.add_argument("--owner", required=True, help="who disables them (recorded)")
+    disable.add_argument("--expires", required=True, type=float, metavar="SECONDS", help="time until they are enabled")
     disable.set_defaults(run=run_disable)
-    enable = commands.add_parser("enable", help="let services start with the machine again")
+    enable = commands.add_parser("enable", help="enable services at boot again")
     enable.add_argument("unit", nargs="+", type=service_name)
     enable.set_defaults(run=run_enable)
 
 
 def service_name(text: str) -> str:
-    """The name of a service without ``.service``.
-
-    Raises:
-        ArgumentTypeError: it is another kind of unit, or no name.
-    """
+    """Validate a service name, and strip ``.service``."""
     name = text.removesuffix(".service")
     if not re.fullmatch(r"[A-Za-z0-9@_-]+", name):
-        raise argparse.ArgumentTypeError(f"{text!r} is not the name of a service")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a valid service name")
     return name
 
 
 def run_disable(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Disable units and note who did; a unit that runs goes on."""
+    """Disable units and record the owner. Running units are not stopped."""
     if args.expires <= 0:
         raise AgentError("--expires needs a positive number of seconds")
-    marks = FlagFiles(DISABLED_UNITS_DIRECTORY)
-    changed = any(marks.get(unit) is None for unit in args.unit)
-    disabled = {unit: asdict(marks.set(unit, args.owner, args.expires)) for unit in args.unit}
+    flags = FlagFiles(DISABLED_UNITS_DIRECTORY)
+    changed = any(flags.get(unit) is None for unit in args.unit)
+    disabled = {unit: asdict(flags.set(unit, args.owner, args.expires)) for unit in args.unit}
     systemctl("disable", *args.unit)
     return {"disabled": disabled, "changed": changed}
 
 
 def run_enable(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Enable units and remove their marks; none is started."""
-    marked = {unit: enable(unit) for unit in args.unit}
-    return {"enabled": list(marked), "changed": any(marked.values())}
+    """Enable units and remove their flags. No unit is started."""
+    had_flag = {unit: enable(unit) for unit in args.unit}
+    return {"enabled": list(had_flag), "changed": any(had_flag.values())}
 
 
 def enable(unit: str) -> bool:
-    """Let a service start with the machine again; whether it had been disabled here.
-
-    Raises:
-        AgentError: systemd does not do it; the mark stays.
-    """
+    """Enable a service, and return whether it had a flag. On failure the flag is kept."""
     systemctl("enable", unit)
     return FlagFiles(DISABLED_UNITS_DIRECTORY).clear(unit)
 
 
 def systemctl(verb: str, *units: str) -> None:
-    """Enable or disable services.
-
-    Raises:
-        AgentError: systemd does not do it.
-    """
-    # Only the next boot reads the links. A reload, and those of the links of SysV, would take a second each.
-    words = ["systemctl", verb, "--no-reload", *(f"{unit}.service" for unit in units)]
+    """Run ``systemctl enable`` or ``disable``. Raise ``AgentError`` on failure."""
+    # Only the next boot reads the links. A daemon reload and the SysV sync would take a second each.
+    argv = ["systemctl", verb, "--no-reload", *(f"{unit}.service" for unit in units)]
     environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C", "SYSTEMCTL_SKIP_SYSV": "1"}
     try:
-        done = subprocess.run(
-            words, capture_output=True, text=True, env=environment, timeout=SYSTEMD_SECONDS, check=False
+        result = subprocess.run(
+            argv, capture_output=True, text=True, env=environment, timeout=SYSTEMD_SECONDS, check=False
         )
-    except subprocess.TimeoutExpired as problem:
-        raise AgentError(f"{' '.join(words)} did not end within {SYSTEMD_SECONDS:.0f} s") from problem
-    if done.returncode != 0:
-        raise AgentError(f"{' '.join(words)}: {done.stderr.strip() or done.returncode}")
+    except subprocess.TimeoutExpired as error:
+        raise AgentError(f"{' '.join(argv)} did not finish within {SYSTEMD_SECONDS:.0f} s") from error
+    if result.returncode != 0:
+        raise AgentError(f"{' '.join(argv)}: {result.stderr.strip() or result.returncode}")

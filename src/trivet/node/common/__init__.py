@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the programs of a node share with the services' own parts. Standard library only."""
+"""Helpers shared by the agent and the service packages. Standard library only."""

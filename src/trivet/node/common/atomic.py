@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes a file whole or not at all."""
+"""Atomic file writes."""
 
 from __future__ import annotations
 
@@ -12,22 +12,19 @@ PRIVATE = 0o600
 def replace_file(
     path: Path, text: str | bytes, mode: int | None = None, *, owner: tuple[int, int] | None = None, sync: bool = True
 ) -> None:
-    """Write a file so that readers find its old content or its new one.
+    """Replace a file atomically. On ``OSError`` the file is unchanged.
 
     Args:
-        mode: its permissions; by default those that the umask gives.
-        owner: ids of its user and group.
-        sync: wait for the disk, so that this also holds after a power cut.
-
-    Raises:
-        OSError: it cannot be written, and is as it was.
+        mode: Permissions. By default the umask decides.
+        owner: User id and group id.
+        sync: Call fsync, so that the write is also atomic across a power failure.
     """
-    # Hidden, so that Ansible does not read what a kill leaves. Random, since nodes write to one shared volume.
+    # Hidden, so that Ansible ignores a leftover after a kill. Random, because nodes share one volume.
     staged = path.with_name(f".{os.urandom(8).hex()}.new")
     try:
         handle = os.open(staged, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o666 if mode is None else PRIVATE)
-    except OSError as problem:
-        problem.filename = str(path)
+    except OSError as error:
+        error.filename = str(path)
         raise
     try:
         with os.fdopen(handle, "wb") as stream:

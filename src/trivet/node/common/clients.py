@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients of a service that leaves its node: who stays connected, who can be sent away, who would be cut. Pure, but for
-the two loops at the end.
+"""Track and close the client connections of a service that is moving off its node.
 
-A web request ends by itself. A cron or a queue consumer keeps its connection for hours, and connects again when the
-server has closed it between two of its commands; so such a connection is closed while it is *free*: idle, outside of a
-transaction, without a lock. A *singleton* holds a lock for as long as it lives, so that it is the only one of its kind:
-its process may be ended instead, where something begins it again. Whoever is never seen as either would be cut, which a
-person decides.
+A web request ends by itself. A cron job or queue consumer keeps its connection for hours, but reconnects if the server
+closes it between two commands. Such a connection is closed while it is *free*: idle, with no transaction and no lock.
+A *singleton* holds a lock for its whole life to exclude other instances. Its process can be stopped instead, if
+something restarts it. Any other connection would be interrupted, so the operator must decide.
 """
 
 from __future__ import annotations
@@ -16,19 +14,19 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 
 STAYS_SECONDS = 10.0
-"""How old a connection is that is not a web request's. It ends between two commands of its client, not of a request."""
+"""A connection older than this is long-lived, and does not belong to a web request."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Seen:
-    """A connection in one look.
+    """A client connection at one poll.
 
     Attributes:
-        number: the server's own; later connections have larger ones.
-        free: whether the server may close it now without a loss.
-        singleton: whether it keeps nothing now but the lock that makes it the only one of its kind.
-        words: who it is, for an operator.
-        age: seconds since it was made, at least.
+        number: The server's connection id. Later connections have larger ids.
+        free: Whether the server can close it now without losing work.
+        singleton: Whether it holds nothing but the lock that excludes other instances.
+        words: A description for the operator.
+        age: A lower bound for its age in seconds.
     """
 
     number: int
@@ -42,7 +40,7 @@ Look = Callable[[], Sequence[Seen]]
 
 
 class Watch:
-    """What is known of the connections that were there at the first look; later ones are not this watch's concern."""
+    """Tracks the connections that existed at the first poll. Later ones are ignored."""
 
     def __init__(self, first: Iterable[Seen], now: float) -> None:
         self._present = {item.number: item for item in first}
@@ -52,7 +50,7 @@ class Watch:
         self._note(now)
 
     def see(self, look: Iterable[Seen], now: float) -> None:
-        """Take one more look in."""
+        """Update the state from another poll."""
         self._present = {
             item.number: item for item in look if item.number in self._since and item.number in self._present
         }
@@ -60,22 +58,22 @@ class Watch:
 
     @property
     def over(self) -> bool:
-        """Whether each one has ended, or stays and can be sent away."""
+        """Whether every connection has ended, or is long-lived and can be closed safely."""
         return all(number in self._freed | self._singletons and self._stays(number) for number in self._present)
 
     @property
     def staying(self) -> tuple[Seen, ...]:
-        """Those that are still there."""
+        """The connections that are still open."""
         return tuple(self._present.values())
 
     @property
     def kept(self) -> tuple[Seen, ...]:
-        """Those that were neither free nor a singleton at any look: a hand-over would cut them."""
+        """The connections that were never free or a singleton. A switchover would interrupt them."""
         return tuple(item for number, item in self._present.items() if number not in self._freed | self._singletons)
 
     @property
     def singletons(self) -> tuple[Seen, ...]:
-        """Those that were a singleton at some look, and never free."""
+        """The connections that were a singleton at some poll, and never free."""
         return tuple(item for number, item in self._present.items() if number in self._singletons - self._freed)
 
     def _note(self, now: float) -> None:
@@ -88,21 +86,21 @@ class Watch:
 
 
 def watch(look: Look, seconds: float, poll: float) -> Watch:
-    """Look until each connection of the first look has ended or can be sent away, for so long at most."""
-    began = time.monotonic()
-    seen = Watch(look(), began)
-    while not seen.over and time.monotonic() - began < seconds:
+    """Poll until every initial connection has ended or can be closed safely, for at most ``seconds``."""
+    started = time.monotonic()
+    tracker = Watch(look(), started)
+    while not tracker.over and time.monotonic() - started < seconds:
         time.sleep(poll)
-        seen.see(look(), time.monotonic())
-    return seen
+        tracker.see(look(), time.monotonic())
+    return tracker
 
 
 def answer(seen: Watch) -> dict[str, object]:
-    """What an agent tells of a watch.
+    """Build the agent's response from a tracker.
 
     Returns:
-        ``staying``, how many are still there, ``newest``, the largest number of these (0 without any), and in words
-        ``present``, who they are, ``kept``, whom of them a hand-over would cut, and ``singletons``.
+        ``staying``: the number of open connections. ``newest``: their largest id, or 0. ``present``: their
+        descriptions. ``kept``: those that a switchover would interrupt. ``singletons``: the singletons.
     """
     numbers = [item.number for item in seen.staying]
     return {
@@ -117,23 +115,22 @@ def answer(seen: Watch) -> dict[str, object]:
 def close(
     look: Look, end: Callable[[Collection[int]], None], newest: int, seconds: float, poll: float
 ) -> dict[str, object]:
-    """Close the connections up to a number, each as soon as it is free, for so long at most.
+    """Close each connection with an id up to ``newest`` as soon as it is free, for at most ``seconds``.
 
     Args:
-        end: closes these connections at the server; one that is not free any more is left.
-        newest: later connections are left alone.
+        close_free: Closes the given connections on the server, skipping any that is no longer free.
 
     Returns:
-        ``closed``, how many are gone, and ``left``, in words, who is still there.
+        ``closed``: the number of connections that ended. ``left``: descriptions of the remaining ones.
     """
-    until = time.monotonic() + seconds
-    left = {item.number: item for item in look() if item.number <= newest}
-    began = len(left)
-    while left:
-        if free := [item.number for item in left.values() if item.free]:
+    deadline = time.monotonic() + seconds
+    remaining = {item.number: item for item in look() if item.number <= newest}
+    initial_count = len(remaining)
+    while remaining:
+        if free := [item.number for item in remaining.values() if item.free]:
             end(free)
-        if time.monotonic() >= until:
+        if time.monotonic() >= deadline:
             break
         time.sleep(poll)
-        left = {item.number: item for item in look() if item.number <= newest}
-    return {"closed": began - len(left), "left": [item.words for item in left.values()]}
+        remaining = {item.number: item for item in look() if item.number <= newest}
+    return {"closed": initial_count - len(remaining), "left": [item.words for item in remaining.values()]}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Programs run on this node."""
+"""Run programs on this node."""
 
 from __future__ import annotations
 
@@ -12,69 +12,65 @@ from trivet.node.specs.host import AGENT_PROGRAM
 
 PROGRAM = str(AGENT_PROGRAM.default)
 LONGEST_ARGUMENT = 128 * 1024 - 1
-"""Bytes that the kernel takes of one argument, without the zero at its end (``MAX_ARG_STRLEN``)."""
+"""The kernel's limit for one argument in bytes, without the terminating zero (``MAX_ARG_STRLEN``)."""
 
 LAST_WORDS = ("[ERROR] Aborting", "due to previous errors", "is not recoverable: exiting now")
-"""What MariaDB and tar say after the line that has the reason."""
+"""Generic lines that MariaDB and tar print after the actual error."""
 
 
 class ProgramFailed(AgentError):
-    """It ran to its own end, and that was a failure: neither missing, nor ended by somebody else."""
+    """A program exited with a non-zero code, as opposed to being missing or killed."""
 
 
 def run_command(words: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
-    """Run a command to its end.
+    """Run a command, and capture its output.
 
     Raises:
-        ProgramFailed: it failed.
-        AgentError: it could not be started, did not end in time, or was killed.
+        ProgramFailed: It exited with a non-zero code.
+        AgentError: It could not be started, timed out, or was killed.
     """
     environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
     try:
-        done = subprocess.run(
+        result = subprocess.run(
             words, capture_output=True, text=True, errors="replace", env=environment, timeout=seconds, check=False
         )
-    except (OSError, subprocess.TimeoutExpired) as problem:
-        raise AgentError(f"{' '.join(words)}: {problem}") from problem
-    if done.returncode != 0:
-        said = (done.stderr.strip() or done.stdout.strip()).splitlines()
-        last = [line for line in said if not line.endswith(LAST_WORDS)] or said
-        kind = ProgramFailed if done.returncode > 0 else AgentError
-        raise kind(f"{' '.join(words)}: {last[-1] if last else silent_end(done.returncode)}")
-    return done
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise AgentError(f"{' '.join(words)}: {error}") from error
+    if result.returncode != 0:
+        lines = (result.stderr.strip() or result.stdout.strip()).splitlines()
+        relevant = [line for line in lines if not line.endswith(LAST_WORDS)] or lines
+        error_class = ProgramFailed if result.returncode > 0 else AgentError
+        raise error_class(f"{' '.join(words)}: {relevant[-1] if relevant else silent_end(result.returncode)}")
+    return result
 
 
 def transient(options: Sequence[str], program: str, *arguments: str) -> list[str]:
-    """The command that runs a program in a transient unit. It gets its arguments exactly as they are written here.
+    """Build a ``systemd-run`` command that passes ``arguments`` to ``program`` unchanged.
 
     Args:
-        options: of systemd-run.
+        options: Options for ``systemd-run``.
 
     Raises:
-        AgentError: an argument is longer than the kernel takes.
+        AgentError: An argument exceeds the kernel's size limit.
     """
     literal = [unexpanded(argument) for argument in arguments]
     for argument in literal:
         if (size := len(argument.encode(errors="surrogateescape"))) > LONGEST_ARGUMENT:
             raise AgentError(
-                f"the command `{argument[:40]}…` has {size} bytes, each $ counted twice;"
-                f" the kernel takes {LONGEST_ARGUMENT}: put it into a file of the application"
+                f"the command `{argument[:40]}…` is too long ({size} bytes, counting each $ twice);"
+                f" the kernel's limit is {LONGEST_ARGUMENT}: move it into a script in the application"
             )
     return ["systemd-run", "--quiet", *options, "--", program, *literal]
 
 
 def unexpanded(argument: str) -> str:
-    """An argument in which the service manager finds no variable (systemd.service, *Command lines*).
+    """Escape ``$`` so that systemd expands no variables (systemd.service, *Command lines*).
 
-    ``--expand-environment=no`` of systemd-run came after Debian 12.
+    Debian 12's ``systemd-run`` lacks ``--expand-environment=no``.
     """
     return argument.replace("$", "$$")
 
 
 def run_transient(*words: str, seconds: float) -> str:
-    """Run a command of the agent in a transient unit: outside of this service's limits, and not ended with it.
-
-    Raises:
-        AgentError: it failed.
-    """
+    """Run an agent command in a transient unit, which has its own resource limits and outlives this service."""
     return run_command(transient(["--collect", "--wait", "--pipe"], PROGRAM, *words), seconds).stdout

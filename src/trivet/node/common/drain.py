@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a service's folder says of its drain."""
+"""The interface of a service's ``drain`` module."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.node.health.config import NodeConfig
 
 @dataclass(frozen=True)
 class Drain:
-    """What a service asks for before its drain flag is set."""
+    """A service's precondition for being drained."""
 
     refuse: Callable[[NodeConfig], None]
-    """Raises ``AgentError`` when it may not be drained now; names the command to run first."""
+    """Raises ``AgentError``, naming the command to run first, if the service cannot be drained now."""

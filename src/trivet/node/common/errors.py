@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the agent says when it cannot do what it was asked."""
+"""The agent's base exception."""
 
 from __future__ import annotations
 
 
 class AgentError(RuntimeError):
-    """A command failed; the message is one sentence for an operator, printed as JSON with exit code 1."""
+    """A command failed. The agent prints the one-sentence message as JSON, and exits with 1."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Flags on disk: one small file per flag, with an owner and an end, kept across a restart of the node."""
+"""Flags stored as one small file each, with an owner and an expiry. They survive a reboot."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from pathlib import Path
 from trivet.node.common.atomic import replace_file
 
 UNKNOWN_OWNER = "unknown"
-"""Stands for the owner of a flag that does not say who set it."""
+"""Shown for a flag that records no owner."""
 
 
 @dataclass(frozen=True)
 class Flag:
-    """Who set a flag, since when and until when (seconds since the epoch)."""
+    """A flag's owner, start and expiry. Times are epoch seconds."""
 
     owner: str
     since: float
@@ -26,22 +26,22 @@ class Flag:
 
 
 class FlagFiles:
-    """The flags of one kind on this node, by the name of what they are about."""
+    """A directory with the flags of one kind. Each file is named after the flag's subject."""
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
 
     def names(self) -> list[str]:
-        """What there is a flag about, also where the flag has expired or cannot be read."""
+        """List all flag names, including expired and unreadable flags."""
         with contextlib.suppress(FileNotFoundError):
-            # Hidden names are files being written.
+            # Names with a dot are temporary files.
             return sorted(path.name for path in self.directory.iterdir() if "." not in path.name)
         return []
 
     def read(self, name: str) -> Flag | None:
-        """A flag, expired or not; None when there is none or it cannot be read."""
+        """Return a flag even if it has expired, or None if it is missing or unreadable."""
         path = f"{self.directory}/{name}"
-        # Asked for at every agent check, and nearly always there is none: an exception for that would cost more.
+        # Called for every agent check, and the file rarely exists. This test is cheaper than an exception.
         if not os.access(path, os.F_OK):
             return None
         with contextlib.suppress(OSError, ValueError, KeyError, TypeError):
@@ -50,15 +50,15 @@ class FlagFiles:
         return None
 
     def get(self, name: str, now: float | None = None) -> Flag | None:
-        """A flag that is in force; None when there is none, it cannot be read, or it has expired."""
+        """Return an active flag, or None if it is missing, unreadable or expired."""
         flag = self.read(name)
         return flag if flag and flag.expires > (time.time() if now is None else now) else None
 
     def set(self, name: str, owner: str, seconds: float) -> Flag:
-        """Set a flag for at most ``seconds``; one that is there is replaced, and keeps the start of its owner."""
+        """Set or replace a flag that expires after ``seconds``. Renewing an owner's flag keeps its start time."""
         now = time.time()
-        present = self.get(name, now)
-        since = present.since if present and present.owner == owner else now
+        existing = self.get(name, now)
+        since = existing.since if existing and existing.owner == owner else now
         flag = Flag(owner=owner, since=since, expires=now + seconds)
         path = self.directory / name
         self.directory.mkdir(parents=True, exist_ok=True)
@@ -66,7 +66,7 @@ class FlagFiles:
         return flag
 
     def clear(self, name: str) -> bool:
-        """Remove a flag; whether there was one."""
+        """Remove a flag, and return whether it existed."""
         try:
             (self.directory / name).unlink()
         except FileNotFoundError:
@@ -74,10 +74,10 @@ class FlagFiles:
         return True
 
     def expired(self) -> list[str]:
-        """What there is a flag about whose time is over."""
+        """List the names of the expired flags."""
         now = time.time()
         return [name for name in self.names() if (flag := self.read(name)) and flag.expires <= now]
 
     def remove_expired(self) -> list[str]:
-        """Remove the flags whose time is over; what they were about."""
+        """Remove the expired flags, and return their names."""
         return [name for name in self.expired() if self.clear(name)]

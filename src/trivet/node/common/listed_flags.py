@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The flags of a node as a list of all kinds has them."""
+"""A common representation for the flags of all kinds, as ``flags list`` prints them."""
 
 from __future__ import annotations
 
@@ -16,40 +16,39 @@ NODE, CLUSTER = "node", "cluster"
 
 @dataclass(frozen=True, kw_only=True)
 class Listed:
-    """A flag for a list. Moments are epoch seconds, None where the flag does not say."""
+    """A flag in a listing. Times are epoch seconds, or None if the flag does not record them."""
 
     kind: str
     subject: str
     owner: str
     what: str
-    """What it does, in words."""
+    """A description of its effect."""
     since: float | None = None
     expires: float | None = None
     scope: str = NODE
-    """Whether it is about this node, or the same for the whole cluster on every node."""
+    """Whether it applies to this node or to the whole cluster."""
     ending: bool = False
-    """Undone already, as far as it can be without cutting anybody off: the rest ends at ``expires``."""
+    """Already cleared as far as possible without interrupting clients. The rest is removed at ``expires``."""
 
     @property
     def expired(self) -> bool:
-        """Whether its time is over."""
         return self.expires is not None and self.expires <= time.time()
 
 
 @dataclass(frozen=True)
 class FlagKind:
-    """How flags of one kind are found, and how one of them is undone, which says what it did."""
+    """Functions to list the flags of one kind and to clear one. ``undo`` returns a description of what it did."""
 
     look: Callable[[Config], list[Listed]]
     undo: Callable[[str, Config], str]
 
 
 def look_files(flags: FlagFiles, kind: str, what: str) -> list[Listed]:
-    """Flags that are files; one that cannot be read is listed too, of an unknown owner and without an end."""
-    found = []
+    """List file-based flags. An unreadable one is listed with an unknown owner and no expiry."""
+    listed = []
     for name in flags.names():
         flag = flags.read(name)
-        found.append(
+        listed.append(
             Listed(
                 kind=kind,
                 subject=name,
@@ -59,4 +58,4 @@ def look_files(flags: FlagFiles, kind: str, what: str) -> list[Listed]:
                 what=what.format(name),
             )
         )
-    return found
+    return listed

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether something is mounted at a path."""
+"""Detect mount points."""
 
 from __future__ import annotations
 
@@ -8,14 +8,13 @@ from pathlib import Path
 
 MOUNTS = Path("/proc/self/mountinfo")
 PLACE = 4
-"""Field of a line with the path (proc_pid_mountinfo(5))."""
+"""The index of the mount point in a line of mountinfo (proc_pid_mountinfo(5))."""
 
 
 def is_mounted(path: Path, mounts: Path = MOUNTS) -> bool:
-    """Whether something is mounted at a path, and answers.
+    """Return whether a path is an accessible mount point.
 
-    A folder that is mounted over itself has the device of the folder around it, by which Python tells mounts: only the
-    kernel's list knows it.
+    ``os.path.ismount`` compares devices, so it misses a directory that is bind-mounted over itself. mountinfo lists it.
     """
     if os.path.ismount(path):
         return True

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""JSON for a web server of the operator's choice."""
+"""POST JSON to a URL that the operator configured."""
 
 from __future__ import annotations
 
@@ -12,26 +12,26 @@ SECONDS = 10.0
 
 
 def post_json(url: str, data: Mapping[str, Any], headers: Mapping[str, str] | None = None) -> None:
-    """Send it once. No error names the path of the URL, which may be a secret.
+    """POST ``data`` without retries. Errors omit the URL's path, which may be a secret.
 
     Raises:
-        OSError: the server is not reached.
-        ValueError: it does not take it.
+        OSError: The server is unreachable.
+        ValueError: The response is invalid, or its status is not 2xx.
     """
-    # Here, not above: it is as large as the rest of the agent, and most of the time nothing is sent.
+    # Imported lazily: it is as large as the rest of the agent, and rarely needed.
     import http.client
 
     parts = urlsplit(url)
-    kind = http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
-    connection = kind(parts.hostname or "", parts.port, timeout=SECONDS)
+    connection_class = http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
+    connection = connection_class(parts.hostname or "", parts.port, timeout=SECONDS)
     path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
     try:
-        own = {"Content-Type": "application/json", "User-Agent": "trivet-agent"}
-        connection.request("POST", path, json.dumps(data).encode(), {**own, **(headers or {})})
+        default_headers = {"Content-Type": "application/json", "User-Agent": "trivet-agent"}
+        connection.request("POST", path, json.dumps(data).encode(), {**default_headers, **(headers or {})})
         status = connection.getresponse().status
-    except http.client.HTTPException as problem:
-        raise ValueError(f"{parts.hostname} did not answer as a web server: {type(problem).__name__}") from problem
+    except http.client.HTTPException as error:
+        raise ValueError(f"{parts.hostname} did not send a valid HTTP response: {type(error).__name__}") from error
     finally:
         connection.close()
     if not 200 <= status < 300:
-        raise ValueError(f"{parts.hostname} answered {status}")
+        raise ValueError(f"{parts.hostname} returned HTTP {status}")

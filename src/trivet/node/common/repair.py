@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a service's folder says of its repair."""
+"""The interface of a service's ``repair`` module."""
 
 from __future__ import annotations
 
@@ -13,26 +13,26 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.health.external import Deadline
 
 Act = Callable[[Sequence[str], NodeConfig, Mapping[str, Any]], str]
-"""Does something, given the remedy's arguments, the node and the content of ``node.json``; says in a few words what it
-did, or raises ``AgentError``."""
+"""Runs a repair action, given its arguments, the node and the content of ``node.json``. Returns a short description of
+what it did, or raises ``AgentError``."""
 
 
 Question = Callable[[], tuple[str, ...]]
-"""Says what is not as it should be."""
+"""Returns the names of whatever fails the check."""
 
 
 @dataclass(frozen=True)
 class Up:
-    """What this node's HAProxy finds up, drained or not: the servers of each backend that it has."""
+    """The servers that this node's HAProxy sees as up, including drained ones, by backend."""
 
     servers: Mapping[str, frozenset[str]]
 
     def has(self, backend: str, node: str) -> bool:
-        """Whether a node's server is up in a backend."""
+        """Return whether a node's server is up in a backend."""
         return node in self.servers.get(backend, frozenset())
 
     def misses(self, node: str, *backends: str) -> tuple[str, ...]:
-        """Those backends, of the ones that are there, in which a node's server is not up."""
+        """Return the backends in which a node's server is not up. Unconfigured backends are skipped."""
         return tuple(backend for backend in backends if backend in self.servers and not self.has(backend, node))
 
 
@@ -58,22 +58,21 @@ def _no_advice(_view: View, _unit: str) -> str:
 
 @dataclass(frozen=True, kw_only=True)
 class Repair:
-    """What can be wrong with a service on a node, and what can be done about it."""
+    """How to detect and repair the problems of a service on a node."""
 
     symptoms: Callable[[View], Iterator[Symptom]]
-    """Everything that is wrong, the first to be mended first. Pure."""
+    """Yields the symptoms in repair order. Pure."""
     acts: Mapping[str, Act] = field(default_factory=dict)
-    """What it can do beside starting a unit and killing one, by the names that its remedies have."""
+    """The service's own repair actions by name, in addition to ``start`` and ``kill``."""
     pulse: Callable[[NodeConfig, Deadline], Mapping[str, Question]] = _asks_nothing
-    """Cheap questions whether anything is worth a thorough look, by names that nobody else gives a question of this
-    process. They start no program."""
+    """Returns cheap liveness checks, by names that are unique in the process. They must not start programs."""
     unserved: Callable[[NodeConfig, Up], tuple[str, ...]] = _misses_nothing
-    """What HAProxy does not find on this node and should."""
+    """Returns the backends in which this node's server should be up and is not."""
     waits_for_others: Callable[[View, str], bool] = _waits_for_nobody
-    """Whether a unit tries again and again until enough other nodes are there, and they are not."""
+    """Returns whether a unit keeps restarting only because too few other nodes are available."""
     after_falls: Callable[[View, str], Remedy | None] = _nothing_helps
-    """What helps a unit that falls over and over."""
+    """Returns the repair action for a unit in a restart loop."""
     advice_after_falls: Callable[[View, str], str] = _no_advice
-    """What a human can do beside reading its journal; follows the command that shows it."""
+    """Returns advice for a restart loop, which is appended to the ``journalctl`` command."""
     written_at_start: tuple[Path, ...] = ()
-    """Files by which a start of a unit is seen whose control group outlives it."""
+    """Files that reveal a start of a unit whose cgroup outlives it."""

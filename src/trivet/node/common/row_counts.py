@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Verifies a copy of a database by the number of rows in each table."""
+"""Verify a copy of a database by comparing row counts."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ SHOWN = 5
 
 
 def row_counts(query: Callable[[str], str], database: str) -> dict[str, int]:
-    """The rows of each table that stores its own."""
+    """Count the rows of each table that stores its own data."""
     listed = query(
         f"SELECT HEX(TABLE_NAME) FROM information_schema.TABLES WHERE TABLE_SCHEMA = {literal(database)}"
         " AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') AND ENGINE IN ('InnoDB', 'MyISAM', 'Aria')"
@@ -26,6 +26,8 @@ def row_counts(query: Callable[[str], str], database: str) -> dict[str, int]:
 
 
 def count_differences(expected: Mapping[str, int], found: Mapping[str, int]) -> str:
-    """The first tables that differ, in words; empty if none does."""
-    wrong = [name for name, count in expected.items() if found.get(name) != count]
-    return "; ".join(f"{name} has {found.get(name, 'no')} rows instead of {expected[name]}" for name in wrong[:SHOWN])
+    """Describe the first tables whose counts differ. Return an empty string if all match."""
+    differing = [name for name, count in expected.items() if found.get(name) != count]
+    return "; ".join(
+        f"{name} has {found.get(name, 'no')} rows instead of {expected[name]}" for name in differing[:SHOWN]
+    )

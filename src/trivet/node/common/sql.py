@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Quotes names and texts for MariaDB."""
+"""Quote identifiers and strings for MariaDB."""
 
 from __future__ import annotations
 
 
 def identifier(name: str) -> str:
-    """The name of a database, a table or a column."""
+    """Quote a database, table or column name."""
     return "`" + name.replace("`", "``") + "`"
 
 
 def literal(text: str) -> str:
-    """A text, for a session without ``NO_BACKSLASH_ESCAPES``."""
+    """Quote a string for a session without ``NO_BACKSLASH_ESCAPES``."""
     return "'" + text.replace("\\", "\\\\").replace("'", "''") + "'"

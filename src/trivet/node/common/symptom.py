@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong on a node that its agent could repair, and the look that it is seen by. Pure.
+"""Symptoms: the problems on a node that its agent detects and may repair. Pure.
 
-A symptom names its remedy, or none where only a human may decide. What is busy (a state transfer, a unit on its way, an
-instance that loads, shards that move) is no symptom. How long a symptom must last, who acts and how often is decided
-in ``trivet.node.agent.repair``.
+A symptom has a repair action, unless an operator must decide. Work in progress is not a symptom: a state transfer, a
+starting unit, a loading instance or relocating shards. ``trivet.node.agent.repair`` decides when to act, and on which
+node.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from trivet.node.health.config import NodeConfig
 from trivet.node.health.facts import NodeFacts
 
 DOWN_LOOKS = 2
-"""systemd restarts what crashed within seconds; this is for what stays down."""
+"""systemd restarts a crashed unit within seconds, so the agent handles only units that stay down."""
 HUNG_LOOKS = 4
 DISTURBED_LOOKS = 6
-"""For what often mends itself: a member that finds its cluster again, a limit that a run is about to lift."""
+"""For problems that often resolve themselves, such as a member that rejoins or a limit that a run is about to lift."""
 OUTAGE_LOOKS = 3
 DOWN = ("inactive", "failed")
 SILENCE = re.compile(
@@ -28,80 +28,80 @@ SILENCE = re.compile(
     r"|Resource temporarily unavailable"
     r"|closed the connection|closed connection|reset by peer|Connection failed|Transport endpoint is not connected"
 )
-"""How a service that is alive and does not answer is told of. All else (too many connections, no room, a question that
-was not put in time) is no reason to restart it. ``ERROR 20xx`` are the errors of MariaDB's client; a unix socket whose
-queue is full, since nobody accepts, is "temporarily unavailable"."""
+"""Matches the errors of a service that is running but not responding. Other errors (too many connections, a full disk,
+a query that was never sent) do not justify a restart. ``ERROR 20xx`` comes from MariaDB's client. A unix socket whose
+accept queue is full is "temporarily unavailable"."""
 START = "start"
-"""An act of every unit."""
+"""The repair action that starts any unit."""
 KILL = "kill"
-"""Another: restart what does not react to a polite stop."""
+"""The repair action that kills and restarts a unit which ignores a normal stop."""
 
 
 @dataclass(frozen=True)
 class Remedy:
-    """An act and what it is done to, such as units, or an instance and an address."""
+    """A repair action and its arguments, such as units, or an instance and an address."""
 
     kind: str
-    """The act's name: one of the two above, or one that a service declares."""
+    """``start``, ``kill``, or an action that a service declares."""
     arguments: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
 class Symptom:
-    """Something that is wrong."""
+    """A problem that a health check detected."""
 
     service: str
     subject: str
     problem: str
     reason: str
     looks: int
-    """How many looks in a row must find it before anything is done."""
+    """The number of consecutive checks that must detect it before the agent acts."""
     remedy: Remedy | None = None
     cluster_wide: bool = False
-    """Every node sees the same one; one of them acts, and tells."""
+    """Every node detects it, but only one repairs it and sends the alert."""
     each_its_part: bool = False
-    """Of a symptom of the whole cluster: the remedy is this node's own part, whoever tells of it."""
+    """For a cluster-wide symptom: each node runs its own repair, regardless of which one sends the alert."""
     alone: bool = False
-    """Its remedy takes something away that may still serve: one node of the cluster at a time, under the lease."""
+    """The repair is disruptive, so it runs on one node at a time, under the lease."""
     waits: bool = False
-    """Another node's turn: no human is needed, and only the one that tells for the cluster tells of it."""
+    """Another node will repair it. No operator is needed, and only the repair leader reports it."""
     next_command: str | None = None
 
     @property
     def key(self) -> str:
-        """What makes two looks see the same symptom."""
+        """Identifies the symptom across checks."""
         return f"{self.service}/{self.subject}/{self.problem}"
 
 
 @dataclass(frozen=True)
 class View:
-    """What one look found: this node, and the members whose agents answered."""
+    """The result of one health check: the facts of this node and of the members that responded."""
 
     config: NodeConfig
     own: NodeFacts
     peers: Mapping[str, NodeFacts] = field(default_factory=dict)
     reports: Mapping[str, Any] = field(default_factory=dict)
-    """What an election of the database needs of this node and of the peers."""
+    """The reports of this node and its peers for the database election."""
 
     @property
     def heard(self) -> Mapping[str, NodeFacts]:
-        """The members that can be spoken of: this node and the peers."""
+        """The facts of this node and of the peers that responded."""
         return {**self.peers, self.config.name: self.own}
 
     def state(self, unit: str) -> str:
-        """State of a unit of this node."""
+        """Return the state of a unit on this node."""
         return self.own.host.units.get(unit, "unknown")
 
     def served_elsewhere(self, serves: Callable[[NodeFacts], bool]) -> bool:
-        """Whether a peer does what is to be taken away here; a member without partners has nobody to ask."""
+        """Return whether a peer provides the service. Always true in a single-node environment."""
         return len(self.config.members) == 1 or any(serves(facts) for facts in self.peers.values())
 
 
 def stopped(view: View, service: str, units: tuple[str, ...]) -> Iterator[Symptom]:
-    """Units that should run and do not."""
+    """Yield a symptom for each unit that is inactive or failed."""
     for unit in units:
         if view.state(unit) in DOWN:
-            reason = f"{unit} does not run (unit {view.state(unit)})"
+            reason = f"{unit} is not running (unit {view.state(unit)})"
             remedy = Remedy(START, (unit,))
             yield Symptom(service=service, subject=unit, problem="down", reason=reason, looks=DOWN_LOOKS, remedy=remedy)
 
@@ -114,7 +114,7 @@ def hung(
     serves: Callable[[NodeFacts], bool],
     looks: int = HUNG_LOOKS,
 ) -> Iterator[Symptom]:
-    """Units that are active while nobody answers for them; killed only while somebody else serves."""
+    """Yield a symptom if the units are active but not responding. They are killed only if a peer has the service."""
     if error is None or not SILENCE.search(error) or any(view.state(unit) != "active" for unit in units):
         return
     elsewhere = view.served_elsewhere(serves)
@@ -123,7 +123,8 @@ def hung(
         service=service,
         subject=unit,
         problem="hangs",
-        reason=f"{unit} is alive and does not answer: {error}" + ("" if elsewhere else "; no other node serves it"),
+        reason=f"{unit} is running but not responding: {error}"
+        + ("" if elsewhere else "; no other node provides the service"),
         looks=looks,
         remedy=Remedy(KILL, units) if elsewhere else None,
         alone=True,
