@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of certificates by ACME."""
+"""Service spec of ACME certificates."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ ENABLED = Switch(
 SETTINGS_FILE = Place(
     name="acme_settings_file",
     default=Path("/etc/trivet/acme.json"),
-    what="0600, written by role `acme`: the authority, the account and the names",
+    what="0600, written by role `acme`: certificate authority, account and domains",
 )
 STATE_FILE = Place(
     name="acme_state_file",
     default=Path("/var/lib/trivet/acme.json"),
-    what="when this node last looked after its certificate, and what went wrong",
+    what="time and error of this node's last renewal check",
 )
 
 CONTRACT = Contract(service="acme", places=(SETTINGS_FILE, STATE_FILE), enabled=ENABLED, secrets=("acme_secret",))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the application's releases."""
+"""Service spec of the application's releases."""
 
 from __future__ import annotations
 
@@ -7,39 +7,41 @@ from pathlib import Path
 
 from trivet.node.specs.contract import Contract, Place
 
-RELEASES = Place(name="releases_directory", default=Path("/srv/releases"), what="the code of each release, root's")
+RELEASES = Place(
+    name="releases_directory", default=Path("/srv/releases"), what="the code of each release, owned by root"
+)
 INSTANCES = Place(
     name="instances_directory",
     default=Path("/etc/trivet/application"),
-    what="a folder for each instance; `current` is a link to the one that customers get",
+    what="one directory per instance; `current` links to the active one",
 )
 LOCAL = Place(
     name="local_mounts_directory",
     default=Path("/srv/local"),
-    what="mounts of the application that each node has for itself",
+    what="the application's node-local mounts",
 )
 GENERATED = Place(
     name="generated_directory",
     default=Path("/srv/generated"),
-    what="what the deploy hook generated, static content above all: a folder for each instance",
+    what="output of the deploy hook, mainly static content; one directory per instance",
 )
 SOCKETS = Place(name="instances_sockets", default=Path("/run/trivet-app"), what="sockets between nginx and an instance")
 STORE = ".trivet"
-"""Folder of the shared volume with the archives of releases and the instance of the environment; only root reads it."""
+"""Directory on the shared volume with the release archives and the environment's instance. Readable by root only."""
 OWN = ".instances"
-"""Folder of the shared volume with what belongs to one instance alone: a folder for each."""
+"""Directory on the shared volume with one private subdirectory per instance."""
 UNIT = "trivet-app@"
-"""The template that an instance is a unit of."""
+"""The systemd template unit for instances."""
 HOME = "/app"
-"""Where an instance sees its code (Platform.sh: ``PLATFORM_APP_DIR``)."""
+"""The path at which an instance sees its code (Platform.sh: ``PLATFORM_APP_DIR``)."""
 BUILT = "init"
-"""Folder of a release in which ece-tools keeps what the build made below a mount. ``pub/static`` is made of absolute
-links into it (``Filesystem/DirectoryCopier/SubSymlinkStrategy``)."""
+"""Directory of a release in which ece-tools stores build output that a mount would hide. ``pub/static`` consists of
+absolute links into it (``Filesystem/DirectoryCopier/SubSymlinkStrategy``)."""
 HOOKS = ("deploy", "post_deploy")
 SHARED_MEMORY_MIB = 256
 """Size of the private ``/dev/shm`` of each unit of an instance. Magento's L2 cache empties itself when that is full."""
 STEPS = 5
-"""Number of the steps that a deploy asks of a node's agent. It grows with each that an earlier agent does not know."""
+"""The version of the deploy steps that an agent supports. Increment it for each step that older agents lack."""
 
 CONTRACT = Contract(
     service="application", places=(RELEASES, INSTANCES, LOCAL, GENERATED, SOCKETS), secrets=("application_key",)
@@ -47,5 +49,5 @@ CONTRACT = Contract(
 
 
 def is_own(source: str) -> bool:
-    """Whether the folder of a mount belongs to one instance."""
+    """Return whether a mount's source directory is private to one instance."""
     return source.startswith(f"{GENERATED.default}/") or f"/{OWN}/" in source

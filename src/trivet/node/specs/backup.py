@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of backups."""
+"""Service spec of backups."""
 
 from __future__ import annotations
 
@@ -15,26 +15,26 @@ ENABLED = Switch(
     changeable=True,
 )
 SETTINGS_FILE = Place(
-    name="backup_settings_file", default=Path("/etc/trivet/backup.json"), what="where backups go, and when"
+    name="backup_settings_file", default=Path("/etc/trivet/backup.json"), what="backup repository and schedule"
 )
 DIRECTORY = Place(
     name="backup_directory",
     default=Path("/var/lib/trivet/backup"),
-    what="what is known of the store, and databases that are made of a backup again",
+    what="cached repository state, and databases restored from a backup",
 )
 FLAGS_DIRECTORY = Place(
     name="backup_flags_directory",
     default=Path("/var/lib/trivet/backup-flags"),
-    what="a flag while the database of the node is out of flow control for a backup",
+    what="holds a flag while this node's database is exempt from flow control for a backup",
 )
 BINARY_LOG = Name(
     name="backup_binary_log", default="binlog", what="base name of MariaDB's binary logs, in its data directory"
 )
 FOLDER = "backup"
-"""Below the application's store on the shared volume: what all nodes know of the backups."""
+"""Directory for backup state that all nodes share, under the application's store on the shared volume."""
 
 NO_BACKUPS = "Production has no backups"
-NO_BACKUPS_REMEDY = f"name a store and set {ENABLED.name}: docs/how-to/backups.md"
+NO_BACKUPS_REMEDY = f"configure a repository and set {ENABLED.name}: docs/how-to/backups.md"
 
 CONTRACT = Contract(
     service="backup",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the page cache: Varnish, and the relay that brings each purge to every node."""
+"""Service spec of the page cache: Varnish, and the relay that sends each purge to every node."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ ENABLED = Switch(
 PORT = Port(
     name="cache_port",
     default=6081,
-    what="Varnish; it takes its relay's orders on 127.0.0.1 alone",
+    what="Varnish; accepts purges from its relay on 127.0.0.1 only",
     listens=(Listen.NODE, Listen.LOCAL),
     peers=(Peer.NODE,),
 )
@@ -34,17 +34,17 @@ RELAY_PORT = Port(
 CHECK_PAGE = Name(
     name="cache_check_page",
     default="trivet-cache",
-    what="what Varnish and HAProxy ask one another for",
+    what="path of the health checks between Varnish and HAProxy",
 )
 INSTANCE_HEADER = Name(
     name="cache_instance_header",
     default="X-Trivet-Instance",
-    what="by which nginx says which instance made a page",
+    what="response header in which nginx names the instance that generated a page",
 )
 SETTINGS_FILE = Place(
     name="cache_settings_file",
     default=Path("/etc/trivet/cache.json"),
-    what="0600, written by role `cache`: how many pages are warmed, and the token of a CDN",
+    what="0600, written by role `cache`: number of pages to warm, and the CDN token",
 )
 VARNISH_UNIT, RELAY_UNIT = "varnish", "trivet-purge"
 BACKEND = Backend(name="cache", servers=PORT, asks="cache", chooses="by a hash of the path")

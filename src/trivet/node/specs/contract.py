@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a service promises the rest of the house: its name, units, ports, paths, names and backends.
+"""Types for service specs, which declare a service's units, ports, paths, names and backends.
 
-A *term* is one fact of a contract. A *setting* is a term that an operator may change in the inventory, for all nodes of
-an environment alike; its name is the variable's. Every other term is fixed: applications and clusters rely on it.
-:class:`SettingValues` has the values that hold in one environment.
+A *setting* is a spec value that an operator may override with the inventory variable of the same name, for all nodes of
+an environment. All other values are fixed, because applications and clusters rely on them. :class:`SettingValues`
+resolves the values for one environment.
 """
 
 from __future__ import annotations
@@ -22,23 +22,23 @@ class Peer(StrEnum):
     """Who may connect to a port through the firewall."""
 
     PUBLIC = "public"
-    """Everybody, on a service node."""
+    """Any host, to a service node."""
     NODE = "node"
-    """The service nodes, on a service node."""
+    """The service nodes, to a service node."""
     CLIENT = "client"
-    """The web nodes, on a service node."""
+    """The web nodes, to a service node."""
     WEB = "web"
-    """All machines of the environment, on a web node."""
+    """All machines of the environment, to a web node."""
     ADMIN = "admin"
-    """The networks of ``trivet_admin_networks``, on every machine."""
+    """``trivet_admin_networks``, to every machine."""
     BALANCER = "balancer"
-    """The networks of ``trivet_balancer_networks``, on a service node."""
+    """``trivet_balancer_networks``, to a service node."""
     MONITOR = "monitor"
-    """The networks of ``base_firewall_monitor_networks``, on a service node."""
+    """``base_firewall_monitor_networks``, to a service node."""
 
 
 class Listen(StrEnum):
-    """The addresses that a port is open on."""
+    """The addresses that a port listens on."""
 
     ALL = "all"
     NODE = "node"
@@ -60,14 +60,14 @@ class Machines(StrEnum):
 
 @dataclass(frozen=True, kw_only=True)
 class Term(Generic[T]):
-    """One fact of a contract.
+    """One named value in a service spec.
 
     Attributes:
-        name: of the fact; for a setting that of the inventory variable.
-        what: for a reader of the reference, without a full stop.
-        setting: whether the inventory may set it.
-        changeable: whether a setting may be changed in an environment that is set up. The others are chosen before its
-            first converge: a node whose neighbours have another value finds them no more.
+        name: For a setting, the name of the inventory variable.
+        what: The description for the manual, without a final period.
+        setting: Whether the inventory may override it.
+        changeable: Whether the setting may change after the first converge. Other settings may not, because nodes
+            with different values could no longer reach each other.
     """
 
     name: str
@@ -77,28 +77,22 @@ class Term(Generic[T]):
     changeable: bool = False
 
     def default_in(self, terms: SettingValues) -> T:
-        """The default beside the other terms of an environment."""
+        """Return the default, which may depend on the environment's other settings."""
         return self.default
 
     def read(self, value: object) -> T:
-        """The value that an inventory or ``node.json`` gives.
-
-        Raises:
-            ValueError: it does not fit; says why.
-        """
+        """Validate and convert a value from the inventory or ``node.json``. Raise ``ValueError`` if it is invalid."""
         raise NotImplementedError
 
 
 @dataclass(frozen=True, kw_only=True)
 class Port(Term[int]):
-    """A port, or a range of ports that begins with it.
+    """A port, or the first port of a range.
 
     Attributes:
-        last: the last port of a range.
-        listens: the addresses that it is open on.
-        peers: who may connect from another machine.
-        protocols: of the transport.
-        only: a setting, and the value with which an environment has the port; None where every environment does.
+        last: The last port of a range.
+        peers: Who may connect from another machine.
+        only: A setting and the value that it must have for the port to exist. None if the port always exists.
     """
 
     last: int | None = None
@@ -108,11 +102,10 @@ class Port(Term[int]):
     only: tuple[Name, str] | None = None
 
     def read(self, value: object) -> int:
-        """A number from 1 to 65535, or its digits."""
         if isinstance(value, str) and value.isdecimal():
             value = int(value)
         if isinstance(value, bool) or not isinstance(value, int) or not 1 <= value <= 65535:
-            raise ValueError(f"{self.name} is {value!r}; it takes a port from 1 to 65535")
+            raise ValueError(f"{self.name} is {value!r}; it must be a port from 1 to 65535")
         return value
 
 
@@ -121,11 +114,11 @@ class Place(Term[Path]):
     """A file or directory on the nodes."""
 
     def read(self, value: object) -> Path:
-        """An absolute path without spaces: it stands in unit files."""
+        """Accept only absolute paths without spaces, because they are written into unit files."""
         if not isinstance(value, str | Path) or not re.fullmatch(r"(/[\w.+@-]+)+", str(value)):
-            raise ValueError(f"{self.name} is {value!r}; it takes an absolute path without spaces")
+            raise ValueError(f"{self.name} is {value!r}; it must be an absolute path without spaces")
         if ".." in PurePosixPath(value).parts:
-            raise ValueError(f"{self.name} is {str(value)!r}; a path may not contain '..'")
+            raise ValueError(f"{self.name} is {str(value)!r}; it must not contain '..'")
         return Path(value)
 
 
@@ -134,71 +127,68 @@ class Name(Term[str]):
     """A name or a version.
 
     Attributes:
-        pattern: of all values that it takes.
-        takes: the same for a reader.
+        pattern: A regular expression for the valid values.
+        takes: A description of the valid values.
     """
 
     pattern: str = r"[A-Za-z0-9][\w.-]*"
-    takes: str = "letters, digits, '.', '_' and '-'"
+    takes: str = "a name of letters, digits, '.', '_' and '-'"
 
     def read(self, value: object) -> str:
-        """A word. YAML makes a number of a version such as 8.2."""
+        """Accept numbers too, because YAML parses a version such as 8.2 as one."""
         if isinstance(value, bool) or not isinstance(value, str | int | float):
-            raise ValueError(f"{self.name} is {value!r}; it takes {self.takes}")
+            raise ValueError(f"{self.name} is {value!r}; it must be {self.takes}")
         if not re.fullmatch(self.pattern, str(value)):
-            raise ValueError(f"{self.name} is {str(value)!r}; it takes {self.takes}")
+            raise ValueError(f"{self.name} is {str(value)!r}; it must be {self.takes}")
         return str(value)
 
 
 @dataclass(frozen=True, kw_only=True)
 class NameBy(Name):
-    """A name whose default follows from another one.
+    """A name whose default depends on another name.
 
     Attributes:
-        other: the name that it follows from.
-        defaults: by the other's value; one that follows from a third name is a name itself.
+        other: The name that it depends on.
+        defaults: The default for each value of ``other``. A default may itself be a dependent name.
     """
 
     other: Name
     defaults: Mapping[str, str | Name]
 
     def default_in(self, terms: SettingValues) -> str:
-        """The default that goes with the other name."""
-        found = self.defaults[terms[self.other]]
-        return found.default_in(terms) if isinstance(found, Name) else found
+        default = self.defaults[terms[self.other]]
+        return default.default_in(terms) if isinstance(default, Name) else default
 
 
 @dataclass(frozen=True, kw_only=True)
 class Switch(Term[bool]):
-    """Whether an environment has something."""
+    """A boolean that enables a feature."""
 
     def read(self, value: object) -> bool:
-        """A truth value; in an INI inventory it is a word."""
+        """Accept strings too, because an INI inventory has no booleans."""
         word = str(value).lower()
         if word not in ("true", "false"):
-            raise ValueError(f"{self.name} is {value!r}; it takes true or false")
+            raise ValueError(f"{self.name} is {value!r}; it must be true or false")
         return word == "true"
 
 
 @dataclass(frozen=True, kw_only=True)
 class Days(Term[int]):
-    """A time in whole days."""
+    """A duration in whole days."""
 
     def read(self, value: object) -> int:
-        """A number of days, or its digits."""
         if isinstance(value, str) and value.isdecimal():
             value = int(value)
         if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-            raise ValueError(f"{self.name} is {value!r}; it takes a number of days")
+            raise ValueError(f"{self.name} is {value!r}; it must be a number of days")
         return value
 
 
 @dataclass(frozen=True, kw_only=True)
 class Limit(Term[int]):
-    """A size, a timeout or a count. Its name has the unit."""
+    """A size, a timeout or a count. Its name includes the unit."""
 
     def read(self, value: object) -> int:
-        """A positive integer, or its digits."""
         if isinstance(value, str) and value.isdecimal():
             value = int(value)
         if isinstance(value, bool) or not isinstance(value, int) or value < 1:
@@ -207,15 +197,15 @@ class Limit(Term[int]):
 
 
 FIRST_OUTGOING_PORT = 32768
-"""From here on Linux takes ports for outgoing connections (``net.ipv4.ip_local_port_range``)."""
+"""The start of Linux's ephemeral port range (``net.ipv4.ip_local_port_range``)."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Unit:
-    """A unit that should run, as systemd names it without ``.service``; ``php-fpm`` stands for any version.
+    """A systemd unit that should run, without ``.service``. ``php-fpm`` matches any version.
 
     Attributes:
-        only: as for a port.
+        only: See :class:`Port`.
     """
 
     name: str | Name
@@ -225,18 +215,17 @@ class Unit:
 
 @dataclass(frozen=True, kw_only=True)
 class Backend:
-    """A backend of every HAProxy.
+    """An HAProxy backend.
 
     Attributes:
-        name: that agent, collectors and rotation know it by.
-        servers: where its servers listen on the nodes.
-        asks: what the agent check of a server asks about: the service that is drained or not.
-        chooses: which server is used, for a reader.
-        local: where the application finds it on its own node.
-        hold: the agent's port that takes new connections while they wait.
-        hold_limit_seconds: a hold that nobody releases ends after so long: whoever held is gone.
-        held_by_run: the hold goes on beyond that while a run has this node's vote in the lease.
-        any_server: every server that is up serves alike; else one alone does.
+        servers: The port that its servers listen on.
+        asks: The request of its agent check: the service whose drain flag applies.
+        chooses: A description of how a server is selected.
+        local: The port on which the application reaches it on its own node.
+        hold: The agent's port that accepts new connections during a hold.
+        hold_limit_seconds: A hold is released automatically after this time, in case its owner has died.
+        held_by_run: The hold may exceed that limit while a run has this node's lease vote.
+        any_server: Any server that is up may be used, not just one primary.
     """
 
     name: str
@@ -252,13 +241,13 @@ class Backend:
 
 @dataclass(frozen=True, kw_only=True)
 class Contract:
-    """One service.
+    """The declaration of one service.
 
     Attributes:
-        service: its word, the same in roles, ``status``, ``recover``, ``drain`` and the documents.
-        drainable: whether a node can be asked to take no new work for it.
-        enabled: the switch by which an environment has it; None where every environment does.
-        secrets: of ``trivet_secrets``, that only an environment with it needs. They are generated when it is turned on.
+        service: Its name in the roles, ``status``, ``recover``, ``drain`` and the manual.
+        drainable: Whether a node can stop accepting new work for it.
+        enabled: The setting that enables it. None if it is always enabled.
+        secrets: The keys of ``trivet_secrets`` that only this service needs. They are generated when it is enabled.
     """
 
     service: str
@@ -275,23 +264,23 @@ class Contract:
 
     @property
     def terms(self) -> tuple[Term[int] | Term[Path] | Term[str] | Term[bool], ...]:
-        """Every term, those of the backends included."""
-        of_backends = (port for backend in self.backends for port in (backend.local, backend.hold) if port)
+        """All spec values, including the backends' ports."""
+        backend_ports = (port for backend in self.backends for port in (backend.local, backend.hold) if port)
         switch = (self.enabled,) if self.enabled else ()
-        return (*switch, *self.ports, *of_backends, *self.places, *self.names, *self.times, *self.limits)
+        return (*switch, *self.ports, *backend_ports, *self.places, *self.names, *self.times, *self.limits)
 
     @property
     def all_ports(self) -> tuple[Port, ...]:
-        """Every port, those of the backends included."""
+        """All ports, including those of the backends."""
         return tuple(term for term in self.terms if isinstance(term, Port))
 
 
 @dataclass(frozen=True)
 class SettingValues:
-    """The values of all terms in one environment: ``terms[redis.CACHE_PORT]``.
+    """The spec values of one environment, looked up as in ``values[redis.CACHE_PORT]``.
 
     Attributes:
-        given: what differs from the defaults, by name.
+        given: The settings that differ from their defaults, by name.
     """
 
     given: Mapping[str, object] = field(default_factory=dict)
@@ -301,54 +290,50 @@ class SettingValues:
 
     @classmethod
     def of(cls, variables: Mapping[str, object], contracts: Iterable[Contract]) -> SettingValues:
-        """Take the settings from an inventory's variables or from ``node.json``.
+        """Read the settings from inventory variables or ``node.json``.
 
         Raises:
-            ValueError: a value does not fit, or two services would have the same port.
+            ValueError: A value is invalid, or two services would use the same port.
         """
         contracts = tuple(contracts)
-        settings = {term.name: term for contract in contracts for term in contract.terms if term.setting}
+        settings = {term.name: term for spec in contracts for term in spec.terms if term.setting}
         given = {name: settings[name].read(variables[name]) for name in sorted(settings.keys() & variables.keys())}
         terms = cls({name: value for name, value in given.items() if value != settings[name].default_in(cls(given))})
         terms.check_ports(terms.ports(contracts))
         return terms
 
     def present(self, contracts: Iterable[Contract]) -> tuple[Contract, ...]:
-        """Those services that the environment has."""
-        return tuple(contract for contract in contracts if contract.enabled is None or self[contract.enabled])
+        """Return the specs of the enabled services."""
+        return tuple(spec for spec in contracts if spec.enabled is None or self[spec.enabled])
 
     def ports(self, contracts: Iterable[Contract]) -> tuple[Port, ...]:
-        """The ports that the environment has."""
-        return tuple(port for contract in self.present(contracts) for port in contract.all_ports if self._has(port))
+        """Return the ports that exist in this environment."""
+        return tuple(port for spec in self.present(contracts) for port in spec.all_ports if self._has(port))
 
     def units(self, contracts: Iterable[Contract]) -> tuple[Unit, ...]:
-        """The units that the environment has."""
-        return tuple(unit for contract in self.present(contracts) for unit in contract.units if self._has(unit))
+        """Return the units that exist in this environment."""
+        return tuple(unit for spec in self.present(contracts) for unit in spec.units if self._has(unit))
 
     def _has(self, part: Port | Unit) -> bool:
         return part.only is None or self[part.only[0]] == part.only[1]
 
     def unit_name(self, unit: Unit) -> str:
-        """What systemd calls a unit."""
+        """Return a unit's systemd name, which may come from a setting."""
         return unit.name if isinstance(unit.name, str) else self[unit.name]
 
     def span(self, port: Port) -> str:
-        """A port, or a range as firewalls write it."""
+        """Format a port or port range for the firewall."""
         return f"{self[port]}" if port.last is None else f"{self[port]}-{port.last}"
 
     def check_ports(self, ports: Iterable[Port]) -> None:
-        """No two ports may be one on the same address.
-
-        Raises:
-            ValueError: two are; names both.
-        """
+        """Raise ``ValueError`` if two ports have the same number, protocol and address."""
         taken: dict[tuple[str, Listen, int], Port] = {}
         for port in ports:
             for number in range(self[port], (port.last or self[port]) + 1):
-                for place in _places(port):
-                    other = taken.setdefault((*place, number), port)
+                for binding in _places(port):
+                    other = taken.setdefault((*binding, number), port)
                     if other is not port:
-                        raise ValueError(f"{other.name} and {port.name} are both {number}")
+                        raise ValueError(f"{other.name} and {port.name} both use port {number}")
 
 
 def _places(port: Port) -> Iterable[tuple[str, Listen]]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the database: MariaDB with Galera."""
+"""Service spec of the database: MariaDB with Galera."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from trivet.node.specs.host import DEBIAN_RELEASE
 SERIES = NameBy(
     name="database_series",
     default=DEFAULT.mariadb,
-    what="MariaDB series; one that Debian lacks needs `database_source`",
+    what="MariaDB series; set `database_source` for a series that Debian does not ship",
     setting=True,
     pattern=r"\d+\.\d+",
     takes='a series such as "10.11"',
@@ -45,7 +45,7 @@ IST_PORT = Port(
 SST_PORT = Port(
     name="galera_sst_port",
     default=4444,
-    what="Galera: whole state transfer",
+    what="Galera: full state transfer (SST)",
     listens=(Listen.NODE,),
     peers=(Peer.NODE,),
 )
@@ -54,7 +54,7 @@ SOCKET = Place(name="database_socket", default=Path("/run/mysqld/mysqld.sock"), 
 POSITION_FILE = Place(
     name="galera_position_file",
     default=Path("/run/trivet/galera-position.json"),
-    what="MariaDB's position as recovered last, and the files' times by which it is seen that no server has run since",
+    what="the last recovered Galera position, with file timestamps that show whether MariaDB has run since",
 )
 CLIENTS_FILE = Place(
     name="database_clients_file",
@@ -64,22 +64,22 @@ CLIENTS_FILE = Place(
 NEW_CLUSTER_FILE = Place(
     name="galera_new_cluster_file",
     default=Path("/run/mariadb-wsrep-new-cluster"),
-    what="has the next start of MariaDB form a new cluster",
+    what="makes MariaDB bootstrap a new cluster at its next start",
 )
 OTHER_NEW_CLUSTER_FILE = Place(
     name="galera_other_new_cluster_file",
     default=Path("/run/mysqld/wsrep-new-cluster"),
-    what="the same, in some versions of MariaDB 10.11",
+    what="the bootstrap file of some MariaDB 10.11 versions",
 )
 
 CLIENT_DEFAULT_PORT = 3306
-"""The port that a client uses when it is given none."""
+"""The port that a MariaDB client uses by default."""
 WRITER = Backend(
     name="db_writer",
     servers=PORT,
     asks="database",
-    chooses="the one in the stick table (one entry, key 1), shared by the peers section `trivet`; it stays until it "
-    "goes down",
+    chooses="the server in the stick table (one entry, key 1, shared by the peers section `trivet`), until it goes "
+    "down",
     local=Port(name="database_writer_port", default=3306, what="HAProxy → database writer", listens=(Listen.LOCAL,)),
     hold=Port(
         name="database_writer_hold_port", default=3305, what="agent: hold port of the writer", listens=(Listen.LOCAL,)
@@ -89,7 +89,7 @@ READER = Backend(
     name="db_reader",
     servers=PORT,
     asks="database",
-    chooses="the next node after the writer that is up and not drained; else any that is up",
+    chooses="the next node after the writer that is up and not drained; otherwise any node that is up",
     local=Port(name="database_reader_port", default=3304, what="HAProxy → database reader", listens=(Listen.LOCAL,)),
 )
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The releases of Debian that nodes may have, and what Trivet has to know of each. It stands nowhere else."""
+"""The supported Debian releases and their package versions. This is the only place that lists them."""
 
 from __future__ import annotations
 
@@ -9,26 +9,16 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, kw_only=True)
 class Release:
-    """A release of Debian.
+    """A Debian release. Fields named after a package hold that package's version.
 
     Attributes:
-        name: as apt's sources have it.
-        version: as ``/etc/os-release`` has it.
-        php: version of its PHP, which is part of package, unit and program names.
-        mariadb: version of its MariaDB. Only the same one reads a backup.
-        galera: version of its Galera.
-        haproxy: version of its HAProxy.
-        keepalived: version of its keepalived.
-        nginx: version of its nginx.
-        glusterfs: version of its GlusterFS.
-        restic: version of its restic.
-        java: version of its OpenJDK.
-        nodejs: version of its Node.js.
-        redis_engine: what a cluster of Redis is made of by default.
-        redis: version of its Redis.
-        valkey: version of its Valkey; empty where it has none.
-        rabbitmq: version of its RabbitMQ.
-        opensearch: version that nodes get by default. The newest runs on Java 21 alone.
+        name: The codename in apt's sources.
+        version: The version in ``/etc/os-release``.
+        php: Also part of package, unit and program names.
+        mariadb: A backup can only be read by the same version.
+        redis_engine: The default Redis implementation.
+        valkey: Empty if the release has no Valkey.
+        opensearch: The default version. The newest one requires Java 21.
     """
 
     name: str
@@ -89,21 +79,21 @@ TRIXIE = Release(
     opensearch="3.8.0",
 )
 RELEASES: Mapping[str, Release] = {release.name: release for release in (BOOKWORM, TRIXIE)}
-"""By name, the oldest first."""
+"""By codename, oldest first."""
 DEFAULT = TRIXIE
-"""What nodes have unless the inventory says otherwise."""
+"""The release to use unless the inventory sets another."""
 
 
 def release_of_version(version: str) -> Release | None:
-    """The release of a version; None where nodes may not have it."""
+    """Return the release with this version number, or None if it is unsupported."""
     return release_where(lambda release: release.version == version)
 
 
 def by_release(fact: Callable[[Release], str]) -> dict[str, str]:
-    """A fact of every release, by the release's name."""
+    """Map each release's codename to one of its properties."""
     return {name: fact(release) for name, release in RELEASES.items()}
 
 
 def release_where(fact: Callable[[Release], bool]) -> Release | None:
-    """The first release that a fact holds for; None where it holds for none."""
+    """Return the first release that matches, or None."""
     return next((release for release in RELEASES.values() if fact(release)), None)

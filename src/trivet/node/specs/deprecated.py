@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Names that an earlier Trivet had, and what took their place. Whoever renames something adds it here."""
+"""Deprecated names and their replacements. Add an entry here for every rename."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 
 WORDS = {"galera": "database", "elasticsearch": "search", "gluster": "files", "glusterfs": "files"}
-"""For a service, in ``trivet recover`` and ``trivet-agent``."""
+"""Service names in ``trivet recover`` and ``trivet-agent``."""
 SCENARIOS = {"glusterfs-split-brain": "files-split-brain"}
 ROLES = {"elasticsearch": "search", "glusterfs": "files", "mariadb_galera": "database"}
 
@@ -30,7 +30,7 @@ _RENAMED_WITH_ROLE = {
     ),
 }
 DOMAIN = "trivet_domain"
-"""One name, where its successor takes a list."""
+"""Held a single domain. Its replacement is a list."""
 RENAMED = {
     DOMAIN: "trivet_domains",
     **{f"{role}_{end}": f"{ROLES[role]}_{end}" for role, ends in _RENAMED_WITH_ROLE.items() for end in ends},
@@ -44,7 +44,7 @@ RENAMED = {
     "redis_role_wait": "redis_role_wait_seconds",
     "redis_start_timeout": "redis_start_timeout_seconds",
 }
-"""Variables whose value holds under the new name."""
+"""Variables whose value is carried over to the new name."""
 
 MERGED = {
     "agent_domain": "trivet_domains",
@@ -76,7 +76,7 @@ MERGED = {
     "haproxy_node_address": "trivet_address",
     "store_database_local_port": "database_port",
 }
-"""Variables that told one role what another variable tells all. Taken over, one would change more than it did."""
+"""Per-role variables that a shared variable replaced. They are not carried over, which would affect other roles."""
 
 GONE = {
     **dict.fromkeys(
@@ -95,22 +95,22 @@ GONE = {
         ),
         "the node's HAProxy has fixed ports",
     ),
-    "mariadb_galera_databases": "the application's role or `trivet deploy` makes databases",
+    "mariadb_galera_databases": "the application's role or `trivet deploy` creates databases",
 }
-"""Variables without a successor, and why."""
+"""Variables without a replacement, and the reason."""
 
 VARIABLES = frozenset({*RENAMED, *MERGED, *GONE})
 
 
 def renamed(variables: Mapping[str, object]) -> dict[str, object]:
-    """The values that some variables have under a former name, by the new one."""
+    """Return the values of the deprecated variables under their new names."""
     return {
         new: [variables[old]] if old == DOMAIN else variables[old] for old, new in RENAMED.items() if old in variables
     }
 
 
 def fate(name: str) -> str:
-    """What became of one of :data:`VARIABLES`, in words."""
+    """Describe what replaced a deprecated variable."""
     if name in RENAMED:
-        return f"{name} is called `{RENAMED[name]}` now{', a list' if name == DOMAIN else ''}"
-    return f"{name} is read no more: {f'set `{MERGED[name]}`' if name in MERGED else GONE[name]}"
+        return f"{name} was renamed to `{RENAMED[name]}`{', a list' if name == DOMAIN else ''}"
+    return f"{name} is no longer used: {f'set `{MERGED[name]}`' if name in MERGED else GONE[name]}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the shop's names: a watcher on each node, and gdnsd or a provider's zone that says what it finds."""
+"""Service spec of DNS: a watcher on each node publishes the healthy addresses in gdnsd or a provider's zone."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ GDNSD, RFC2136, COMMAND = "gdnsd", "rfc2136", "command"
 ENABLED = Switch(
     name="dns_enabled",
     default=False,
-    what="whether the nodes keep the addresses that answer in the DNS",
+    what="whether the nodes publish their healthy addresses in DNS",
     setting=True,
     changeable=True,
 )
 PUBLISHER = Name(
     name="dns_publisher",
     default=GDNSD,
-    what="how: by a name server on each node, or in a provider's zone by `nsupdate` or by your command",
+    what="how addresses are published: by a name server on each node, by `nsupdate`, or by your own command",
     setting=True,
     changeable=True,
     pattern=f"{GDNSD}|{RFC2136}|{COMMAND}",
@@ -27,7 +27,7 @@ PUBLISHER = Name(
 PORT = Port(
     name="dns_port",
     default=53,
-    what="gdnsd, on the gateway addresses too",
+    what="gdnsd; also listens on the gateway addresses",
     listens=(Listen.NODE,),
     peers=(Peer.PUBLIC,),
     protocols=("tcp", "udp"),
@@ -36,14 +36,14 @@ PORT = Port(
 WATCHER_PORT = Port(
     name="dns_watcher_port",
     default=9705,
-    what="watcher of the addresses: its signed report",
+    what="address watcher: signed report",
     listens=(Listen.NODE,),
     peers=(Peer.NODE,),
 )
 SETTINGS_FILE = Place(
     name="dns_settings_file",
     default=Path("/etc/trivet/dns.json"),
-    what="0600, written by role `dns`: zone, names, addresses, and the key of the provider",
+    what="0600, written by role `dns`: zone, names, addresses, and the provider's key",
 )
 ADDRESSES_FILE = Place(
     name="dns_addresses_file",
@@ -53,12 +53,12 @@ ADDRESSES_FILE = Place(
 CHALLENGES_DIRECTORY = Place(
     name="dns_challenges_directory",
     default=ADDRESSES_FILE.default.with_name("challenges"),
-    what="a file for each challenge of ACME that this node wants every gdnsd to answer",
+    what="one file per ACME challenge that this node needs every gdnsd to serve",
 )
 CHALLENGE_PROGRAM = Place(
     name="dns_challenge_program",
     default=Path("/usr/local/lib/trivet/dns-challenge"),
-    what="by which lego asks for that",
+    what="the hook with which lego publishes a challenge",
 )
 SERVER_UNIT, WATCHER_UNIT = "gdnsd", "trivet-dns"
 

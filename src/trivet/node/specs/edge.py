@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the edges: machines in other places that keep pages and files, with the nodes' caches behind them."""
+"""Service spec of edges: remote machines that cache pages and files in front of the nodes' caches."""
 
 from __future__ import annotations
 
@@ -10,16 +10,18 @@ from trivet.node.specs.contract import Contract, Name, Place, Switch
 ENABLED = Switch(
     name="edge_enabled",
     default=False,
-    what="whether the nodes let the machines of the group `trivet_edge` in",
+    what="whether the nodes accept connections from the machines in the group `trivet_edge`",
     setting=True,
     changeable=True,
 )
 LINK_FILE = Place(
     name="edge_link_file",
     default=Path("/etc/haproxy/edge.pem"),
-    what="0600, on nodes and edges: key and certificate by which they know one another",
+    what="0600, on nodes and edges: key and certificate for mutual authentication",
 )
-LINK_NAME = Name(name="edge_link_name", default="trivet-edge.invalid", what="what an edge asks for in its handshake")
+LINK_NAME = Name(
+    name="edge_link_name", default="trivet-edge.invalid", what="server name (SNI) in an edge's TLS handshake"
+)
 ADDRESS = Name(name="edge_local_address", default="127.0.0.81", what="where Varnish and the relay of an edge listen")
 
 CONTRACT = Contract(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the shared files: GlusterFS."""
+"""Service spec of the shared files: GlusterFS."""
 
 from __future__ import annotations
 

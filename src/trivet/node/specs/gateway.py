@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the gateway: HAProxy, and keepalived or somebody's load balancer in front of it."""
+"""Service spec of the gateway: HAProxy, with keepalived or an external load balancer."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from trivet.node.specs.contract import Contract, Days, Listen, Machines, Name, P
 
 ARP, BALANCER = "arp", "balancer"
 PLANNED_MODES = ("provider", "fixed")
-"""Names that are kept for an address that an API moves, and for nodes that each keep their own."""
+"""Reserved mode names: for an address that a provider's API moves, and for one fixed address per node."""
 MODE = Name(
     name="trivet_gateway_mode",
     default=ARP,
-    what="who leads customers away from a node: gateway addresses that move by ARP, or a load balancer in front",
+    what="how traffic fails over: with gateway addresses that move by ARP, or with an external load balancer",
     setting=True,
     pattern=f"{ARP}|{BALANCER}",
     takes=f"{ARP} or {BALANCER}",
@@ -22,7 +22,7 @@ MODE = Name(
 HTTP_PORT = Port(
     name="gateway_http_port",
     default=80,
-    what="HAProxy, public frontend; it serves the shop too unless `haproxy_redirect_to_https`",
+    what="HAProxy, public frontend; also serves the shop unless `haproxy_redirect_to_https` is set",
     listens=(Listen.ALL,),
     peers=(Peer.PUBLIC,),
 )
@@ -36,7 +36,7 @@ HTTPS_PORT = Port(
 BALANCER_HTTP_PORT = Port(
     name="balancer_http_port",
     default=10080,
-    what="HAProxy, public frontend: what the balancer takes on port 80, with the PROXY protocol",
+    what="HAProxy, public frontend: traffic from the balancer's port 80, with the PROXY protocol",
     listens=(Listen.ALL,),
     peers=(Peer.BALANCER,),
     only=(MODE, BALANCER),
@@ -44,7 +44,7 @@ BALANCER_HTTP_PORT = Port(
 BALANCER_HTTPS_PORT = Port(
     name="balancer_https_port",
     default=10443,
-    what="HAProxy, public frontend: what the balancer takes on port 443, with the PROXY protocol; TLS ends here",
+    what="HAProxy, public frontend: traffic from the balancer's port 443, with the PROXY protocol; terminates TLS",
     listens=(Listen.ALL,),
     peers=(Peer.BALANCER,),
     only=(MODE, BALANCER),
@@ -60,29 +60,31 @@ BALANCER_HEALTH_PORT = Port(
 BALANCER_PAGE_PORT = Port(
     name="balancer_page_port",
     default=10082,
-    what="HAProxy: answers what comes to the port of the health page",
+    what="HAProxy: internal listener that serves the balancer's health page",
     listens=(Listen.LOCAL,),
     only=(MODE, BALANCER),
 )
 BALANCER_HEALTH_PAGE = Name(
     name="balancer_health_page",
     default="/health",
-    what="200 while the balancer is to send customers to the node, else 503",
+    what="returns 200 while the balancer should send traffic to the node, otherwise 503",
     pattern=r"/\w+",
     takes="a path",
 )
 BALANCER_CHECKS_BACKEND = Name(
-    name="balancer_checks_backend", default="balancer_checks", what="of HAProxy: every check of the balancer passes it"
+    name="balancer_checks_backend",
+    default="balancer_checks",
+    what="HAProxy backend that handles the balancer's health checks",
 )
 CLIENT_ADDRESS_HEADERS = Name(
     name="client_address_headers",
     default="Fastly-Client-IP CF-Connecting-IP True-Client-IP X-Real-IP X-Client-IP Client-IP X-Cluster-Client-IP",
-    what="that modules of Magento trust: HAProxy replaces their values by the client's address",
+    what="headers that Magento modules trust; HAProxy overwrites them with the client's address",
     pattern=r"[\w -]+",
-    takes="names of headers",
+    takes="a list of header names",
 )
 BALANCER_PORTS = {HTTP_PORT.default: BALANCER_HTTP_PORT.default, HTTPS_PORT.default: BALANCER_HTTPS_PORT.default}
-"""Where a balancer sends to on a node, by the port that it listens on."""
+"""The node port for each balancer port."""
 PEERS_PORT = Port(
     name="haproxy_peers_port",
     default=10000,
@@ -96,7 +98,7 @@ HAPROXY_SOCKET = Place(
 HAPROXY_MASTER_SOCKET = Place(
     name="haproxy_master_socket",
     default=Path("/run/haproxy-master.sock"),
-    what="HAProxy's master, by Debian's unit: leads to the processes that a reload has replaced",
+    what="HAProxy's master socket, set by Debian's unit; gives access to the old workers after a reload",
 )
 HAPROXY_FILE = Place(
     name="haproxy_file",
@@ -106,13 +108,13 @@ HAPROXY_FILE = Place(
 HAPROXY_STATE_FILE = Place(
     name="haproxy_state_file",
     default=Path("/run/haproxy/server-state"),
-    what="what was set in HAProxy at run time, saved for the process after a reload",
+    what="HAProxy's runtime server state, saved for the next reload",
 )
 GATEWAY_DIRECTORY = Place(
     name="gateway_directory",
     default=Path("/run/trivet/gateway"),
     what="`<n>.release`: 1 while this node is not eligible for gateway address *n*, tracked by keepalived; "
-    "`handover.json`: forwards and releases in force, with owner and expiry, there only while there are any",
+    "`handover.json`: active forwards and releases, with owner and expiry; absent when there are none",
 )
 KEEPALIVED_ALIVE = Place(
     name="keepalived_alive",
@@ -127,21 +129,21 @@ CERTIFICATE_FILE = Place(
 TRUSTED_FILE = Place(
     name="haproxy_trusted_file",
     default=Path("/usr/local/share/ca-certificates/trivet-shop.crt"),
-    what="the same certificate alone, which the programs of the node trust",
+    what="the public frontend's certificate without its key, in the node's trust store",
 )
 CERTIFICATE_RENEWAL_DAYS = Days(
     name="haproxy_certificate_renewal_days",
     default=30,
-    what="so long before its end the certificate is told of, and a self-signed one renewed",
+    what="days before expiry at which the certificate is reported, and renewed if it is self-signed",
     setting=True,
     changeable=True,
 )
 HANDOVER_BACKEND = "handover"
-"""Its servers are switches, one for each backend with a hold port: in maintenance sends everybody to that port."""
+"""Has one server as a switch for each backend with a hold port. Maintenance sends new connections to that port."""
 HANDOVER_TABLE = ("inet", "trivet_handover")
-"""Belongs to the agent; there only while a gateway address is forwarded."""
+"""The agent's nftables table. It exists only while a gateway address is forwarded."""
 FIREWALL_TABLE = ("inet", "trivet")
-"""Belongs to role ``base``, which loads it on every node; there is no setting without it."""
+"""The nftables table that the role ``base`` loads on every node. It cannot be turned off."""
 
 CONTRACT = Contract(
     service="gateway",
@@ -167,6 +169,6 @@ CONTRACT = Contract(
         GATEWAY_DIRECTORY,
         KEEPALIVED_ALIVE,
     ),
-    # Behind a balancer alone: its health page answers 503.
+    # Only behind a balancer: the health page then returns 503.
     drainable=True,
 )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the machine and the agent."""
+"""Service spec of the machine and the agent."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.node.specs.debian import DEFAULT, RELEASES, by_release
 DEBIAN_RELEASE = Name(
     name="base_debian_release",
     default=DEFAULT.name,
-    what="Debian of the nodes; the versions of its packages follow from it",
+    what="Debian release of the nodes; determines the default package versions",
     setting=True,
     pattern="|".join(RELEASES),
     takes=" or ".join(RELEASES),
@@ -19,35 +19,35 @@ DEBIAN_RELEASE = Name(
 DEBIAN_VERSION = NameBy(
     name="debian_version",
     default=DEFAULT.version,
-    what="the same as a number",
+    what="version number of the Debian release",
     other=DEBIAN_RELEASE,
     defaults=by_release(lambda release: release.version),
 )
 
 SOURCES_DIRECTORY = Path("/etc/apt/sources.list.d")
 KEY_EXPIRY_COMMENT = "# Signing key expires: "
-"""In the sources file of a package source, before the date."""
+"""Precedes the expiry date in a package source's ``.sources`` file."""
 KEY_WARNING_DAYS = 30
 
 SSH_PORT = Port(name="ssh_port", default=22, what="SSH", listens=(Listen.ALL,), peers=(Peer.ADMIN,))
 AGENT_PORT = Port(
     name="agent_port",
     default=9700,
-    what="agent: agent checks of every HAProxy, and questions of other agents",
+    what="agent: agent checks from every HAProxy, and requests from other agents",
     listens=(Listen.NODE, Listen.LOCAL),
     peers=(Peer.NODE, Peer.CLIENT, Peer.WEB),
 )
 AGENT_CHANNEL_PORT = Port(
     name="agent_channel_port",
     default=9701,
-    what="healer: signed questions of other healers",
+    what="healer: signed requests from other healers",
     listens=(Listen.NODE,),
     peers=(Peer.NODE,),
 )
 MAIL_PORT = Port(
     name="mail_port",
     default=25,
-    what="Postfix, where a relay is named: takes the application's messages, and keeps them while the relay is away",
+    what="Postfix, if a relay is configured: accepts the application's mail, and queues it while the relay is down",
     listens=(Listen.LOCAL,),
 )
 
@@ -55,58 +55,58 @@ NODE_FILE = Place(
     name="node_file",
     default=Path("/etc/trivet/node.json"),
     what="0600, written by role `agent`: environment, id, name, address, interface, nodes, gateways, domain, Redis "
-    "password, whether the healer runs, and the settings of the contracts",
+    "password, whether the healer runs, and the service settings",
 )
 PENDING_RESTART_DIRECTORY = Place(
     name="pending_restart_directory",
     default=Path("/etc/trivet/pending-restart"),
-    what="a file of a service's name: its changed configuration waits for the next rotation",
+    what="one file per service whose changed configuration takes effect at the next rollout",
 )
 PENDING_RELOAD_DIRECTORY = Place(
     name="pending_reload_directory",
     default=Path("/etc/trivet/pending-reload"),
-    what="a file of a daemon's name: its changed configuration waits for the next converge",
+    what="one file per daemon whose changed configuration takes effect at the next converge",
 )
 HEAL_FILE = Place(
     name="heal_file",
     default=Path("/etc/trivet/heal.json"),
-    what="0600, written by role `agent`: the healers' secret, how often they look, where alerts go",
+    what="0600, written by role `agent`: the healers' secret, check intervals and alert receivers",
 )
 AGENT_PROGRAM = Place(name="agent_program", default=Path("/usr/local/bin/trivet-agent"), what="the agent")
 AGENT_ARCHIVE = Place(
     name="agent_archive",
     default=Path("/usr/local/lib/trivet/agent.pyz"),
-    what="its code, which the role exchanges",
+    what="the agent's zipapp, installed by role `agent`",
 )
 DRAIN_DIRECTORY = Place(
     name="drain_directory",
     default=Path("/run/trivet/drain"),
-    what="a drain flag of each service that is drained, JSON: owner, since, expires. A link to the next, so that a "
-    "flag outlives a reboot",
+    what="one flag per drained service, JSON: owner, since, expires. Links to `/var/lib/trivet/drain`, so that flags "
+    "survive a reboot",
 )
 DRAIN_KEPT_DIRECTORY = Place(
-    name="drain_kept_directory", default=Path("/var/lib/trivet/drain"), what="where the drain flags are kept"
+    name="drain_kept_directory", default=Path("/var/lib/trivet/drain"), what="persistent storage of the drain flags"
 )
 DISABLED_UNITS_DIRECTORY = Place(
     name="disabled_units_directory",
     default=Path("/var/lib/trivet/disabled-units"),
-    what="a file of a unit's name: it must not start with the machine, JSON: owner, since, expires",
+    what="one flag per unit that is disabled at boot, JSON: owner, since, expires",
 )
 PAUSE_DIRECTORY = Place(
     name="pause_directory",
     default=Path("/var/lib/trivet/pause"),
-    what="with the file `agent` in it the healer repairs nothing, JSON: owner, since, expires",
+    what="the flag `agent` pauses the healer, JSON: owner, since, expires",
 )
 ANNOUNCED_DIRECTORY = Place(
     name="announced_directory",
     default=Path("/var/lib/trivet/announced"),
-    what="with the file `application` another status than 200 is announced, JSON: owner, since, expires",
+    what="the flag `application` announces an HTTP status other than 200, JSON: owner, since, expires",
 )
 LEASE_FILE = Place(name="lease_file", default=Path("/var/lib/trivet/lease.json"), what="this node's vote in the lease")
 JOURNAL_DIRECTORY = Place(
     name="journal_directory",
     default=Path("/var/lib/trivet/journals"),
-    what="`<journal>.jsonl`: this node's copy of a journal; `<journal>.stop`: a request to its runner to stop",
+    what="`<journal>.jsonl`: this node's copy of a journal; `<journal>.stop`: a stop request for its runner",
 )
 EVENTS_DIRECTORY = Place(
     name="events_directory",
@@ -116,7 +116,7 @@ EVENTS_DIRECTORY = Place(
 HEAL_MEMORY_FILE = Place(
     name="heal_memory_file",
     default=Path("/run/trivet/heal-memory.json"),
-    what="incidents that the healer has seen and attempts that it made since the machine started",
+    what="the healer's incidents and repair attempts since boot",
 )
 
 CONTRACT = Contract(

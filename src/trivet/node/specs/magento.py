@@ -21,10 +21,10 @@ TAILWIND = "app/design/frontend/*/*/web/tailwind/package.json"
 
 
 def runs(hook: str, command: str) -> bool:
-    """Whether a hook calls ``trivet-magento COMMAND``."""
+    """Return whether a hook calls ``trivet-magento COMMAND``."""
     return re.search(rf"^[^#\n]*(?<![\w.-]){PROGRAM}[ \t]+{command}(?![\w-])", hook, re.MULTILINE) is not None
 
 
 def has_scopes(config_php: str) -> bool:
-    """Whether the text of ``config.php`` lists the stores and themes, so that static content needs no database."""
+    """Return whether ``config.php`` lists the stores and themes, so that static content needs no database."""
     return all(re.search(rf"""['"]{key}['"]\s*=>\s*(\[|array\s*\()""", config_php) for key in ("scopes", "themes"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the mesh: WireGuard between the nodes."""
+"""Service spec of the mesh: WireGuard between the nodes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ ENABLED = Switch(
 PORT = Port(
     name="mesh_port",
     default=51820,
-    what="WireGuard: everything else that goes from node to node",
+    what="WireGuard: carries all other traffic between the nodes",
     listens=(Listen.ALL,),
     peers=(Peer.NODE, Peer.CLIENT, Peer.WEB),
     protocols=("udp",),

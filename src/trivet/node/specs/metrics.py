@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of metrics: a recorder on every machine, which sends its samples to a store on every service node."""
+"""Service spec of metrics: a recorder on every machine sends samples to a store on every service node."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ PORT = Port(
     listens=(Listen.NODE,),
     peers=(Peer.NODE, Peer.CLIENT, Peer.MONITOR),
 )
-USER = Name(name="metrics_user", default="trivet", what="who logs in to a store")
+USER = Name(name="metrics_user", default="trivet", what="user name for the metrics stores")
 SETTINGS_FILE = Place(
     name="metrics_settings_file",
     default=Path("/etc/trivet/metrics.json"),
-    what="0600, written by role `metrics`: the stores' password, and the limits of alerts",
+    what="0600, written by role `metrics`: the stores' password, and the alert thresholds",
 )
 STORE_DIRECTORY = Place(
     name="metrics_store_directory", default=Path("/var/lib/trivet-metrics-store"), what="the samples of all machines"
@@ -33,23 +33,27 @@ STORE_DIRECTORY = Place(
 DETAILS_FILE = Place(
     name="metrics_details_file",
     default=Path("/var/lib/trivet-metrics/details.sqlite"),
-    what="this machine's slow requests, profiles, slow statements and errors",
+    what="this machine's slow requests, profiles, slow queries and errors",
 )
 STATE_FILE = Place(
-    name="metrics_state_file", default=Path("/run/trivet-metrics/state.json"), what="how the recorder's last round went"
+    name="metrics_state_file",
+    default=Path("/run/trivet-metrics/state.json"),
+    what="result of the recorder's last cycle",
 )
 SOCKET = Place(
-    name="metrics_socket", default=Path("/run/trivet-metrics/php.sock"), what="PHP sends a datagram for each request"
+    name="metrics_socket",
+    default=Path("/run/trivet-metrics/php.sock"),
+    what="receives one datagram from PHP per request",
 )
 WANTED_DIRECTORY = Place(
     name="metrics_wanted_directory",
     default=Path("/run/trivet-metrics/wanted"),
-    what="a file for each path or request that PHP is to profile",
+    what="one file per path or request that PHP should profile",
 )
 SLOW_LOG = Place(
     name="metrics_slow_log",
     default=Path("/var/log/trivet-database/slow.log"),
-    what="MariaDB's slow statements with their values; the recorder empties it",
+    what="MariaDB's slow query log, including literal values; the recorder truncates it",
 )
 RECORDER_UNIT, STORE_UNIT = "trivet-metrics", "trivet-metrics-store"
 INTERVAL_SECONDS = 15

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The PHP extensions that builders, nodes and branches can have, and their packages. Only these names reach apt."""
+"""The PHP extensions for builders, nodes and branches, and their packages. Only these names are passed to apt."""
 
 from __future__ import annotations
 
@@ -51,17 +51,17 @@ REQUIRES: Mapping[str, tuple[str, ...]] = {
     "solr": ("curl", "xml"),
     "xmlrpc": ("xml",),
 }
-"""The extensions without which another one does not load."""
+"""The extensions that each extension needs in order to load."""
 ALIASES = {"sqlite": "sqlite3", "zend_opcache": "opcache"}
 NOT_IN_DEBIAN = {BOOKWORM.name: ("inotify", "zstd"), TRIXIE.name: ("imap", "tideways")}
 """The packages that a Debian release lacks."""
 BY_KEY = {"blackfire": "php_fpm_blackfire_server_token", "newrelic": "php_fpm_newrelic_license"}
-"""Extensions that an environment has when it sets a variable. A build is for any environment, and needs none."""
+"""Extensions that are enabled by setting an inventory variable. Builds are environment-independent and need none."""
 UNSERVED = {
-    "ioncube": "a closed loader of its vendor",
-    "sourceguardian": "a closed loader of its vendor",
+    "ioncube": "a proprietary loader",
+    "sourceguardian": "a proprietary loader",
 }
-"""Extensions that an application runs without, with the reason."""
+"""Unsupported extensions, with the reason. The application is deployed without them."""
 
 
 class Availability(StrEnum):
@@ -75,13 +75,13 @@ class Availability(StrEnum):
 
 
 def canonical(name: str) -> str:
-    """The table's name for an extension as a project file or Composer spells it."""
+    """Normalize an extension name from a project file or Composer."""
     plain = name.lower().removeprefix("ext-").replace("-", "_").replace(" ", "_")
     return ALIASES.get(plain, plain)
 
 
 def availability(name: str, version: str, *, from_source: bool) -> Availability:
-    """How an application on a PHP version gets an extension.
+    """Return how an extension is provided for a PHP version.
 
     Args:
         from_source: Whether ``php_source`` supplies that version. Otherwise only Debian's packages count.
@@ -102,15 +102,15 @@ def availability(name: str, version: str, *, from_source: bool) -> Availability:
 
 
 def is_compiled_in(name: str, version: str) -> bool:
-    """Whether an extension is part of the binary, so that it has no package and cannot be disabled."""
+    """Return whether an extension is part of the binary, so that it has no package and cannot be disabled."""
     since = COMPILED_IN_SINCE.get(name)
     return name in COMPILED_IN or (since is not None and tuple(map(int, version.split(".")[:2])) >= since)
 
 
 def loaded_extensions(version: str, wanted: Iterable[str], disabled: Iterable[str] = ()) -> tuple[str, ...]:
-    """The extensions that a release loads: the base list and the wanted ones, without the disabled ones.
+    """Return the extensions that a release loads: the base list plus ``wanted``, minus ``disabled``.
 
-    An extension that another loaded one requires stays. Names that have no package in the table are left out.
+    An extension that another loaded one requires is kept. Names without a known package are skipped.
     """
     names = (*WITH_INTERPRETER, *MAGENTO_EXTENSIONS, *map(canonical, wanted))
     selected = {extension for name in names for extension in PACKAGES.get(PACKAGE_OF.get(name, name), ())}
@@ -120,7 +120,7 @@ def loaded_extensions(version: str, wanted: Iterable[str], disabled: Iterable[st
 
 
 def not_disabled(version: str, wanted: Iterable[str], disabled: Iterable[str]) -> dict[str, str]:
-    """The disabled extensions that are loaded all the same, each with the reason."""
+    """Return the disabled extensions that are loaded anyway, with the reason for each."""
     disabled = tuple(disabled)
     loaded = loaded_extensions(version, wanted, disabled)
     reasons = {}
@@ -134,12 +134,12 @@ def not_disabled(version: str, wanted: Iterable[str], disabled: Iterable[str]) -
 
 
 def _named_by(name: str) -> tuple[str, ...]:
-    """The extension of that name, or else those of the package of that name."""
+    """Return the extension with this name, or else the extensions of the package with this name."""
     name = canonical(name)
     return (name,) if name in PACKAGE_OF else PACKAGES.get(name, ())
 
 
 def packages_of(version: str, extensions: Iterable[str]) -> tuple[str, ...]:
-    """The apt packages with the extensions that :func:`loaded_extensions` returned, without the interpreter's."""
+    """Return the apt packages for the result of :func:`loaded_extensions`, except the interpreter's own."""
     names = {PACKAGE_OF[extension] for extension in extensions if extension in PACKAGE_OF} - {*WITH_INTERPRETER}
     return tuple(f"php{version}-{name}" for name in sorted(names))

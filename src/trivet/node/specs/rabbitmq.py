@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of RabbitMQ."""
+"""Service spec of RabbitMQ."""
 
 from __future__ import annotations
 
@@ -25,21 +25,21 @@ PORT = Port(
 DISTRIBUTION_PORT = Port(
     name="rabbitmq_distribution_port",
     default=25672,
-    what="RabbitMQ: the brokers among themselves",
+    what="RabbitMQ: traffic between the brokers",
     listens=(Listen.NODE,),
     peers=(Peer.NODE,),
 )
 EPMD_PORT = Port(
     name="rabbitmq_epmd_port",
     default=4369,
-    what="Erlang's port mapper, which knows the port before",
+    what="Erlang port mapper (epmd), for finding the distribution port",
     listens=(Listen.NODE, Listen.LOCAL),
     peers=(Peer.NODE,),
 )
 HOME = Place(
     name="rabbitmq_home",
     default=Path("/var/lib/rabbitmq"),
-    what="RabbitMQ's data, and the secret by which brokers and `erl_call` are known",
+    what="RabbitMQ's data, and the Erlang cookie that authenticates brokers and `erl_call`",
 )
 VIRTUAL_HOST = Name(name="rabbitmq_virtual_host", default="shop", what="virtual host of the application", setting=True)
 USER = Name(name="rabbitmq_user", default="shop", what="user of the application", setting=True)

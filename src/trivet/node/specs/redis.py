@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of Redis: the instances ``cache`` and ``session``, and Sentinel."""
+"""Service spec of Redis: the instances ``cache`` and ``session``, and Sentinel."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ SESSION_PORT = Port(
 SENTINEL_PORT = Port(
     name="redis_sentinel_port",
     default=26379,
-    what="Sentinel; it calls the primaries `cache` and `session`",
+    what="Sentinel; monitors the primaries under the names `cache` and `session`",
     setting=True,
     listens=(Listen.NODE,),
     peers=(Peer.NODE,),
@@ -36,7 +36,7 @@ SENTINEL_PORT = Port(
 ENGINE = NameBy(
     name="redis_engine",
     default=DEFAULT.redis_engine,
-    what="what serves the cache and the sessions; its packages, programs and user have the same name",
+    what="server for the cache and the sessions; also the name of its packages, programs and user",
     setting=True,
     pattern="redis|valkey",
     takes="redis or valkey",
@@ -44,23 +44,24 @@ ENGINE = NameBy(
     defaults=by_release(lambda release: release.redis_engine),
 )
 INSTANCES = {"cache": CACHE_PORT, "session": SESSION_PORT}
-"""The port of each instance."""
 
 DATA_DIRECTORY = Place(
     name="redis_directory",
     default=Path("/var/lib/redis"),
-    what="`<instance>/redis.conf` and `sentinel/sentinel.conf`: files that Redis and Sentinel own, written once; data",
+    what="data, and `<instance>/redis.conf` and `sentinel/sentinel.conf`: created once, then owned by the servers",
 )
 SETTINGS_DIRECTORY = Place(
-    name="redis_settings_directory", default=Path("/etc/redis/trivet"), what="settings of Ansible for each instance"
+    name="redis_settings_directory",
+    default=Path("/etc/redis/trivet"),
+    what="each instance's settings, managed by Ansible",
 )
 NOMINATION_DIRECTORY = Place(
     name="redis_nomination_directory",
     default=Path("/var/lib/trivet/nomination"),
-    what="a file of an instance's name: Sentinel was told whom to promote, JSON: owner, since, expires",
+    what="one flag per instance for which Sentinel has a preferred new primary, JSON: owner, since, expires",
 )
 PRIMARY_ROLE = "redis_primary"
-"""What the agent check of a primary asks about: no drain is about it, there is no other to send to."""
+"""The agent check request of primaries. No drain flag matches it, because a primary has no substitute."""
 
 
 def _primary(instance: str, servers: Port, local: int, hold: int) -> Backend:
@@ -68,7 +69,7 @@ def _primary(instance: str, servers: Port, local: int, hold: int) -> Backend:
         name=f"redis_{instance}_primary",
         servers=servers,
         asks=PRIMARY_ROLE,
-        chooses="the one whose `INFO replication` says `role:master` (and, with three nodes, at least one replica)",
+        chooses="the server whose `INFO replication` shows `role:master` (and, with three nodes, at least one replica)",
         local=Port(
             name=f"redis_{instance}_primary_port",
             default=local,
@@ -89,7 +90,7 @@ def _replica(instance: str, servers: Port, local: int) -> Backend:
         name=f"redis_{instance}_replica",
         servers=servers,
         asks="redis",
-        chooses="those with `master_link_status:up`; without any, the primary",
+        chooses="servers with `master_link_status:up`, or the primary if there are none",
         local=Port(
             name=f"redis_{instance}_replica_port",
             default=local,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All services in the order in which they are told, by their contracts alone."""
+"""The specs of all services, in display order, and queries over them."""
 
 from __future__ import annotations
 
@@ -47,117 +47,112 @@ CONTRACTS: tuple[Contract, ...] = (
     mesh.CONTRACT,
     host.CONTRACT,
 )
-SERVICES = tuple(contract.service for contract in CONTRACTS)
-DRAINABLE = tuple(contract.service for contract in CONTRACTS if contract.drainable)
-BACKENDS: dict[str, Backend] = {backend.name: backend for contract in CONTRACTS for backend in contract.backends}
+SERVICES = tuple(spec.service for spec in CONTRACTS)
+DRAINABLE = tuple(spec.service for spec in CONTRACTS if spec.drainable)
+BACKENDS: dict[str, Backend] = {backend.name: backend for spec in CONTRACTS for backend in spec.backends}
 HOLDS: dict[str, Port] = {name: backend.hold for name, backend in BACKENDS.items() if backend.hold}
-"""Backends whose connections can be held, and the local port that stands in for them."""
+"""The hold port of each backend whose connections can be held."""
 
 
 def service_of_unit(unit: str, terms: SettingValues) -> str:
-    """The service that a unit belongs to; what is in no contract is the machine's."""
-    owners = {terms.unit_name(item): contract.service for contract in CONTRACTS for item in contract.units}
+    """Return the service that owns a unit. Units that no spec lists belong to ``host``."""
+    owners = {terms.unit_name(item): spec.service for spec in CONTRACTS for item in spec.units}
     return owners.get(unit, host.CONTRACT.service)
 
 
-SETTINGS: dict[str, Term[Any]] = {term.name: term for contract in CONTRACTS for term in contract.terms if term.setting}
+SETTINGS: dict[str, Term[Any]] = {term.name: term for spec in CONTRACTS for term in spec.terms if term.setting}
 
 
 def terms_of(variables: Mapping[str, object]) -> SettingValues:
-    """The terms of an environment, from its inventory variables or from the ``settings`` of ``node.json``.
+    """Read an environment's settings from its inventory variables or from ``settings`` in ``node.json``.
 
     Raises:
-        ValueError: a setting does not fit, or two services would have the same port.
+        ValueError: A setting is invalid, or two services would use the same port.
     """
     return SettingValues.of(variables, CONTRACTS)
 
 
 def terms_on(variables: Mapping[str, object], release: str | None) -> SettingValues:
-    """The terms that hold on a node which runs a release of Debian, whatever the inventory says of all nodes.
-
-    In the middle of an upgrade the nodes of an environment differ in it, and in all that follows from it.
+    """Like :func:`terms_of`, but for a node whose Debian release may differ from the inventory's, as in an upgrade.
 
     Args:
-        release: its name; None where the node did not say, or has none that nodes may have.
-
-    Raises:
-        ValueError: as for :func:`terms_of`.
+        release: The codename. None if it is unknown or unsupported.
     """
     return terms_of({**variables, host.DEBIAN_RELEASE.name: release} if release else variables)
 
 
 def settings_of(terms: SettingValues) -> dict[str, str | int]:
-    """The value of every setting by its name, as JSON and Ansible have it."""
+    """Return every setting by name, as a JSON value."""
     return {name: _plain(terms, term) for name, term in SETTINGS.items()}
 
 
 def lasting(settings: Mapping[str, object]) -> dict[str, str]:
-    """Those that may not be changed in an environment that is set up, as text."""
+    """Return the settings that cannot change after the first converge, as strings."""
     return {name: str(value) for name, value in settings.items() if name in SETTINGS and not SETTINGS[name].changeable}
 
 
 def differences(variables: Mapping[str, object], recorded: Mapping[str, object]) -> dict[str, tuple[str, str]]:
-    """The lasting settings in which an inventory differs from a node: the inventory's value, then the node's.
+    """Return the immutable settings in which the inventory differs from a node, as (inventory value, node value).
 
-    The node's Debian release counts, because nodes differ in it during an upgrade.
+    Defaults follow the node's own Debian release, because releases differ between nodes during an upgrade.
 
     Args:
-        recorded: the settings that the node was set up with.
+        recorded: The settings that the node was set up with.
     """
     release = str(recorded.get(host.DEBIAN_RELEASE.name, ""))
     wanted, actual = lasting(settings_of(terms_on(variables, release))), lasting(recorded)
     if database.SERIES.name in variables:
-        # A node that records no series has its Debian's, and one that records no release has Debian 12.
+        # Without a recorded series, assume that of the node's Debian release. Without a release, assume Debian 12.
         actual.setdefault(database.SERIES.name, debian.RELEASES.get(release, debian.BOOKWORM).mariadb)
     return {name: (wanted[name], value) for name, value in actual.items() if wanted[name] != value}
 
 
 def present(terms: SettingValues) -> tuple[str, ...]:
-    """The services that the environment has, in the order in which they are told."""
-    return tuple(contract.service for contract in terms.present(CONTRACTS))
+    """Return the names of the enabled services, in display order."""
+    return tuple(spec.service for spec in terms.present(CONTRACTS))
 
 
 def drainable(terms: SettingValues) -> tuple[str, ...]:
-    """What ``drain all`` drains. A gateway can be drained only behind a balancer: addresses are moved instead."""
+    """Return the services that ``drain all`` drains. Without a balancer, the gateway moves its addresses instead."""
     balanced = terms[gateway.MODE] == gateway.BALANCER
     return tuple(service for service in DRAINABLE if balanced or service != gateway.CONTRACT.service)
 
 
 def secrets_of(terms: SettingValues) -> tuple[str, ...]:
-    """The secrets that a service of the environment needs, beside those that every environment has."""
-    return tuple(name for contract in terms.present(CONTRACTS) for name in contract.secrets)
+    """Return the secrets that the enabled services need in addition to those of every environment."""
+    return tuple(name for spec in terms.present(CONTRACTS) for name in spec.secrets)
 
 
 def opened(terms: SettingValues, peer: Peer, protocol: str = "tcp") -> list[str]:
-    """The ports that the firewall opens to somebody, as nftables writes them, in the order of the contracts."""
+    """Return the ports that the firewall opens to a peer, in nftables syntax."""
     return [terms.span(port) for port in terms.ports(CONTRACTS) if peer in port.peers and protocol in port.protocols]
 
 
 def reserved(terms: SettingValues) -> list[str]:
-    """The ports that no outgoing connection may take, as the kernel writes them."""
+    """Return the ports to exclude from the ephemeral range, in the kernel's syntax."""
     return [terms.span(port) for port in terms.ports(CONTRACTS) if (port.last or terms[port]) >= FIRST_OUTGOING_PORT]
 
 
 def for_roles(terms: SettingValues) -> dict[str, Any]:
-    """Everything that a role may ask for, as the lookup plugin ``trivet.commerce.contract`` gives it.
+    """Build the result of the lookup plugin ``trivet.commerce.contract``.
 
-    Every term by its name (a range of ports as the firewall writes it), and
+    It has every spec value by name (port ranges in firewall syntax), and:
 
-    - ``settings``: the settings alone, for ``node.json``
-    - ``backends``: by name, the ports of a backend of HAProxy and what its agent check asks about
-    - ``firewall``: by peer and protocol, the ports that are open
-    - ``reserved_ports``: those that no outgoing connection may take
-    - ``units``: the units of the services, without ``.service``; ``php-fpm`` stands for any version
+    - ``settings``: only the settings, for ``node.json``
+    - ``backends``: the ports and the agent check request of each HAProxy backend
+    - ``firewall``: the open ports, by peer and protocol
+    - ``reserved_ports``: the ports to exclude from the ephemeral range
+    - ``units``: the services' units, without ``.service``; ``php-fpm`` matches any version
     """
     return {
-        **{term.name: _plain(terms, term) for contract in CONTRACTS for term in contract.terms},
+        **{term.name: _plain(terms, term) for spec in CONTRACTS for term in spec.terms},
         "settings": settings_of(terms),
         "backends": {
-            backend.name: _backend(terms, backend)
-            for contract in terms.present(CONTRACTS)
-            for backend in contract.backends
+            backend.name: _backend(terms, backend) for spec in terms.present(CONTRACTS) for backend in spec.backends
         },
-        "firewall": {str(peer): {each: opened(terms, peer, each) for each in ("tcp", "udp")} for peer in Peer},
+        "firewall": {
+            str(peer): {protocol: opened(terms, peer, protocol) for protocol in ("tcp", "udp")} for peer in Peer
+        },
         "reserved_ports": reserved(terms),
         "units": [terms.unit_name(unit) for unit in terms.units(CONTRACTS)],
     }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the search engine."""
+"""Service spec of the search engine."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ TRANSPORT_PORT = Port(
 ENGINE = Name(
     name="search_engine",
     default="opensearch",
-    what="the engine; its package, unit, user and directories have the same name",
+    what="the search engine; also the name of its package, unit, user and directories",
     setting=True,
     pattern="opensearch|elasticsearch",
     takes="opensearch or elasticsearch",
@@ -34,7 +34,7 @@ ENGINE = Name(
 OPENSEARCH_VERSION = NameBy(
     name="opensearch_version",
     default=DEFAULT.opensearch,
-    what="version of OpenSearch that a release of Debian goes with",
+    what="default OpenSearch version for the Debian release",
     other=DEBIAN_RELEASE,
     defaults=by_release(lambda release: release.opensearch),
 )
@@ -52,14 +52,14 @@ VERSION = NameBy(
 JAVA_VERSION = NameBy(
     name="search_java_version",
     default=DEFAULT.java,
-    what="version of Debian's Java that the engine runs on, where its package has none of its own",
+    what="Debian's Java version, used if the engine's package bundles none",
     other=DEBIAN_RELEASE,
     defaults=by_release(lambda release: release.java),
 )
 ALLOCATION = "cluster.routing.allocation.enable"
 ALLOCATION_FLAG = "cluster.metadata.trivet_allocation"
-"""A setting that the engine only stores: who limited the allocation and until when, as JSON. It is kept where the
-limit itself is, so that it is known whichever node is lost."""
+"""A metadata setting with the owner and expiry of an allocation limit, as JSON. It is stored in the cluster with the
+limit itself, so that it survives the loss of any node."""
 
 CONTRACT = Contract(
     service="search",

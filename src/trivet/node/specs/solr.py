@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of Solr: one active server, whose cores are on the shared volume."""
+"""Service spec of Solr: one active server, whose cores are on the shared volume."""
 
 from __future__ import annotations
 
@@ -29,18 +29,18 @@ PORT = Port(
 READY_PORT = Port(
     name="solr_ready_port",
     default=9706,
-    what="open while the Solr of this node takes new requests; HAProxy checks it",
+    what="open while this node's Solr accepts new requests; checked by HAProxy",
     listens=(Listen.NODE,),
     peers=(Peer.NODE, Peer.CLIENT),
 )
 LOCAL_PORT = Port(name="solr_local_port", default=8983, what="HAProxy → Solr", listens=(Listen.LOCAL,))
 PROGRAMS = Place(
-    name="solr_programs_directory", default=Path("/opt/trivet-solr"), what="a folder for each version of Solr"
+    name="solr_programs_directory", default=Path("/opt/trivet-solr"), what="one directory per Solr version"
 )
 STATE_FILE = Place(
     name="solr_state_file",
     default=Path("/run/trivet-solr/state.json"),
-    what="whether this node's Solr is the active one, and what failed",
+    what="whether this node's Solr is active, and the last error",
 )
 ARCHIVES = Place(
     name="solr_archives_directory",
@@ -48,32 +48,32 @@ ARCHIVES = Place(
     what="`solr-<version>.tgz`; on the grid machine for branch environments",
 )
 LIVE = ".solr/live"
-"""Folder of the shared volume that the active node works in. No backup reads it."""
+"""The active node's working directory on the shared volume. It is not backed up."""
 COPY = ".solr/index"
-"""Folder of the shared volume with all cores at a commit, while a backup or a restore needs it."""
+"""Directory on the shared volume with a consistent copy of all cores, during a backup or restore."""
 UNIT = "trivet-solr"
 USER, UID = "trivet-solr", 8983
-ACCOUNT = Name(name="solr_uid", default=str(UID), what="number of the account that owns the cores, on all nodes alike")
+ACCOUNT = Name(name="solr_uid", default=str(UID), what="uid of the owner of the cores, equal on all nodes")
 ENVIRONMENT = {
     "SOLR_MODULES": "analysis-extras",
-    # A lock of Lucene outlives a lost node, and the turns keep a second server out already.
+    # A Lucene lock would outlive a lost node, and the leader lock already excludes a second server.
     "SOLR_OPTS": "-Dsolr.lock.type=none",
-    # Else every account could end it, by a key that everybody knows.
+    # Otherwise any local account could stop Solr with the well-known default key.
     "STOP_PORT": "-1",
     "SOLR_ULIMIT_CHECKS": "false",
-    # Else each request is a line of the journal, with what customers search for.
+    # Otherwise every request is logged, including customers' search terms.
     "SOLR_LOG_LEVEL": "WARN",
     "SOLR_REQUESTLOG_ENABLED": "false",
-    # Its default, large pages, is of no use to a small heap.
+    # The default enables large pages, which do not help a small heap.
     "GC_TUNE": "-XX:+UseG1GC -XX:+PerfDisableSharedMem",
 }
 """For ``bin/solr``, on nodes and in branch environments."""
 BACKEND = Backend(
     name="solr",
     servers=PORT,
-    # No weight takes it out: a drained node ends its turn by itself.
+    # No drain flag matches this request: a drained node gives up the leader lock by itself.
     asks="solr_active",
-    chooses="the active one",
+    chooses="the active server",
     local=LOCAL_PORT,
     hold=Port(name="solr_hold_port", default=9707, what="agent: holds requests to Solr", listens=(Listen.LOCAL,)),
     hold_limit_seconds=120.0,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the web tier: nginx and PHP-FPM."""
+"""Service spec of the web tier: nginx and PHP-FPM."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ TIMEOUT_SECONDS = Limit(
 ADMIN_TIMEOUT_SECONDS = Limit(
     name="trivet_http_admin_timeout_seconds",
     default=600,
-    what="the same for the admin panel and for requests with `Authorization`",
+    what="response timeout for the admin panel and for requests with `Authorization`",
     setting=True,
     changeable=True,
 )
@@ -52,11 +52,11 @@ MAX_HEADER_KIB = Limit(name="http_max_header_kib", default=32, what="largest URL
 MAX_URL_KIB = Limit(name="http_max_url_kib", default=16, what="longest URL")
 # X-Magento-Tags of a large category has tens of KiB.
 HEADER_BUFFER_KIB = Limit(name="http_header_buffer_kib", default=64, what="buffer for headers in every layer")
-ATTEMPTS = Limit(name="http_attempts", default=3, what="how often a request is sent to a web server at most")
+ATTEMPTS = Limit(name="http_attempts", default=3, what="maximum attempts to send a request to a web server")
 HOLD_SECONDS = Limit(name="http_hold_seconds", default=300, what="how long a request can wait during a deploy")
 
 PHP_FPM_UNIT = re.compile(r"(php[\d.]*-fpm|trivet-app@[^/]+)\.service")
-"""The units that ``php-fpm`` stands for: the inventory's pool in some version, or an instance of a release."""
+"""The units that ``php-fpm`` matches: the inventory's pool in any PHP version, or an instance of a release."""
 CONTRACT = Contract(
     service="web",
     units=(Unit(name="nginx", machines=Machines.ALL), Unit(name="php-fpm", machines=Machines.ALL)),
@@ -71,11 +71,11 @@ CONTRACT = Contract(
             name="web",
             servers=NGINX_PORT,
             asks="web",
-            chooses="least connections; the health page answers 200",
+            chooses="least connections, among servers whose health page returns 200",
             hold=Port(
                 name="web_hold_port", default=9702, what="agent: hold port of the web servers", listens=(Listen.LOCAL,)
             ),
-            # A deploy that changes the schema holds for as long as its hook needs.
+            # A deploy that changes the schema holds requests until its hook has finished.
             hold_limit_seconds=float(HOLD_SECONDS.default),
             held_by_run=True,
             any_server=True,
