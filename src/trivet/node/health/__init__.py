@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What every look at a service needs: facts, questions that end in time, findings, what is expected.
+"""Building blocks of health checks: facts, time-limited queries, findings and the desired state.
 
-The services stand above it (:mod:`trivet.node.services`), and the verdict above these (:mod:`trivet.node.status`).
-Standard library only: the nodes run this from a zipapp.
+:mod:`trivet.node.services` builds on this package, and :mod:`trivet.node.status` on both. Standard library only.
 """

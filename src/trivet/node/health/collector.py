@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the facts of one service are gathered on a node."""
+"""The interface of a service's ``collect`` module."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ Collector = Callable[[NodeConfig, Deadline], ServiceFacts]
 
 @dataclass(frozen=True, kw_only=True)
 class Collect:
-    """The collector of a service, and cheaper ones for who needs less."""
+    """A service's fact collector, with optional cheaper variants."""
 
     facts: type[ServiceFacts]
     full: Collector
     often: Collector | None = None
-    """For looks that follow each other, without what is dear."""
+    """For frequent checks: skips expensive queries."""
     own: Collector | None = None
-    """For the healer, without what is not this node's alone."""
+    """For the healer: skips whatever depends on other nodes."""
     members_only: bool = False
-    """Whether a web node has nothing of it."""
+    """Whether the service is absent from web nodes."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a collector needs to know of its node: ``node.json``, and what the contracts fix."""
+"""A node's configuration: ``node.json``, and the fixed paths from the service specs."""
 
 from __future__ import annotations
 
@@ -25,16 +25,16 @@ PENDING_DIRECTORIES = {
     "reload": host.PENDING_RELOAD_DIRECTORY.default,
     "restart": host.PENDING_RESTART_DIRECTORY.default,
 }
-"""Where ``trivet.commerce.files`` marks what waits, by what it waits for."""
+"""Where ``trivet.commerce.files`` marks the services that need a reload or a restart."""
 DRAIN_DIRECTORY = host.DRAIN_DIRECTORY.default
 DISABLED_UNITS_DIRECTORY = host.DISABLED_UNITS_DIRECTORY.default
 PAUSE_DIRECTORY = host.PAUSE_DIRECTORY.default
 HEALER_UNIT = "trivet-heal"
 PAUSE_FLAG = "agent"
-"""The one flag in it: the agent of this node repairs nothing."""
+"""The only flag in ``PAUSE_DIRECTORY``. It pauses repairs on this node."""
 ANNOUNCED_DIRECTORY = host.ANNOUNCED_DIRECTORY.default
 ANNOUNCED_FLAG = "application"
-"""The one flag in it: a change has announced that this node may answer with something else than 200."""
+"""The only flag in ``ANNOUNCED_DIRECTORY``. It allows this node to return a status other than 200."""
 NOMINATION_DIRECTORY = redis.NOMINATION_DIRECTORY.default
 GATEWAY_DIRECTORY = gateway.GATEWAY_DIRECTORY.default
 KEEPALIVED_ALIVE = gateway.KEEPALIVED_ALIVE.default
@@ -54,7 +54,7 @@ class Member:
 
 @dataclass(frozen=True)
 class NodeConfig:
-    """One node's place in its environment."""
+    """The content of ``node.json``."""
 
     environment: str
     name: str
@@ -67,29 +67,29 @@ class NodeConfig:
     redis_password: str = ""
     domain: str = "localhost"
     health_page: str = "/"
-    """The application's page that this node must answer with 200."""
+    """The application path that must return 200 on this node."""
     log_directory: Path | None = None
-    """Where the application writes its log, on the node's own disk."""
+    """The application's log directory, on the node's local disk."""
     heals: bool = False
-    """Whether ``trivet-heal`` should run here; a ``node.json`` of an earlier release does not say, so nobody asks."""
+    """Whether ``trivet-heal`` should run here. False if ``node.json`` is from a release without this key."""
     lab: str = ""
-    """The name of the lab that the node is part of; empty elsewhere."""
+    """The name of the node's lab. Empty outside labs."""
     edges: tuple[str, ...] = ()
     """The names of the environment's edges."""
 
     @property
     def label(self) -> str:
-        """What an operator types for ENV: a lab has the ``environment`` of the one that it is like."""
+        """The ENV argument for commands. A lab's ``environment`` is that of the environment it imitates."""
         return self.lab or self.environment
 
     @property
     def web_only(self) -> bool:
-        """Whether this is a web node: no member of any cluster, with nginx, PHP-FPM and what the application asks."""
+        """Whether this is a web node, which runs the application but is not a member of any cluster."""
         return self.name not in {member.name for member in self.members}
 
     @property
     def units(self) -> tuple[str, ...]:
-        """The services that should run on this node, as systemd names them; ``php-fpm`` stands for any version."""
+        """The systemd units that should run on this node. ``php-fpm`` matches any version."""
         runs = {
             Machines.ALL: True,
             Machines.MEMBERS: not self.web_only,
@@ -100,7 +100,7 @@ class NodeConfig:
 
     @property
     def written_directories(self) -> tuple[Path, ...]:
-        """Where services of this node write, each maybe a file system of its own; not all are on every node."""
+        """The directories that services write to. Each may be a separate file system, or be absent on this node."""
         engine = Path("/var/lib") / self.terms[search.ENGINE]
         brick = self.terms[files.BRICK]
         logs = () if self.log_directory is None else (self.log_directory,)
@@ -108,11 +108,7 @@ class NodeConfig:
 
     @classmethod
     def from_mapping(cls, data: Mapping[str, Any]) -> NodeConfig:
-        """Read the content of ``node.json``.
-
-        Raises:
-            ValueError: a key is missing or does not fit.
-        """
+        """Parse the content of ``node.json``. Raise ``ValueError`` if a key is missing or invalid."""
         formats.NODE_SETTINGS.checked(data)
         try:
             application = dict(data.get("application") or {})
@@ -135,21 +131,16 @@ class NodeConfig:
                 lab=str(data.get("lab") or ""),
                 edges=tuple(map(str, data.get("edges") or ())),
             )
-        except (KeyError, TypeError, ValueError) as problem:
-            raise ValueError(f"node configuration does not fit: {problem!r}") from problem
+        except (KeyError, TypeError, ValueError) as error:
+            raise ValueError(f"invalid node configuration: {error!r}") from error
 
     @classmethod
     def load(cls, path: Path = NODE_FILE) -> NodeConfig:
-        """Read ``node.json``.
-
-        Raises:
-            OSError: the file cannot be read.
-            ValueError: its content does not fit.
-        """
+        """Read ``node.json``. Raise ``OSError`` if it is unreadable, and ``ValueError`` if it is invalid."""
         return cls.from_mapping(json.loads(path.read_text(encoding="utf-8")))
 
 
 def given_terms(data: Mapping[str, Any]) -> dict[str, object]:
-    """The settings in ``node.json``. That of an earlier release has the search engine alone, under a key of its own."""
-    earlier = {search.ENGINE.name: data["search_engine"]} if data.get("search_engine") else {}
-    return {**earlier, **(data.get("settings") or {})}
+    """Return the settings in ``node.json``. Older releases stored only the search engine, under a top-level key."""
+    legacy = {search.ENGINE.name: data["search_engine"]} if data.get("search_engine") else {}
+    return {**legacy, **(data.get("settings") or {})}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From plain JSON data to dataclasses, as strict as their types."""
+"""Decode JSON data into dataclasses, checking the field types."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ _Facts = TypeVar("_Facts")
 
 
 def decode(kind: Any, value: Any) -> Any:
-    """Turn plain JSON data into ``kind``: a dataclass, tuple, dict, optional or scalar type.
+    """Convert JSON data to ``kind``: a dataclass, tuple, dict, optional or scalar type.
 
     Raises:
-        TypeError: a value is of another type, or a required key is missing.
+        TypeError: A value has the wrong type, or a required key is missing.
     """
     origin = typing.get_origin(kind)
     if is_dataclass(kind) and isinstance(kind, type):
@@ -45,13 +45,13 @@ def _decode_tuple(arguments: tuple[Any, ...], value: Any) -> tuple[Any, ...]:
     if len(arguments) == 2 and arguments[1] is Ellipsis:
         return tuple(decode(arguments[0], item) for item in items)
     if len(items) != len(arguments):
-        raise TypeError(f"{len(arguments)} values expected, {len(items)} found")
+        raise TypeError(f"expected {len(arguments)} values, got {len(items)}")
     return tuple(decode(kind, item) for kind, item in zip(arguments, items, strict=True))
 
 
 def _of(kind: Any, value: Any) -> Any:
-    # bool is an int to Python; in facts it never stands for a number.
+    # bool is a subclass of int, but is never a valid number in facts.
     if not isinstance(value, kind) or (isinstance(value, bool) and kind is not bool):
         expected = kind.__name__ if isinstance(kind, type) else "/".join(option.__name__ for option in kind)
-        raise TypeError(f"{expected} expected, {type(value).__name__} found")
+        raise TypeError(f"expected {expected}, got {type(value).__name__}")
     return value

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an environment should look like: the measure of a verdict."""
+"""The desired state of an environment, against which its health is assessed."""
 
 from __future__ import annotations
 
@@ -10,96 +10,87 @@ from trivet.node.specs.contract import SettingValues
 
 @dataclass(frozen=True)
 class NodeExpectation:
-    """A node that should be there.
+    """A node that the environment should have.
 
-    A web node that is not ``in_service`` is being made or taken away: no HAProxy should have it.
+    A web node that is not ``in_service`` is being added or removed, and should not be in any HAProxy.
     """
 
     name: str
     address: str
     in_service: bool = True
     shell: str = ""
-    """The words before a command that run it there, where ``ssh`` and its address would not do."""
+    """The command prefix that runs a command on the node, if ``ssh ADDRESS`` does not work."""
 
 
 @dataclass(frozen=True)
 class Thresholds:
-    """From where on the room of a host, or a lag, counts."""
+    """The limits at which low resources or lag are reported."""
 
     disk_free_percent: float = 5.0
     inodes_free_percent: float = 5.0
     memory_available_percent: float = 4.0
     clock_seconds: float = 0.5
-    """How far a clock may certainly be off, against another node's or its time server."""
+    """The maximum certain clock offset, from another node or from the time server."""
     replica_lag_bytes: int = 4 * 1024 * 1024
     replica_lag_seconds: int = 10
     redis_full_percent: float = 97.0
-    """Of an instance that evicts nothing: soon it refuses every write."""
+    """For an instance without eviction, which will soon reject all writes."""
     redis_filling_percent: float = 85.0
-    """From where on that is noted, while there is time to give it more."""
+    """The usage at which a note is shown, while there is still time to add memory."""
 
 
 @dataclass(frozen=True)
 class DesiredState:
-    """An environment as it should be: three nodes, or one that has neither partners nor a Sentinel quorum.
+    """The desired state of an environment: three service nodes, or a single one without a Sentinel quorum.
 
-    ``nodes`` are the members of the clusters; ``web_nodes`` run the web tier only and use what the others serve.
+    ``nodes`` are the cluster members. ``web_nodes`` run only the web tier.
     """
 
     environment: str
     nodes: tuple[NodeExpectation, ...]
     gateways: tuple[str, ...] = ()
-    """Address number i is at home on node number i."""
+    """The n-th address has the n-th node as its home."""
     redis_instances: tuple[str, ...] = ("cache", "session")
     terms: SettingValues = field(default_factory=SettingValues)
-    """The environment's ports, paths and names."""
     thresholds: Thresholds = field(default_factory=Thresholds)
     label: str = ""
-    """What an operator types for ENV, where that is not the environment's name."""
+    """The ENV argument for commands, if it differs from the environment's name."""
     web_nodes: tuple[NodeExpectation, ...] = ()
     served_by_release: bool = False
-    """Whether there is no application before the first deploy, since no role brings one."""
+    """Whether no role installs an application, so that there is none before the first deploy."""
     checked_within_seconds: int | None = None
-    """How long a balancer may leave the health page of a node unasked; None where there is no balancer."""
+    """The longest allowed time between a balancer's health checks of a node. None without a balancer."""
     lacks_backups: bool = False
 
     @property
     def argument(self) -> str:
-        """What an operator types for ENV."""
+        """The ENV argument for commands."""
         return self.label or self.environment
 
     @property
     def count(self) -> int:
-        """How many members the clusters should have."""
+        """The expected number of cluster members."""
         return len(self.nodes)
 
     @property
     def machines(self) -> tuple[NodeExpectation, ...]:
-        """Every node that should be there, members first."""
+        """All expected nodes, service nodes first."""
         return self.nodes + self.web_nodes
 
     def address_of(self, node: str) -> str:
-        """The address of a node.
-
-        Raises:
-            KeyError: there is no such node.
-        """
+        """Return a node's address. Raise ``KeyError`` for an unknown node."""
         return {item.name: item.address for item in self.machines}[node]
 
     def shell_of(self, node: str) -> str:
-        """The words before a command that run it on a node.
-
-        Raises:
-            KeyError: there is no such node.
-        """
+        """Return the command prefix that runs a command on a node. Raise ``KeyError`` for an unknown node."""
         return {item.name: item.shell for item in self.machines}[node] or f"ssh {self.address_of(node)}"
 
     def node_at(self, name_or_address: str) -> str | None:
-        """The node of that name or address; None for a stranger."""
+        """Return the name of the service node with this name or address, or None."""
         matches = (item.name for item in self.nodes if name_or_address in (item.name, item.address))
         return next(matches, None)
 
     def home_of(self, gateway: str) -> str | None:
-        """The node where a gateway address is at home; None when there are more addresses than nodes."""
+        """Return a gateway address's home node, or None if there are more addresses than nodes."""
         position = self.gateways.index(gateway)
         return self.nodes[position].name if position < len(self.nodes) else None

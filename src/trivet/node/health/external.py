@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Everything a collector asks from outside its process, each call bounded in time."""
+"""Commands and network requests for collectors, each with a timeout."""
 
 from __future__ import annotations
 
@@ -17,24 +17,24 @@ from pathlib import Path
 from trivet.node.health.http import Response, exchange
 
 CALL_SECONDS = 3.0
-"""The longest that one call may take."""
+"""The timeout of a single call."""
 _LARGEST_ANSWER = 4 * 1024 * 1024
 
 
 class NoAnswer(RuntimeError):
-    """The question could not be put or was not answered in time: nothing is known."""
+    """A query failed or timed out, so the service's state is unknown."""
 
 
 class NotRunning(NoAnswer):
-    """The service refused: it is known not to run."""
+    """The service refused the connection, so it is known to be down."""
 
 
 class Late(NoAnswer):
-    """The time was over before the answer: the service may only be busy."""
+    """A query timed out. The service may only be busy."""
 
 
 class Deadline:
-    """The end of a collection; every call gets what is left of it, at most :data:`CALL_SECONDS`."""
+    """The deadline of a collection. Each call gets the remaining time, up to :data:`CALL_SECONDS`."""
 
     def __init__(self, seconds: float) -> None:
         self._end = time.monotonic() + seconds
@@ -42,26 +42,18 @@ class Deadline:
         self._units_lock = threading.Lock()
 
     def left(self) -> float:
-        """Seconds until the end, never below zero."""
+        """Return the remaining seconds, at least zero."""
         return max(0.0, self._end - time.monotonic())
 
     def call(self) -> float:
-        """The timeout of the next call in seconds.
-
-        Raises:
-            Late: no time is left.
-        """
+        """Return the timeout for the next call in seconds. Raise ``QueryTimeout`` if no time is left."""
         seconds = min(CALL_SECONDS, self.left())
         if seconds <= 0.01:
-            raise Late("no time left to ask")
+            raise Late("no time left for the query")
         return seconds
 
     def units(self) -> dict[str, str]:
-        """The states of all units that systemd has loaded, by name, asked once in a collection.
-
-        Raises:
-            NoAnswer: systemd did not say.
-        """
+        """Return the states of all loaded systemd units, cached per collection. Raise ``NoAnswer`` on failure."""
         with self._units_lock:
             if self._units is None:
                 self._units = _loaded_units(self)
@@ -70,7 +62,7 @@ class Deadline:
 
 @dataclass(frozen=True)
 class Output:
-    """What a command printed, and its exit code."""
+    """A command's exit code and output."""
 
     code: int
     stdout: str
@@ -78,30 +70,30 @@ class Output:
 
     @property
     def complaint(self) -> str:
-        """The first line that says what went wrong."""
+        """The first line of the error output, or else of the standard output."""
         lines = [line.strip() for line in (self.stderr + "\n" + self.stdout).splitlines() if line.strip()]
         return lines[0] if lines else silent_end(self.code)
 
 
 def silent_end(code: int) -> str:
-    """What can be told of a program that failed without a word.
+    """Describe the exit of a program that failed without output.
 
     Args:
-        code: its exit code; that of a signal is negative, or above 128 where a shell tells it.
+        code: The exit code. For a signal it is negative, or above 128 if a shell reported it.
     """
     number = -code if code < 0 else code - 128
     if number == signal.SIGKILL:
-        return f"it was killed, as by the kernel when memory runs out (exit code {code})"
+        return f"killed, possibly because the machine ran out of memory (exit code {code})"
     if 0 < number < 32:
-        return f"it was ended by {signal.Signals(number).name} (exit code {code})"
-    return f"it gave no reason (exit code {code})"
+        return f"terminated by {signal.Signals(number).name} (exit code {code})"
+    return f"failed without output (exit code {code})"
 
 
 def run(arguments: Sequence[str], deadline: Deadline) -> Output:
-    """Run a command without a shell, in the C locale; its whole process group ends with the timeout.
+    """Run a command without a shell, in the C locale. On timeout, kill its process group.
 
     Raises:
-        NoAnswer: there is no such command, or it did not end in time.
+        NoAnswer: The command could not be started, or timed out.
     """
     seconds = deadline.call()
     environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
@@ -116,15 +108,15 @@ def run(arguments: Sequence[str], deadline: Deadline) -> Output:
             env=environment,
             start_new_session=True,
         )
-    except OSError as problem:
-        raise NoAnswer(f"{arguments[0]}: {problem.strerror}") from problem
+    except OSError as error:
+        raise NoAnswer(f"{arguments[0]}: {error.strerror}") from error
     try:
         stdout, stderr = process.communicate(timeout=seconds)
-    except subprocess.TimeoutExpired as problem:
-        # Not waited for: a process that hangs in the kernel would take the collection with it.
+    except subprocess.TimeoutExpired as error:
+        # Do not wait for it: a process that is stuck in the kernel would block the collection.
         with contextlib.suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGKILL)
-        raise NoAnswer(f"{arguments[0]} did not end in {seconds:.1f} s") from problem
+        raise NoAnswer(f"{arguments[0]} did not end in {seconds:.1f} s") from error
     return Output(process.returncode, stdout, stderr)
 
 
@@ -139,59 +131,56 @@ def _loaded_units(deadline: Deadline) -> dict[str, str]:
 
 
 def _state(load: str, active: str) -> str:
-    """A unit that must not be started is told apart from one that somebody only stopped."""
+    """Distinguish a masked unit from one that is merely stopped."""
     return "masked" if load == "masked" and active in ("inactive", "failed") else active
 
 
 def unit_state(unit: str, deadline: Deadline) -> str:
-    """The state of a systemd unit: active, reloading, activating, deactivating, failed, inactive, masked.
+    """Return a unit's state: active, reloading, activating, deactivating, failed, inactive or masked.
 
-    What is not installed is inactive, as for systemd itself.
-
-    Raises:
-        NoAnswer: systemd did not say.
+    As in systemd, a unit that is not installed is inactive. Raise ``NoAnswer`` if systemd does not respond.
     """
     return deadline.units().get(unit, "inactive")
 
 
 def tcp_connection(address: str, port: int, deadline: Deadline) -> socket.socket:
-    """A TCP connection whose every operation is bounded by the deadline as it stands now.
+    """Open a TCP connection. Each of its operations gets the deadline's current call timeout.
 
     Raises:
-        NotRunning: the port refuses.
-        NoAnswer: no connection in time.
+        NotRunning: The connection was refused.
+        NoAnswer: It failed or timed out.
     """
     try:
         return socket.create_connection((address, port), timeout=deadline.call())
-    except ConnectionRefusedError as problem:
-        raise NotRunning(f"{address}:{port} refuses connections") from problem
-    except OSError as problem:
-        raise NoAnswer(f"{address}:{port}: {problem}") from problem
+    except ConnectionRefusedError as error:
+        raise NotRunning(f"{address}:{port} refuses connections") from error
+    except OSError as error:
+        raise NoAnswer(f"{address}:{port}: {error}") from error
 
 
 def unix_dialogue(path: Path, question: str, deadline: Deadline) -> str:
-    """Send one question to a unix socket and read until the other side closes.
+    """Send a request to a unix socket, and read until the server closes it.
 
     Raises:
-        NotRunning: nobody listens there.
-        NoAnswer: no whole answer in time.
+        NotRunning: No process listens on the socket.
+        NoAnswer: The response was not complete in time.
     """
-    answer = bytearray()
+    response = bytearray()
     try:
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
             connection.settimeout(deadline.call())
             connection.connect(str(path))
             connection.sendall(question.encode())
             while chunk := connection.recv(65536):
-                answer += chunk
-                if len(answer) > _LARGEST_ANSWER:
-                    raise NoAnswer(f"{path}: the answer does not end")
+                response += chunk
+                if len(response) > _LARGEST_ANSWER:
+                    raise NoAnswer(f"{path}: the response is too large")
                 connection.settimeout(deadline.call())
-    except (ConnectionRefusedError, FileNotFoundError) as problem:
-        raise NotRunning(f"nobody listens on {path}") from problem
-    except OSError as problem:
-        raise NoAnswer(f"{path}: {problem}") from problem
-    return answer.decode(errors="replace")
+    except (ConnectionRefusedError, FileNotFoundError) as error:
+        raise NotRunning(f"nobody listens on {path}") from error
+    except OSError as error:
+        raise NoAnswer(f"{path}: {error}") from error
+    return response.decode(errors="replace")
 
 
 def http_get(
@@ -203,31 +192,31 @@ def http_get(
     headers: Mapping[str, str] | None = None,
     tls_name: str | None = None,
 ) -> Response:
-    """One GET request, over TLS when a ``tls_name`` is given.
+    """Send a GET request, over TLS if ``tls_name`` is given.
 
-    Who answers is not verified: the node asks itself, and the question is whether it serves.
+    The certificate is not verified: the node queries itself, only to see whether it serves requests.
 
     Raises:
-        NotRunning: the port refuses.
-        Late: no whole response in time.
-        NoAnswer: the connection broke, or what came is no response.
+        NotRunning: The connection was refused.
+        QueryTimeout: The response was not complete in time.
+        NoAnswer: The connection broke, or the response is invalid.
     """
     transport = tcp_connection(address, port, deadline)
     try:
         if tls_name is not None:
             transport = _unverified_tls(transport, tls_name)
         transport.settimeout(deadline.call())
-        asked = {"Host": f"{address}:{port}", "Connection": "close", **(headers or {})}
-        return exchange(transport, "GET", path, asked, timeout=deadline.call)
-    except (OSError, ValueError) as problem:
-        kind = Late if isinstance(problem, TimeoutError) else NoAnswer
-        raise kind(f"{address}:{port}{path}: {problem or type(problem).__name__}") from problem
+        request_headers = {"Host": f"{address}:{port}", "Connection": "close", **(headers or {})}
+        return exchange(transport, "GET", path, request_headers, timeout=deadline.call)
+    except (OSError, ValueError) as error:
+        error_class = Late if isinstance(error, TimeoutError) else NoAnswer
+        raise error_class(f"{address}:{port}{path}: {error or type(error).__name__}") from error
     finally:
         transport.close()
 
 
 def _unverified_tls(transport: socket.socket, name: str) -> socket.socket:
-    # Here, not above: few questions are asked over TLS, and its library is large.
+    # Imported lazily: the library is large, and few requests use TLS.
     import ssl
 
     context = ssl.create_default_context()

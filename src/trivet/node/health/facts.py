@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says about itself: plain facts, gathered by the collectors, judged by the verdict.
+"""The facts that a node reports about itself. Collectors gather them, and health rules assess them.
 
-Here are those of the machine, which all rules look at; a service's own are in its folder (:mod:`trivet.node.services`).
-Every service's facts share two fields. ``error`` says why the collector could not answer; ``down`` is true
-when the service is known not to run (its port refuses, its unit is inactive). An error without ``down``
-means that nothing is known, which is never the same as healthy.
+This module has the host facts. Each service defines its own in :mod:`trivet.node.services`. All have the fields
+``error`` (why the collection failed) and ``down`` (the service is known to be stopped). An error without ``down`` means
+that the state is unknown, which never counts as healthy.
 """
 
 from __future__ import annotations
@@ -19,9 +18,9 @@ NOT_COLLECTED = "not collected"
 
 @dataclass(frozen=True, kw_only=True)
 class Flag:
-    """Something that was set on a node or a cluster for a time: by whom, since when and until when.
+    """Temporary state on a node or cluster, with its owner, start and expiry.
 
-    Moments are epoch seconds, None where the flag does not say (``expires`` None: it does not end by itself).
+    Times are epoch seconds, or None if not recorded. A flag without ``expires`` never expires.
     """
 
     owner: str = "unknown"
@@ -31,10 +30,10 @@ class Flag:
 
 @dataclass(frozen=True, kw_only=True)
 class ServiceFacts:
-    """The two fields that every service's facts have."""
+    """Base class for the facts of a service."""
 
     NAME: ClassVar[str] = ""
-    """Under which a node tells them; empty for what is a part of others."""
+    """The key under which a node reports these facts. Empty for nested facts."""
 
     error: str | None = None
     down: bool = False
@@ -42,7 +41,7 @@ class ServiceFacts:
 
 @dataclass(frozen=True, kw_only=True)
 class Disk:
-    """Room on one file system, in percent of what an ordinary user may use."""
+    """Free space on a file system, relative to what an unprivileged user may use."""
 
     free_percent: float
     free_mib: int
@@ -51,24 +50,23 @@ class Disk:
 
 @dataclass(frozen=True, kw_only=True)
 class Drain(Flag):
-    """A drain flag: who took the service out, and why."""
+    """A drain flag."""
 
     reason: str = ""
 
 
 class LeaseMode(StrEnum):
-    """What a lease keeps others from.
+    """Which other work a lease excludes.
 
-    Two leases may be held at the same time when neither keeps the other's owner from its work: a repair beside a
-    backup. Every other pair excludes each other.
+    A ``repair`` and a ``no-change`` lease, such as a backup's, may be held at the same time. No other pair may.
     """
 
     HANDS_OFF = "hands-off"
-    """Nobody else acts on the environment, no healer either."""
+    """Excludes all other work on the environment, including repairs."""
     NO_CHANGE = "no-change"
-    """Nobody changes the environment; healers go on."""
+    """Excludes changes, but not repairs."""
     REPAIR = "repair"
-    """What a healer takes while it repairs what concerns the cluster."""
+    """Taken by a healer for a repair that affects the cluster."""
 
 
 RELOAD, RESTART = "reload", "restart"
@@ -76,76 +74,75 @@ RELOAD, RESTART = "reload", "restart"
 
 @dataclass(frozen=True, kw_only=True)
 class Pending:
-    """A changed configuration that its service has not taken yet."""
+    """A configuration change that the service has not loaded yet."""
 
     service: str
     kind: str
-    """``reload``: the next converge makes it effective. ``restart``: the next rotation does."""
+    """``reload``: the next converge applies it. ``restart``: the next rollout does."""
     reason: str = ""
     since: float | None = None
-    """Epoch seconds; None where the mark does not say."""
+    """Epoch seconds, or None if not recorded."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Vote(Flag):
-    """This node's vote in the environment's lease, and what its owner wants it for."""
+    """This node's vote in the environment's lease."""
 
     purpose: str = ""
     mode: str = LeaseMode.HANDS_OFF
-    """A :class:`LeaseMode`; what an older agent wrote has none, and keeps everybody off."""
+    """A :class:`LeaseMode`. An older agent's vote has none, and excludes all other work."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class HostFacts(ServiceFacts):
-    """The machine under the services."""
+    """Facts about the machine itself."""
 
     NAME = "host"
 
     hostname: str = ""
     clock: float = 0.0
-    """Wall clock, epoch seconds, at the moment of collection."""
+    """The wall clock at collection time, in epoch seconds."""
     clock_source: str | None = None
-    """What chrony follows; None when chrony does not run or follows nothing."""
+    """chrony's time source. None if chrony is not running or not synchronized."""
     clock_offset_seconds: float | None = None
     load: tuple[float, float, float] = (0.0, 0.0, 0.0)
     vcpus: int = 0
     memory_mib: int = 0
     memory_available_mib: int = 0
     disks: dict[str, Disk] = field(default_factory=dict)
-    """The file systems that services write to, each by one directory on it."""
+    """The file systems that services write to, each keyed by one of its directories."""
     package_lock: bool = False
     failed_units: tuple[str, ...] = ()
     uptime_seconds: float = 0.0
     kernel: str = ""
     pending: tuple[Pending, ...] = ()
-    """What waits for a reload or a restart."""
+    """The services that need a reload or a restart."""
     drains: dict[str, Drain] = field(default_factory=dict)
     disabled_units: dict[str, Flag] = field(default_factory=dict)
-    """Units that do not start with the machine for a time."""
+    """The units that are temporarily disabled at boot."""
     vote: Vote | None = None
-    """None when nobody has this node's vote, or it has expired."""
+    """None if the vote is free or expired."""
     pause: Flag | None = None
-    """Who keeps the agent of this node from repairing; None when nobody does, or the pause has expired."""
+    """The active flag that pauses repairs on this node, if any."""
     announced: Flag | None = None
-    """Who has announced that the application may answer with something else than 200, such as a deploy; None when
-    nobody has, or the announcement has expired."""
+    """The active announcement, such as a deploy's, that the application may return a status other than 200."""
     units: dict[str, str] = field(default_factory=dict)
-    """States of the services that should run here, as systemd has them; ``php-fpm`` of the version that is there."""
+    """The systemd states of the units that should run here. ``php-fpm`` is the installed version."""
     falls: dict[str, tuple[float, ...]] = field(default_factory=dict)
-    """When systemd started services again by itself in the last minutes (epoch seconds), by unit."""
+    """The times of systemd's recent automatic restarts (epoch seconds), by unit."""
     mail_waiting: int = 0
-    """Messages of the application that the relay has not taken yet."""
+    """The number of messages that the relay has not accepted yet."""
     mail_waiting_since: float | None = None
     """When the oldest of them arrived, in epoch seconds."""
     mail_bounced: int = 0
-    """Messages of the last day that the relay has refused, or that expired in the queue."""
+    """The number of messages in the last day that the relay rejected, or that expired in the queue."""
     key_expiries: dict[str, float] = field(default_factory=dict)
     """When the signing key of each package source expires (epoch seconds), by the source's inventory variable."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class IdentityFacts(ServiceFacts):
-    """As what this node was set up: the names by which its peers know it. No service; nothing of it is measured."""
+    """The identity that this node was configured with. Not a service: nothing here is measured."""
 
     NAME = "identity"
 
@@ -154,50 +151,50 @@ class IdentityFacts(ServiceFacts):
     address: str = ""
     gateways: tuple[str, ...] = ()
     settings: dict[str, str] = field(default_factory=dict)
-    """The contracts' settings that stay as they are; empty from an agent of an earlier release."""
+    """The immutable service settings. Empty if an older agent reported them."""
 
 
 Facts = TypeVar("Facts", bound=ServiceFacts)
 
 
 def by_name(*facts: ServiceFacts) -> dict[str, ServiceFacts]:
-    """Facts of services, by the names under which a node tells them."""
+    """Index service facts by their ``NAME``."""
     return {item.NAME: item for item in facts}
 
 
 @dataclass(frozen=True, kw_only=True)
 class NodeFacts:
-    """All facts of one node, gathered in one go."""
+    """All facts of one node, from one collection."""
 
     node: str
     address: str = ""
     seconds: float = 0.0
     """How long the collection took."""
     services: Mapping[str, ServiceFacts] = field(default_factory=dict)
-    """By their names; :meth:`of` asks for those of one service."""
+    """By name. Use :meth:`of` to get those of one service."""
     host: HostFacts = HostFacts(error=NOT_COLLECTED)
     identity: IdentityFacts = IdentityFacts(error=NOT_COLLECTED)
     asked_at: float | None = None
     answered_at: float | None = None
-    """The asker's clock around the question, epoch seconds; they bound how far the node's is off."""
+    """The caller's clock before and after the request, in epoch seconds. They bound the node's clock offset."""
 
     def of(self, kind: type[Facts]) -> Facts:
-        """The facts of one service; where nobody collected them, facts that say so."""
+        """Return the facts of one service. If they were not collected, their ``error`` says so."""
         facts = self.services.get(kind.NAME)
         return facts if isinstance(facts, kind) else kind(error=NOT_COLLECTED)
 
     def having(self, *facts: ServiceFacts) -> NodeFacts:
-        """The same with other facts of some services."""
+        """Return a copy with the facts of some services replaced."""
         return replace(self, services={**self.services, **by_name(*facts)})
 
     def to_dict(self) -> dict[str, Any]:
-        """The facts as JSON-able plain data; ``trivet.node.status.facts.facts_from_dict`` reads them back."""
-        own = asdict(replace(self, services={}))
-        del own["services"]
-        return {**own, **{name: asdict(facts) for name, facts in self.services.items()}}
+        """Return the facts as JSON data, which ``trivet.node.status.facts.facts_from_dict`` reads."""
+        node_facts = asdict(replace(self, services={}))
+        del node_facts["services"]
+        return {**node_facts, **{name: asdict(facts) for name, facts in self.services.items()}}
 
     def drained(self, service: str) -> Drain | None:
-        """The drain flag that takes ``service`` out on this node, unless it has expired."""
+        """Return the active drain flag for ``service`` on this node, if any."""
         drain = self.host.drains.get(service) or self.host.drains.get("all")
         if drain is None or (drain.expires is not None and drain.expires <= self.host.clock):
             return None
@@ -206,17 +203,17 @@ class NodeFacts:
 
 @dataclass(frozen=True)
 class Unreachable:
-    """Stands for the facts of a node that did not answer."""
+    """Replaces the facts of a node that did not respond."""
 
     reason: str
     is_set_up: bool = True
-    """Whether it has an agent that could answer."""
+    """Whether the agent is installed on the node."""
 
 
 ClusterFacts = Mapping[str, NodeFacts | Unreachable]
-"""What is known of all nodes, by node name."""
+"""The facts of all nodes, by node name."""
 
 
 def answering(facts: ClusterFacts) -> dict[str, NodeFacts]:
-    """The facts of the nodes that answered."""
+    """Return the facts of the nodes that responded."""
     return {name: node for name, node in facts.items() if not isinstance(node, Unreachable)}

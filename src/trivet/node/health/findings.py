@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The words of a verdict: states and findings."""
+"""Health states and findings."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from dataclasses import dataclass
 
 
 class State(enum.StrEnum):
-    """How it stands with a service.
+    """The health of a service.
 
-    ``unknown`` is worse than ``busy``: what nobody could look at may be anything. It is milder than
-    ``broken``, so that no known fault hides behind a question that was not answered.
+    ``unknown`` is worse than ``busy``, because an unchecked service may be in any state. It is milder than ``broken``,
+    so that a failed query does not hide a known fault.
     """
 
     HEALTHY = "healthy"
@@ -22,27 +22,27 @@ class State(enum.StrEnum):
 
     @property
     def severity(self) -> int:
-        """0 for healthy, rising."""
+        """0 for healthy, and higher for worse states."""
         return list(State).index(self)
 
     @property
     def exit_code(self) -> int:
-        """As monitoring plugins have it: 0 healthy, 1 busy, 2 broken, 3 unknown."""
+        """The monitoring plugin exit code: 0 healthy, 1 busy, 2 broken, 3 unknown."""
         return {State.HEALTHY: 0, State.BUSY: 1, State.BROKEN: 2, State.UNKNOWN: 3}[self]
 
 
 def worst(states: Iterable[State]) -> State:
-    """The worst of several states; healthy when there is none."""
+    """Return the worst state, or healthy if there are none."""
     return max(states, key=lambda state: state.severity, default=State.HEALTHY)
 
 
 AS_IT_SHOULD_BE = "everything as it should be"
-"""The reason of a finding that only says that somebody looked."""
+"""The reason of a finding that only records a passed check. Stored reports contain this text."""
 
 
 @dataclass(frozen=True)
 class Finding:
-    """One thing that was found, good or bad."""
+    """One result of a health check, good or bad."""
 
     service: str
     node: str | None
@@ -50,20 +50,20 @@ class Finding:
     state: State
     reason: str
     next_command: str | None = None
-    """What the operator runs next; None when there is nothing to do but wait, or nothing at all."""
+    """The command that the operator should run next, if any."""
     by_drain: bool = False
-    """True when a drain flag alone is the cause: apart from it there is nothing wrong."""
+    """Whether a drain flag is the only cause."""
     softened: bool = False
-    """True when it is broken, and told as busy because its service is drained there: somebody is at work on it."""
+    """Whether it was downgraded from broken to busy, because the service is drained on that node."""
     late: bool = False
-    """True when all that is wrong is a page that did not come in time: a cold cache does that too."""
+    """Whether the only problem is a page timeout, which a cold cache can also cause."""
 
     @property
     def may_pass(self) -> bool:
-        """Whether it is worth another look before a change is refused or halted."""
+        """Whether it may be transient, so that a change should check again before it refuses or halts."""
         return self.state is not State.BROKEN or self.late
 
     @property
     def is_note(self) -> bool:
-        """Whether nothing is wrong, and there is something to know all the same."""
+        """Whether it is healthy but has information for the operator."""
         return self.state is State.HEALTHY and self.reason != AS_IT_SHOULD_BE

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reading what a flag says of itself, whoever wrote it."""
+"""Parse the content of a flag leniently."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from trivet.node.health.facts import Flag
 
 
 def flag_of(content: Any) -> Flag:
-    """A flag from the JSON that it was stored as; what is missing or does not fit is left unknown."""
+    """Parse a flag's JSON content. Missing or invalid fields get their defaults."""
     if not isinstance(content, dict):
         return Flag()
     return Flag(
@@ -20,5 +20,5 @@ def flag_of(content: Any) -> Flag:
 
 
 def moment(value: Any) -> float | None:
-    """Epoch seconds; None when the value is no number."""
+    """Return the value as epoch seconds, or None if it is not a number."""
     return float(value) if isinstance(value, int | float) and not isinstance(value, bool) else None

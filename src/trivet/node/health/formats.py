@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The format of each kind of stored file, and how a file of a later Trivet is read.
+"""Format versions of stored files, and how files from a newer Trivet are handled.
 
-A file without the key ``format`` has format 1. Most kinds must not write that 1: to the readers of 0ffdd6b, which run
-on a node until it is converged, a key that they do not know is damage.
+A file without the key ``format`` has format 1. Most kinds must not write that key: agents from commit 0ffdd6b, which
+run on a node until it is converged, treat unknown keys as corruption.
 """
 
 from __future__ import annotations
@@ -15,27 +15,29 @@ FIRST = 1
 
 
 class LaterFormat(ValueError):
-    """A later Trivet wrote it. It is whole: nobody is to remove or replace it."""
+    """A newer Trivet wrote the file. It is not corrupt, and must not be removed or replaced."""
 
 
 @dataclass(frozen=True)
 class Format:
-    """The newest format of a kind of file. It rises when an earlier reader would misread it, not for a further key."""
+    """The current format of a kind of file. Increment it only if older readers would misread the file."""
 
     number: int = FIRST
 
     def checked(self, data: Any) -> Any:
-        """The JSON data of a file, when this Trivet can read them.
+        """Return a file's JSON data if its format is supported.
 
         Raises:
-            LaterFormat: it cannot.
-            ValueError: their format is no number.
+            LaterFormat: The format is too new.
+            ValueError: The format is not a positive integer.
         """
         written = data.get("format", FIRST) if isinstance(data, Mapping) else FIRST
         if not isinstance(written, int) or written < FIRST:
-            raise ValueError(f"{written!r} is no number of a format")
+            raise ValueError(f"{written!r} is not a valid format number")
         if written > self.number:
-            raise LaterFormat(f"a later Trivet made it (format {written}, this one reads {self.number}): use that one")
+            raise LaterFormat(
+                f"written by a newer Trivet (format {written}, this version supports {self.number}): upgrade Trivet"
+            )
         return data
 
 
@@ -54,7 +56,7 @@ JOURNAL = Format()
 LAB = Format()
 METRICS_DETAILS = Format()
 NODE_SETTINGS = Format()
-"""Of all that a converge writes for the agent."""
+"""For all files that a converge writes for the agent."""
 PREVIOUS_DATABASE = Format()
 RELEASE = Format()
 SERVED_INSTANCE = Format()
@@ -62,5 +64,5 @@ STATIC_SOURCES = Format()
 
 
 def known_keys(kind: type, data: Mapping[str, Any]) -> dict[str, Any]:
-    """The arguments of a dataclass in JSON data, without the keys that a later Trivet added."""
+    """Return the dataclass's fields from JSON data, dropping keys that a newer Trivet added."""
     return {item.name: data[item.name] for item in fields(kind) if item.name in data}

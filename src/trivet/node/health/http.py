@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One HTTP request over an open connection.
+"""A minimal HTTP client for one request over an open connection.
 
-``http.client`` is not used: with ``ssl`` and ``email``, which it needs, it would be a third of the memory of an agent
-that runs all the time, and of the time that one of its commands takes to start.
+``http.client`` imports ``ssl`` and ``email``, which would account for a third of the agent's memory and start-up time.
 """
 
 from __future__ import annotations
@@ -17,8 +16,6 @@ OK = 200
 
 @dataclass(frozen=True)
 class Response:
-    """An HTTP response with its whole body."""
-
     status: int
     location: str
     body: bytes
@@ -34,45 +31,43 @@ def exchange(
     *,
     timeout: Callable[[], float] | None = None,
 ) -> Response:
-    """Send a request and read the response, to the length that the server says or until it closes the connection.
-
-    By HTTP/1.0: its answer has no chunks.
+    """Send an HTTP/1.0 request, which rules out chunking, and read until Content-Length or the end of the stream.
 
     Args:
-        headers: with ``Host``.
-        timeout: seconds for the next read; without it the connection's own timeout holds for each.
+        headers: Must include ``Host``.
+        timeout: Returns the timeout for the next read. By default, the connection's timeout applies to each.
 
     Raises:
-        OSError: the connection failed, or an operation took too long.
-        ValueError: what came is no HTTP response, is cut off, or does not end.
+        OSError: The connection failed or timed out.
+        ValueError: The response is invalid, truncated or too large.
     """
     connection.sendall(message(method, path, headers, body))
     received = bytearray()
     while not _complete(received) and (chunk := connection.recv(65536)):
         received += chunk
         if len(received) > LARGEST_ANSWER:
-            raise ValueError("the answer does not end")
+            raise ValueError("the response is too large")
         if timeout is not None:
             connection.settimeout(timeout())
     return parse(bytes(received))
 
 
 def message(method: str, path: str, headers: Mapping[str, str], body: bytes = b"") -> bytes:
-    """A request as it is sent."""
-    sent = {**headers, "Content-Length": str(len(body))} if body or method != "GET" else headers
-    lines = [f"{method} {path} HTTP/1.0", *(f"{name}: {value}" for name, value in sent.items()), "", ""]
+    """Serialize a request."""
+    all_headers = {**headers, "Content-Length": str(len(body))} if body or method != "GET" else headers
+    lines = [f"{method} {path} HTTP/1.0", *(f"{name}: {value}" for name, value in all_headers.items()), "", ""]
     return "\r\n".join(lines).encode("latin-1") + body
 
 
 def _complete(received: bytearray) -> bool:
-    """Whether everything has come that the server has announced; where it did not say, its end is not known yet."""
+    """Return whether the announced Content-Length has arrived. Without that header, return false."""
     head, separator, body = received.partition(b"\r\n\r\n")
     length = _length(fields_of(head)) if separator else None
     return length is not None and len(body) >= length
 
 
 def fields_of(head: bytes | bytearray) -> dict[str, str]:
-    """The headers of a request or a response, by their names in lower case."""
+    """Parse the headers of a request or response. Names are lower-cased."""
     pairs = (line.partition(":") for line in head.decode("latin-1").split("\r\n")[1:])
     return {name.strip().lower(): value.strip() for name, _, value in pairs}
 
@@ -83,17 +78,12 @@ def _length(fields: Mapping[str, str]) -> int | None:
 
 
 def parse(message: bytes) -> Response:
-    """A response from all bytes that the server sent.
-
-    Raises:
-        ValueError: it is none, or it is cut off.
-    """
+    """Parse a complete response. Raise ``ValueError`` if it is invalid or truncated."""
     head, separator, body = message.partition(b"\r\n\r\n")
     version, _, rest = head.partition(b"\r\n")[0].decode("latin-1").partition(" ")
     fields = fields_of(head)
     length = _length(fields)
-    if not separator or not version.startswith("HTTP/") or not rest[:3].isdecimal():
-        raise ValueError("the server closed the connection before its answer was complete")
-    if length is not None and len(body) < length:
-        raise ValueError("the server closed the connection before its answer was complete")
+    is_http = separator and version.startswith("HTTP/") and rest[:3].isdecimal()
+    if not is_http or (length is not None and len(body) < length):
+        raise ValueError("the server closed the connection before its response was complete")
     return Response(int(rest[:3]), fields.get("location", ""), body, fields)

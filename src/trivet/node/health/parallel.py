@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Several questions at once, answered within a time, whatever becomes of them."""
+"""Run calls in parallel with a timeout, even if some of them hang."""
 
 from __future__ import annotations
 
@@ -13,42 +13,41 @@ from trivet.node.health.external import NoAnswer
 _Answer = TypeVar("_Answer")
 
 ASSEMBLY_SECONDS = 0.3
-"""What is left of a collection when a collector stops waiting for its own questions, so that it can still say what it
-knows."""
+"""The time that a collector reserves before the deadline to return partial results."""
 
 _asked: dict[str, threading.Thread] = {}
-"""The thread of the last time a question was asked, by its name."""
+"""The most recent thread for each call name."""
 
 
 def together(questions: Mapping[str, Callable[[], _Answer]], seconds: float) -> dict[str, _Answer | NoAnswer]:
-    """Ask all questions at once and wait at most ``seconds``.
+    """Run all calls in parallel, and wait for at most ``seconds``.
 
-    A question that raises, or takes too long, gets a :class:`NoAnswer` for its answer. One whose earlier thread
-    still hangs (on a mount that blocks) is not asked again, so that threads do not pile up.
+    The result of a call that raises or times out is a :class:`NoAnswer`. A call whose previous thread still hangs, as
+    on a blocked mount, is not started again, so that threads do not accumulate.
 
     Args:
-        questions: by name; the name is the same for the same question throughout the process.
+        calls: By name. A name must identify the same call throughout the process.
     """
-    answers: dict[str, _Answer | NoAnswer] = {}
-    end = time.monotonic() + seconds
-    for name, question in questions.items():
-        earlier = _asked.get(name)
-        if earlier is not None and earlier.is_alive():
-            answers[name] = NoAnswer("still hangs since an earlier time")
+    results: dict[str, _Answer | NoAnswer] = {}
+    deadline = time.monotonic() + seconds
+    for name, call in questions.items():
+        previous = _asked.get(name)
+        if previous is not None and previous.is_alive():
+            results[name] = NoAnswer("the previous call still hangs")
             continue
-        # Daemon threads, not an executor's: the interpreter would wait for those at its end.
-        _asked[name] = threading.Thread(target=_ask, args=(name, question, answers), name=name, daemon=True)
+        # Use daemon threads: the interpreter would wait for an executor's threads at exit.
+        _asked[name] = threading.Thread(target=_ask, args=(name, call, results), name=name, daemon=True)
         _asked[name].start()
-    for name in questions.keys() - answers.keys():
-        _asked[name].join(max(0.0, end - time.monotonic()))
-    return {name: answers.get(name, NoAnswer(f"no answer in {seconds:.1f} s")) for name in questions}
+    for name in questions.keys() - results.keys():
+        _asked[name].join(max(0.0, deadline - time.monotonic()))
+    return {name: results.get(name, NoAnswer(f"no answer in {seconds:.1f} s")) for name in questions}
 
 
 def _ask(name: str, question: Callable[[], _Answer], answers: dict[str, _Answer | NoAnswer]) -> None:
     try:
         answers[name] = question()
-    except NoAnswer as problem:
-        answers[name] = problem
-    except Exception as problem:
-        # Whatever surprise one answer holds, it must not hide the others.
-        answers[name] = NoAnswer(f"{type(problem).__name__}: {problem}")
+    except NoAnswer as error:
+        answers[name] = error
+    except Exception as error:
+        # One unexpected error must not hide the other results.
+        answers[name] = NoAnswer(f"{type(error).__name__}: {error}")

@@ -11,15 +11,15 @@ from typing import Any
 from trivet.node.common.errors import AgentError
 from trivet.node.magento.commands import STATIC_FOLDER, clear, generate_static_content, log, magento, remove, run
 from trivet.node.magento.inputs import Inputs
-from trivet.node.specs import magento as contract
+from trivet.node.specs import magento as magento_spec
 from trivet.node.specs.application import BUILT
 
 COMPOSER = ("composer", "--no-ansi", "--no-interaction")
 BASE_FILES = ("bin/magento", "app/bootstrap.php", "app/etc/di.xml", "pub/index.php", "setup/src", "lib/web")
 """Composer copies these from the package ``magento2-base``, but only when it installs that package."""
 MOUNTED = ("app/etc", "pub/media", "pub/static")
-"""Folders that a mount hides at run time. The release keeps their content in ``init/``."""
-STALE = ("generated/code", "generated/metadata", contract.ENV_FILE, contract.STATIC_BY_BUILD, BUILT)
+"""Directories that a mount hides at run time. The release keeps their content in ``init/``."""
+STALE = ("generated/code", "generated/metadata", magento_spec.ENV_FILE, magento_spec.STATIC_BY_BUILD, BUILT)
 BUILD_SCRIPTS = ("build-prod", "build")
 """In a Tailwind theme: older Hyvä themes have the first, newer ones only the second."""
 
@@ -32,27 +32,27 @@ def build(inputs: Inputs) -> None:
     clear(Path("var"))
     run(*COMPOSER, "install", "--no-dev", "--no-progress", "--prefer-dist")
     _restore_base_files()
-    for manifest in sorted(Path().glob(contract.TAILWIND)):
+    for manifest in sorted(Path().glob(magento_spec.TAILWIND)):
         _build_theme(manifest)
-    config = Path(contract.CONFIG_FILE)
+    config = Path(magento_spec.CONFIG_FILE)
     if not config.is_file():
         magento("module:enable", "--all")
     magento("setup:di:compile")
     run(*COMPOSER, "dump-autoload", "--no-dev", "--optimize")
-    on_deploy = inputs.settings.get("static") == contract.STATIC_ON_DEPLOY
-    if on_deploy or not contract.has_scopes(config.read_text(encoding="utf-8", errors="replace")):
+    on_deploy = inputs.settings.get("static") == magento_spec.STATIC_ON_DEPLOY
+    if on_deploy or not magento_spec.has_scopes(config.read_text(encoding="utf-8", errors="replace")):
         log("Static content will be generated during the deploy")
         return
     try:
         generate_static_content(f"--content-version={int(inputs.platform('TREE_ID')[:8], 16)}")
     except AgentError as error:
         raise AgentError(f"{error}; if a module needs the database, set `static: deploy` in .trivet.yaml") from error
-    Path(contract.STATIC_BY_BUILD).touch()
+    Path(magento_spec.STATIC_BY_BUILD).touch()
 
 
 def package(_inputs: Inputs) -> None:
     """Move what the mounts would hide to ``init/``. Trivet runs this after the build hook."""
-    remove(Path(contract.ENV_FILE))
+    remove(Path(magento_spec.ENV_FILE))
     clear(Path("var"))
     for name in MOUNTED:
         source, target = Path(name), Path(BUILT, name)
@@ -79,7 +79,7 @@ def _restore_base_files() -> None:
 
 
 def copy_missing(source: Path, target: Path) -> None:
-    """Copy a file or folder, and overwrite nothing."""
+    """Copy a file or directory without overwriting anything."""
     if source.is_dir():
         target.mkdir(parents=True, exist_ok=True)
         for path in source.iterdir():
@@ -90,16 +90,16 @@ def copy_missing(source: Path, target: Path) -> None:
 
 
 def _build_theme(manifest: Path) -> None:
-    folder = manifest.parent
+    directory = manifest.parent
     script = next((name for name in BUILD_SCRIPTS if name in _document(manifest).get("scripts", {})), None)
     if script is None:
         raise AgentError(f"{manifest} has no script {' or '.join(BUILD_SCRIPTS)}")
-    log(f"Building the theme in {folder}")
-    install = "ci" if (folder / "package-lock.json").is_file() else "install"
-    run("npm", install, "--include=dev", "--no-audit", "--no-fund", folder=folder)
-    run("npm", "run", script, folder=folder)
+    log(f"Building the theme in {directory}")
+    install = "ci" if (directory / "package-lock.json").is_file() else "install"
+    run("npm", install, "--include=dev", "--no-audit", "--no-fund", folder=directory)
+    run("npm", "run", script, folder=directory)
     # Magento would publish it as static content.
-    remove(folder / "node_modules")
+    remove(directory / "node_modules")
 
 
 def _document(path: Path) -> dict[str, Any]:

@@ -20,7 +20,7 @@ PROGRESS = re.compile(r"^\[Progress: \d+ / \d+\]$| \d+/\d+ .*\d+% ")
 STATIC_FAILURE = re.compile("Compilation from source.* failed|Error happened during deploy process")
 """With several jobs, ``setup:static-content:deploy`` exits with 0 although a job failed."""
 MOST_JOBS = 4
-"""Processes that generate static content. Each needs some 300 MiB."""
+"""The maximum number of processes that generate static content. Each needs about 300 MiB."""
 
 
 def log(message: str) -> None:
@@ -32,11 +32,8 @@ def run(*argv: str, label: str = "", folder: Path = Path(), failure: re.Pattern[
     """Run a program and pass its output through, without the thousands of progress lines that Magento prints.
 
     Args:
-        label: Names it in the log and in errors, where ``argv`` has a secret.
-        failure: Matches a line of output that means failure, whatever the exit code is.
-
-    Raises:
-        AgentError: It failed.
+        label: Replaces ``argv``, which may contain a secret, in the log and in errors.
+        failure: Matches a line of output that means failure, regardless of the exit code.
     """
     label = label or " ".join(argv)
     log(f"Running {label}")
@@ -74,9 +71,9 @@ def generate_static_content(*options: str) -> None:
 
 @contextmanager
 def _emptied(folder: Path) -> Iterator[None]:
-    """Empty a folder, and restore its content after a failure: in a branch, the active release still needs it."""
+    """Empty a directory, and restore its content after a failure: in a branch, the active release still needs it."""
     saved = folder / ".previous"
-    # If it exists, an earlier attempt was killed, and the folder has only that attempt's partial content.
+    # If it exists, an earlier attempt was killed, and the directory has only that attempt's partial content.
     if not saved.is_dir():
         saved.mkdir(parents=True)
         for path in _entries_except(saved):
@@ -100,13 +97,13 @@ def _entries_except(excluded: Path) -> list[Path]:
 
 
 def clear(folder: Path) -> None:
-    """Remove the content of a folder, which may be a mount point or be absent."""
+    """Remove the content of a directory, which may be a mount point or be absent."""
     for path in folder.iterdir() if folder.is_dir() else ():
         remove(path)
 
 
 def remove(path: Path) -> None:
-    """Remove a file, link or folder if it exists."""
+    """Remove a file, link or directory if it exists."""
     if path.is_dir() and not path.is_symlink():
         shutil.rmtree(path)
     else:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the deploy hook needs to know about the shop's database, and the few changes that it makes itself."""
+"""Inspect and update the shop's database for the deploy hook."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class ShopDatabase:
         """Classify the database.
 
         Raises:
-            AgentError: It has tables that are neither a Magento's nor safe to remove.
+            AgentError: Its tables are not a Magento installation, and are not safe to remove.
         """
         name = self._database.name
         if not self._kinds:
@@ -53,13 +53,13 @@ class ShopDatabase:
             if filled := next(filter(self._has_rows, CUSTOMER_DATA), None):
                 raise AgentError(
                     f"an installation in the database {name} was interrupted, but {filled} has rows, so nothing was"
-                    f" removed; if the data are complete, run DROP TABLE {INSTALLING} and deploy again"
+                    f" removed; if the data is complete, run DROP TABLE {INSTALLING} and deploy again"
                 )
             return State.INTERRUPTED
         if self.prefix + CONFIG_TABLE not in self._kinds:
             raise AgentError(
                 f"the database {name} has {len(self._kinds)} tables and no {CONFIG_TABLE}, so it is neither empty nor"
-                " a Magento's; load a complete dump with `trivet db load ENV FILE --replace`"
+                " a Magento database; load a complete dump with `trivet db load ENV FILE --replace`"
             )
         return State.INSTALLED
 
@@ -80,7 +80,7 @@ class ShopDatabase:
         self._database.ask(f"DROP TABLE {INSTALLING}")
 
     def was_installed_with(self, key: str) -> bool:
-        """Whether this recipe installed the shop with a key."""
+        """Return whether this recipe installed the shop with ``key``."""
         recorded = self._database.ask(f"SELECT flag_data FROM {self._table('flag')} WHERE flag_code = '{KEY_FLAG}'")
         return recorded.strip() == _checksum(key)
 

@@ -29,7 +29,7 @@ from trivet.node.magento.inputs import Inputs
 from trivet.node.services.application.magento import CLOSED, SETTINGS, SETTINGS_FOLDER
 from trivet.node.services.application.shell import client_options
 from trivet.node.services.application.sql import Database
-from trivet.node.specs import magento as contract
+from trivet.node.specs import magento as magento_spec
 from trivet.node.specs.application import BUILT
 
 SEARCH_SECONDS = 30.0
@@ -58,9 +58,9 @@ def deploy(inputs: Inputs) -> None:
         _update(inputs, database, values)
     else:
         _install(inputs, database, values)
-    if Path(contract.STATIC_BY_BUILD).exists():
+    if Path(magento_spec.STATIC_BY_BUILD).exists():
         _link_built_static_content()
-    elif not inputs.skips(contract.SKIP_STATIC):
+    elif not inputs.skips(magento_spec.SKIP_STATIC):
         static(inputs)
     log(f"The admin panel is at https://{next(iter(inputs.hosts.values()))}/{values['backend']['frontName']}/")
 
@@ -84,10 +84,10 @@ def _encryption_key(inputs: Inputs, previous: Values, database: ShopDatabase, st
 
 
 def _copy_built_files() -> None:
-    """Make ``app/etc`` that of this release, and add the repository's media files."""
+    """Copy this release's ``app/etc`` into the mount, and add the repository's media files."""
     built, mounted = Path(BUILT, SETTINGS_FOLDER), Path(SETTINGS_FOLDER)
     for path in mounted.iterdir():
-        # Magento reads every *di.xml in this folder, also one that the release no longer has.
+        # Magento reads every *di.xml in this directory, including any that the release has removed.
         if not (built / path.name).exists() and not path.name.startswith(SETTINGS) and path.suffix == ".xml":
             remove(path)
     shutil.copytree(built, mounted, dirs_exist_ok=True, copy_function=_replace)
@@ -95,7 +95,7 @@ def _copy_built_files() -> None:
 
 
 def _replace(source: str, target: str) -> None:
-    """In a branch environment, the active release reads these files meanwhile."""
+    """Copy a file atomically, because in a branch environment the active release may be reading it."""
     staged = Path(f"{target}.new")
     shutil.copyfile(source, staged)
     staged.replace(target)
@@ -110,10 +110,10 @@ def _search_settings(inputs: Inputs) -> Values:
         connection.request("GET", "/")
         server = json.load(connection.getresponse())["version"]
     except (OSError, HTTPException, ValueError, KeyError) as error:
-        raise AgentError(f"the search service does not respond ({error!r}); run `trivet status ENV`") from error
+        raise AgentError(f"the search service is not responding ({error!r}); run `trivet status ENV`") from error
     finally:
         connection.close()
-    modules = env_php.read(contract.CONFIG_FILE).get("modules") or {}
+    modules = env_php.read(magento_spec.CONFIG_FILE).get("modules") or {}
     return env_php.search_settings(endpoint, server, [name for name, enabled in modules.items() if enabled])
 
 
@@ -121,7 +121,7 @@ def _install(inputs: Inputs, database: ShopDatabase, values: Values) -> None:
     log("Installing Magento")
     host = next(iter(inputs.hosts.values()))
     database.start_installation()
-    # With a date, bin/magento takes the shop for installed and reads its tables.
+    # With a date, bin/magento assumes that the shop is installed and reads its tables.
     env_php.write(env_php.merged(values, {"install": None, "cache_types": None, "trivet": {"hosts": inputs.hosts}}))
     try:
         magento(
@@ -168,7 +168,7 @@ def _update(inputs: Inputs, database: ShopDatabase, values: Values) -> None:
         database.rename_hosts(renamed)
     is_new_file = "install" not in values
     env_php.write({"install": {"date": formatdate()}, **values, "trivet": {"hosts": now}})
-    if inputs.skips(contract.SKIP_UPGRADE):
+    if inputs.skips(magento_spec.SKIP_UPGRADE):
         magento("app:config:import")
     else:
         magento("setup:upgrade", "--keep-generated")

@@ -29,11 +29,11 @@ FILE_MODE = 0o640
 def computed(
     inputs: Inputs, previous: Values, *, key: str, table_prefix: str, cache_prefix: str, search: Values
 ) -> Values:
-    """The content of ``env.php`` for this deploy. Pure.
+    """Compute the content of ``env.php`` for this deploy. Pure.
 
     Args:
-        previous: What the file has now.
-        key: The encryption keys, one a line.
+        previous: The file's current content.
+        key: The encryption keys, one per line.
         cache_prefix: Prefix of this release's cache entries.
         search: See :func:`search_settings`.
     """
@@ -60,7 +60,7 @@ def computed(
 
 
 def search_settings(endpoint: Endpoint, server: Mapping[str, Any], modules: Collection[str]) -> Values:
-    """The locked store settings for a search server. Pure.
+    """Return the locked store settings for a search server. Pure.
 
     Args:
         server: The ``version`` object of the server's root document.
@@ -95,18 +95,14 @@ def merged(base: Values, overrides: Mapping[str, Any]) -> Values:
 
 
 def nested(values: Any, *path: str) -> Any:
-    """The value at a path; None if it is absent."""
+    """Return the value at a path of keys, or None."""
     for name in path:
         values = values.get(name) if isinstance(values, dict) else None
     return values
 
 
 def read(path: str = ENV_FILE) -> Values:
-    """The array that a PHP file returns; empty if the file is absent.
-
-    Raises:
-        AgentError: The file is damaged.
-    """
+    """Return the array that a PHP file returns, or an empty one if it is absent. Raise ``AgentError`` if invalid."""
     if not Path(path).exists():
         return {}
     program = "$values = require $argv[1]; echo PHP_EOL, json_encode((object) $values, JSON_THROW_ON_ERROR);"
@@ -122,7 +118,7 @@ def write(values: Values) -> None:
 
 
 def literal(value: Any, indent: str = "") -> str:
-    """A JSON value as PHP source."""
+    """Format a JSON value as PHP source."""
     if isinstance(value, str):
         return "'" + value.replace("\\", "\\\\").replace("'", "\\'") + "'"
     if not isinstance(value, dict | list):
@@ -175,7 +171,7 @@ def _session(redis: Endpoint | None) -> Values:
 
 
 def _queue(broker: Endpoint | None) -> Values:
-    # A consumer takes some 200 MiB, and Magento has dozens: each runs only while it has messages.
+    # A consumer needs about 200 MiB, and Magento has dozens: each runs only while it has messages.
     values: Values = {"consumers_wait_for_messages": 0, "only_spawn_when_message_available": 1}
     if broker is not None:
         login = {"user": broker["username"], "password": broker["password"], "virtualhost": broker["path"]}

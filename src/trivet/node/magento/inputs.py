@@ -31,25 +31,25 @@ class Inputs:
         return dict(json.loads(self.environ.get(magento.SETTINGS_VARIABLE) or "{}"))
 
     def skips(self, step: str) -> bool:
-        """Whether the agent has found a step to be unnecessary."""
+        """Return whether the agent has marked a step as unnecessary."""
         return step in self.environ.get(magento.SKIP_VARIABLE, "").split(",")
 
     def platform(self, name: str) -> str:
-        """A variable that Trivet sets for every hook."""
+        """Return a variable that Trivet sets for every hook."""
         if not self.environ.get(PREFIX + name):
             raise AgentError(f"{PREFIX}{name} is not set: run this command from a hook")
         return self.environ[PREFIX + name]
 
     def variable(self, name: str, default: str = "") -> str:
-        """A variable set by ``trivet variable set``, with or without ``env:``."""
+        """Return a variable set by ``trivet variable set``, with or without ``env:``."""
         return str(self._decoded("VARIABLES").get(name) or self.environ.get(name) or default)
 
     def secret(self, purpose: str) -> str:
-        """64 hex digits that derive from the secret ``application_key`` in the environment's vault."""
+        """Derive 64 hex digits from the secret ``application_key`` in the environment's vault."""
         return hmac.new(self.platform("PROJECT_ENTROPY").encode(), purpose.encode(), hashlib.sha256).hexdigest()
 
     def endpoint(self, *names: str) -> Endpoint | None:
-        """The first of some relationships that the application has."""
+        """Return the first of the named relationships that exists."""
         relationships = self._decoded("RELATIONSHIPS")
         return next((relationships[name][0] for name in names if name in relationships), None)
 
@@ -62,7 +62,7 @@ class Inputs:
 
     @property
     def hosts(self) -> dict[str, str]:
-        """The host names that the application serves, by the host as the routes file has it; the primary one first."""
+        """The application's host names, keyed by the host pattern in the routes file. The primary one is first."""
         name = self.platform("APPLICATION_NAME")
         routes = sorted(self._decoded("ROUTES").items(), key=lambda item: not item[1]["primary"])
         hosts: dict[str, str] = {}
@@ -70,7 +70,7 @@ class Inputs:
             if route.get("upstream") == name and "*" not in url:
                 hosts.setdefault(urlsplit(route["original_url"]).netloc, urlsplit(url).netloc)
         if not hosts:
-            raise AgentError(f"no route leads to the application {name}; add one to .magento/routes.yaml")
+            raise AgentError(f"no route points to the application {name}; add one to .magento/routes.yaml")
         return hosts
 
     def _decoded(self, name: str) -> dict[str, Any]:

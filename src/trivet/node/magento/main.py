@@ -11,24 +11,24 @@ from collections.abc import Sequence
 from trivet.node.common.errors import AgentError
 from trivet.node.magento import build, deploy
 from trivet.node.magento.inputs import Inputs
-from trivet.node.specs import magento as contract
+from trivet.node.specs import magento as magento_spec
 
 COMMANDS = {
-    contract.BUILD: build.build,
-    contract.PACKAGE: build.package,
-    contract.DEPLOY: deploy.deploy,
-    contract.STATIC: deploy.static,
+    magento_spec.BUILD: build.build,
+    magento_spec.PACKAGE: build.package,
+    magento_spec.DEPLOY: deploy.deploy,
+    magento_spec.STATIC: deploy.static,
 }
 
 
 def main(argv: Sequence[str]) -> int:
-    """Run one command in the current folder, and return its exit code."""
-    parser = argparse.ArgumentParser(prog=contract.PROGRAM, description="The hooks of Trivet's Magento recipe.")
+    """Run one command in the current directory, and return its exit code."""
+    parser = argparse.ArgumentParser(prog=magento_spec.PROGRAM, description="The hooks of Trivet's Magento recipe.")
     parser.add_argument("command", choices=COMMANDS)
     command = parser.parse_args(argv).command
     try:
         COMMANDS[command](Inputs(os.environ))
     except (AgentError, OSError) as error:
-        print(f"{contract.PROGRAM} {command}: {error}", file=sys.stderr)
+        print(f"{magento_spec.PROGRAM} {command}: {error}", file=sys.stderr)
         return 1
     return 0

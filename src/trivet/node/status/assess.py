@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From the facts of all nodes to a verdict. Pure: nothing is asked, nothing is touched."""
+"""Build a health report from the facts of all nodes. Pure."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ RULES = parts("rules", Rules)
 
 @dataclass(frozen=True)
 class HealthReport:
-    """How it stands with an environment."""
+    """Health of an environment, by service and node."""
 
     environment: str
     nodes: tuple[str, ...]
     unreachable: tuple[str, ...]
     findings: tuple[Finding, ...]
-    """What is wrong, and notes (state healthy), by service in the order of a request's path."""
+    """Problems and notes, ordered by service along the path of a request."""
     services: tuple[str, ...] = SERVICES
-    """Those that the environment has."""
+    """The enabled services."""
 
     @property
     def state(self) -> State:
-        """The worst state of all."""
+        """The worst state of all findings."""
         return worst(finding.state for finding in self.findings)
 
     @property
@@ -42,19 +42,19 @@ class HealthReport:
 
     @property
     def problems(self) -> tuple[Finding, ...]:
-        """The findings that keep the environment from being healthy, the worst first."""
-        wrong = (finding for finding in self.findings if finding.state is not State.HEALTHY)
-        return tuple(sorted(wrong, key=lambda finding: -finding.state.severity))
+        """The findings that are not healthy, worst first."""
+        unhealthy = (finding for finding in self.findings if finding.state is not State.HEALTHY)
+        return tuple(sorted(unhealthy, key=lambda finding: -finding.state.severity))
 
     @property
     def notes(self) -> tuple[Finding, ...]:
-        """What is well and worth knowing, such as a service that waits for a restart."""
+        """Informational findings, such as a pending restart."""
         return tuple(finding for finding in self.findings if finding.is_note)
 
     def of(self, service: str, node: str | None = None) -> State:
-        """The state of a service, on one node or (without ``node``) everywhere, cluster included.
+        """Return a service's state on one node, or in the whole environment if ``node`` is omitted.
 
-        Nothing on a node that cannot be reached is better than broken.
+        Every service on an unreachable node is broken.
         """
         if node is None:
             states = [self.of(service, name) for name in self.nodes]
@@ -67,11 +67,11 @@ class HealthReport:
         return (item for item in self.findings if item.service == service and item.node == node)
 
     def apart_from_drains(self) -> HealthReport:
-        """The same without what a drain flag alone causes: how it would stand if the flags were gone."""
+        """Return a copy without the findings that only a drain flag causes."""
         return replace(self, findings=tuple(item for item in self.findings if not item.by_drain))
 
     def to_dict(self) -> dict[str, Any]:
-        """The verdict as JSON-able plain data; :meth:`from_dict` reads it back."""
+        """Return the report as JSON data, which :meth:`from_dict` reads."""
         return {
             "environment": self.environment,
             "state": str(self.state),
@@ -84,10 +84,10 @@ class HealthReport:
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> HealthReport:
-        """Read what :meth:`to_dict` gave; what follows from the findings is worked out anew.
+        """Parse the output of :meth:`to_dict`. States are recomputed from the findings.
 
         Raises:
-            KeyError, TypeError, ValueError: ``data`` is no verdict.
+            KeyError, TypeError, ValueError: ``data`` is not a valid health report.
         """
         return cls(
             environment=str(data["environment"]),
@@ -99,12 +99,7 @@ class HealthReport:
 
 
 def assess(expectation: DesiredState, facts: ClusterFacts) -> HealthReport:
-    """Judge an environment.
-
-    Args:
-        expectation: what should be there.
-        facts: what is known of each node, by name. An expected node that is missing here counts as unreachable.
-    """
+    """Assess an environment's health. An expected node that is missing from ``facts`` counts as unreachable."""
     cluster = Cluster(expectation, facts)
     services = present(expectation.terms)
     findings = tuple(dict.fromkeys(finding for service in services for finding in _of_service(cluster, service)))
@@ -118,16 +113,16 @@ def assess(expectation: DesiredState, facts: ClusterFacts) -> HealthReport:
 
 
 def _of_service(cluster: Cluster, service: str) -> list[Finding]:
-    """The findings of one service: at least one for every node that answered."""
-    judged = (*_flaps(cluster, service), *RULES[service].findings(cluster))
-    found = [*_drains(cluster, service), *(_softened(cluster, item) for item in judged)]
-    named = {finding.node for finding in found}
-    well = (name for name, _ in cluster.machines() if name not in named)
-    return [*found, *(Finding(service, name, State.HEALTHY, AS_IT_SHOULD_BE) for name in well)]
+    """Return a service's findings, with at least one for every node that responded."""
+    assessed = (*_flaps(cluster, service), *RULES[service].findings(cluster))
+    findings = [*_drains(cluster, service), *(_softened(cluster, item) for item in assessed)]
+    covered = {finding.node for finding in findings}
+    healthy_nodes = (name for name, _ in cluster.machines() if name not in covered)
+    return [*findings, *(Finding(service, name, State.HEALTHY, AS_IT_SHOULD_BE) for name in healthy_nodes)]
 
 
 def _drains(cluster: Cluster, service: str) -> Iterator[Finding]:
-    """Say who took the service out where."""
+    """Yield a finding for each node on which the service is drained."""
     for node, _ in cluster.machines():
         drain = cluster.drain(service, node)
         if drain is not None:
@@ -136,7 +131,7 @@ def _drains(cluster: Cluster, service: str) -> Iterator[Finding]:
 
 
 def _flaps(cluster: Cluster, service: str) -> Iterator[Finding]:
-    """The units of the service that fall over and over; a look may find them up, or on their way."""
+    """Yield a finding for each unit in a restart loop, which a single check may see as active or starting."""
     for node, facts in cluster.machines():
         for unit, flap in flapping(facts.host).items():
             if service_of_unit(unit, cluster.terms) == service:
@@ -145,7 +140,7 @@ def _flaps(cluster: Cluster, service: str) -> Iterator[Finding]:
 
 
 def _softened(cluster: Cluster, finding: Finding) -> Finding:
-    """What is broken where it is drained is somebody's work in progress; what is unknown stays unknown."""
+    """Downgrade broken to busy where the service is drained, because that is work in progress."""
     if finding.state is not State.BROKEN or finding.node is None:
         return finding
     drain = cluster.drain(finding.service, finding.node)

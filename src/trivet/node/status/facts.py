@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Facts of a node as they come from its collectors."""
+"""Parse the facts that a node reports."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.node.health.facts import Facts, HostFacts, IdentityFacts, NodeFacts,
 from trivet.node.services.parts import parts
 
 KINDS = {kind.NAME: kind for kind in parts("facts", type).values() if issubclass(kind, ServiceFacts)}
-"""What a node tells of its services, by the names under which it does."""
+"""The facts class of each service, by the name under which nodes report it."""
 
 
 UNSAID = NodeFacts(node="")
@@ -20,16 +20,16 @@ UNSAID = NodeFacts(node="")
 def facts_from_dict(
     data: Mapping[str, Any], *, asked_at: float | None = None, answered_at: float | None = None
 ) -> NodeFacts:
-    """Read what ``collect_node`` gave on a node.
+    """Parse the output of ``collect_node``.
 
-    Unknown keys are ignored, since a node may carry another release of the agent. Facts of a service that do
-    not fit give that service an ``error`` instead of spoiling the other services.
+    Unknown keys are ignored, because the node may run another agent version. Invalid facts of one service set that
+    service's ``error``, and do not affect the others.
 
     Raises:
-        ValueError: ``data`` does not name its node, so it is no answer of a collector.
+        ValueError: ``data`` has no node name.
     """
     if not isinstance(data.get("node"), str):
-        raise ValueError("the facts name no node")
+        raise ValueError("the facts have no node name")
     seconds = data.get("seconds")
     return NodeFacts(
         node=data["node"],
@@ -46,6 +46,6 @@ def facts_from_dict(
 def _read(kind: type[Facts], value: Any) -> Facts:
     try:
         facts: Facts = decode(kind, value)
-    except (TypeError, ValueError) as problem:
-        return kind(error=f"facts not understood: {problem}")
+    except (TypeError, ValueError) as error:
+        return kind(error=f"invalid facts: {error}")
     return facts
