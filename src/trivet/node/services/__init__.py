@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The services as a node sees them: one folder each.
+"""The node-side code of the services, one package each.
 
-A folder has these parts, each a module with one value that has its name in capitals. A service that has nothing to say
-there lacks the module. :mod:`trivet.node.services.parts` finds them.
+A package may have the following modules, called parts. Each exports one value, named after the module in upper case,
+which :mod:`trivet.node.services.parts` loads.
 
-- ``facts.py``: what a node says of it, a kind of ``ServiceFacts``. Read by ``verdict.facts``.
-- ``collect.py``: how a node finds that out, a ``Collect``. Asked by ``verdict.collect``.
-- ``rules.py``: what healthy means, a pure ``Rules``. Asked by ``verdict.assess``.
-- ``repair.py``: symptoms, their repairs and the healer's pulse, a ``Repair``. ``agent.symptoms`` has the order.
-- ``flags.py``: what it sets on a node for a time, a ``FlagKind`` by its name. Asked by ``agent.flags``.
-- ``drain.py``: what must be done before it is drained, a ``Drain``. Asked by ``agent.drain``.
-- ``command.py``: its words of ``trivet-agent``, listed in ``agent.commands``.
+- ``facts.py``: a ``ServiceFacts`` subclass. Used by ``status.facts``.
+- ``collect.py``: a ``Collect`` that gathers the facts. Used by ``status.collect``.
+- ``rules.py``: the pure health ``Rules``. Used by ``status.assess``.
+- ``repair.py``: a ``Repair`` with symptoms, repair actions and liveness checks. ``agent.symptoms`` sets the order.
+- ``flags.py``: each ``FlagKind`` by name. Used by ``agent.flags``.
+- ``drain.py``: a ``Drain`` with the precondition for draining. Used by ``agent.drain``.
+- ``command.py``: subcommands of ``trivet-agent``, listed in ``agent.commands``.
 
-Three packages have a module with the service's name: :mod:`trivet.node.specs`, :mod:`trivet.changes.rollout.services`
-and :mod:`trivet.chaos.faults`. A service may look at the facts of another. Most rest on ``proxy``, a machine's HAProxy.
+:mod:`trivet.node.specs`, :mod:`trivet.changes.rollout.services` and :mod:`trivet.chaos.faults` also have a module per
+service. A service may read another's facts. Most depend on ``proxy``, the machine's HAProxy.
 """

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parts of all services of one kind, for the loops of the house.
+"""Load one kind of part, such as the health rules, from every service.
 
-They are found by the names of folder and module. So a loop loads nothing but what it asks for: on a node every import
-is time.
+Parts are found by package and module name, so only the requested modules are imported. This keeps the agent fast.
 """
 
 from __future__ import annotations
@@ -14,32 +13,29 @@ from typing import TypeVar
 from trivet.node.specs.registry import SERVICES
 
 FOLDERS = ("proxy", *SERVICES)
-"""What others rest on comes first."""
+"""In dependency order."""
 IN_FOLDER = "trivet.node.services.{folder}.{module}"
 
 _Part = TypeVar("_Part")
 
 
 def parts(module: str, kind: type[_Part], place: str = IN_FOLDER) -> dict[str, _Part]:
-    """The part of each service that has it, by the folder.
+    """Return the part of each service that has one, by package name.
 
     Args:
-        module: such as ``rules``; the part has the same name in capitals.
-        kind: what every such part is.
-        place: the name of its module, where the controller has it and not a node.
-
-    Raises:
-        TypeError: a part is something else.
+        module: The module name, such as ``rules``. The part has the same name in upper case.
+        kind: The type that each part must have. Otherwise ``TypeError`` is raised.
+        template: The module path template, for parts that belong to the controller.
     """
-    found = {}
-    for folder in having(module, place):
-        part = getattr(importlib.import_module(place.format(folder=folder, module=module)), module.upper())
+    loaded = {}
+    for package in having(module, place):
+        part = getattr(importlib.import_module(place.format(folder=package, module=module)), module.upper())
         if not isinstance(part, kind):
-            raise TypeError(f"{module.upper()} of {folder} is no {kind.__name__}")
-        found[folder] = part
-    return found
+            raise TypeError(f"{module.upper()} of {package} is not a {kind.__name__}")
+        loaded[package] = part
+    return loaded
 
 
 def having(module: str, place: str = IN_FOLDER) -> list[str]:
-    """The folders that have such a module."""
-    return [folder for folder in FOLDERS if importlib.util.find_spec(place.format(folder=folder, module=module))]
+    """Return the service packages that have this module."""
+    return [package for package in FOLDERS if importlib.util.find_spec(place.format(folder=package, module=module))]

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Certificates by ACME: one node orders, every HAProxy answers the challenge, every node takes the result."""
+"""ACME certificates: one node orders, every HAProxy serves the challenge, and every node installs the result."""

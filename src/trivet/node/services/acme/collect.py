@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the last run of ``acme renew`` has left on this node."""
+"""Read the result of the last ``acme renew`` on this node."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from trivet.node.specs.acme import SETTINGS_FILE, STATE_FILE
 
 
 def collect(_config: NodeConfig, _deadline: Deadline) -> AcmeFacts:
-    """Gather the facts; before the first run, the time counts from the converge."""
+    """Read the state file. Before the first run, use the time of the converge as the last check."""
     if not STATE_FILE.default.exists():
         return AcmeFacts(looked=SETTINGS_FILE.default.stat().st_mtime if SETTINGS_FILE.default.exists() else None)
     facts: AcmeFacts = decode(AcmeFacts, ACME_STATE.checked(json.loads(STATE_FILE.default.read_text(encoding="utf-8"))))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``acme renew``: what the timer of every node runs."""
+"""``acme renew``, which a timer runs on every node."""
 
 from __future__ import annotations
 
@@ -19,16 +19,15 @@ from trivet.node.specs.acme import STATE_FILE
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``acme …`` to the agent's command line."""
-    commands = subparsers.add_parser("acme", help="the certificate by ACME").add_subparsers(required=True)
-    command = commands.add_parser("renew", help="order one if it is due, and show the newest")
-    command.add_argument("--retry", action="store_true", help="do not wait for the hour after a failure")
-    command.add_argument("--force", action="store_true", help="order one with a new key, although none is due")
+    commands = subparsers.add_parser("acme", help="manage the ACME certificate").add_subparsers(required=True)
+    command = commands.add_parser("renew", help="order a certificate if one is due, and install the newest")
+    command.add_argument("--retry", action="store_true", help="skip the one-hour delay after a failure")
+    command.add_argument("--force", action="store_true", help="order a certificate with a new key even if none is due")
     command.set_defaults(run=run_renew)
 
 
 def run_renew(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """A failure is part of the answer: a failed unit would make the node unhealthy while its certificate lasts."""
+    """Return failures instead of raising: a failed unit would make a node with a valid certificate unhealthy."""
     order, changed, failure = Order.load(), False, ""
     if order.directory:
         try:
@@ -37,9 +36,9 @@ def run_renew(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
             record = renew(store.directory / "acme.json", order, retry=args.retry, force=args.force)
             failure = record.failure
             changed = record.is_good(order.subject, time.time()) and show(record.pem)
-        except (AgentError, OSError) as problem:
-            # As in a rotation. Only when it lasts is it told, by the age of the state.
-            return {"changed": False, "failure": str(problem)}
+        except (AgentError, OSError) as error:
+            # Expected during a rollout. A lasting failure is reported through the age of the state file.
+            return {"changed": False, "failure": str(error)}
     STATE_FILE.default.parent.mkdir(exist_ok=True)
     replace_file(STATE_FILE.default, json.dumps({"looked": time.time(), "failure": failure}))
     return {"changed": changed, "failure": failure}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of the renewal of its certificate."""
+"""Facts about the renewal of a node's certificate."""
 
 from __future__ import annotations
 
@@ -13,20 +13,20 @@ RETRY = "trivet-agent acme renew --retry"
 
 @dataclass(frozen=True, kw_only=True)
 class AcmeFacts(ServiceFacts):
-    """How its last look at the environment's certificate ended."""
+    """The result of the node's last renewal check."""
 
     NAME = "acme"
 
     looked: float | None = None
-    """Epoch seconds."""
+    """The time of the check, in epoch seconds."""
     failure: str = ""
-    """Of the last order, by whichever node."""
+    """The error of the last order, by any node."""
 
     def complaint(self, now: float) -> str:
-        """What keeps the certificate from being renewed; empty when nothing does."""
+        """Describe what prevents renewal. Return an empty string if nothing does."""
         if self.looked is not None and now - self.looked > SILENCE_SECONDS:
-            return f"has not looked for a new certificate for over {SILENCE_SECONDS // 3600} hours"
-        return self.failure and f"no certificate could be ordered: {self.failure}"
+            return f"the certificate renewal check has not completed for over {SILENCE_SECONDS // 3600} hours"
+        return self.failure and f"cannot order a certificate: {self.failure}"
 
 
 FACTS = AcmeFacts

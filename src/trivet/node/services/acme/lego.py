@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One order of a certificate, by lego."""
+"""Order a certificate with lego."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ SHORTEST_SECRET = 8
 
 @dataclass(frozen=True, kw_only=True)
 class Order:
-    """What role ``acme`` says.
+    """The settings that the role ``acme`` writes.
 
     Attributes:
-        directory: of the authority; empty in a lab that has none of its own.
-        ca_certificate: PEM by which that one is known, in the place of Debian's.
+        directory: The certificate authority's directory URL. Empty in a lab without its own authority.
+        ca_certificate: A PEM certificate that verifies that URL, instead of Debian's trust store.
     """
 
     directory: str
@@ -40,40 +40,39 @@ class Order:
 
     @classmethod
     def load(cls) -> Order:
-        """Raises ``AgentError`` where the environment orders none."""
+        """Read the settings file. Raise ``AgentError`` if ACME is disabled or the file is invalid."""
         if not SETTINGS_FILE.default.exists():
-            raise AgentError("this environment orders no certificate: set acme_enabled and converge")
+            raise AgentError("ACME is not enabled in this environment: set acme_enabled and converge")
         try:
             settings = NODE_SETTINGS.checked(json.loads(SETTINGS_FILE.default.read_text(encoding="utf-8")))
-        except ValueError as problem:
-            raise AgentError(f"{SETTINGS_FILE.default}: {problem}") from problem
+        except ValueError as error:
+            raise AgentError(f"{SETTINGS_FILE.default}: {error}") from error
         return cls(**known_keys(cls, settings))
 
     @property
     def subject(self) -> str:
-        """What a certificate is good for: another authority or another name needs a new one."""
+        """Identifies the authority and the domains. A change requires a new certificate."""
         return " ".join([self.directory, *sorted(self.domains)])
 
 
 def obtain(order: Order) -> str:
-    """A new certificate, chain and key as PEM. The authority knows the account by its key, so lego keeps nothing.
+    """Order a certificate, and return it with its chain and key as PEM. Raise ``AgentError`` if lego fails.
 
-    Raises:
-        AgentError: with the reason that lego gives.
+    The authority identifies the account by its key, so lego needs no persistent state.
     """
-    given = {name: str(value) for name, value in order.dns_environment.items()}
-    environment = {"PATH": "/usr/local/bin:/usr/bin", **given}
+    dns_variables = {name: str(value) for name, value in order.dns_environment.items()}
+    environment = {"PATH": "/usr/local/bin:/usr/bin", **dns_variables}
     with tempfile.TemporaryDirectory() as name:
-        folder = Path(name)
-        keys = folder / "accounts" / urlsplit(order.directory).netloc.replace(":", "_") / order.email / "keys"
+        directory = Path(name)
+        keys = directory / "accounts" / urlsplit(order.directory).netloc.replace(":", "_") / order.email / "keys"
         keys.mkdir(parents=True)
         (keys / f"{order.email}.key").write_text(order.account_key, encoding="utf-8")
         if order.ca_certificate:
-            (folder / "ca.pem").write_text(order.ca_certificate, encoding="utf-8")
-            environment["LEGO_CA_CERTIFICATES"] = str(folder / "ca.pem")
+            (directory / "ca.pem").write_text(order.ca_certificate, encoding="utf-8")
+            environment["LEGO_CA_CERTIFICATES"] = str(directory / "ca.pem")
         try:
-            done = subprocess.run(
-                _command(order, folder),
+            result = subprocess.run(
+                _command(order, directory),
                 env=environment,
                 stdin=subprocess.DEVNULL,
                 capture_output=True,
@@ -82,20 +81,23 @@ def obtain(order: Order) -> str:
                 timeout=ORDER_SECONDS,
                 check=False,
             )
-        except subprocess.TimeoutExpired as problem:
-            raise AgentError(f"lego did not end within {ORDER_SECONDS} s") from problem
-        if done.returncode != 0:
-            raise AgentError(f"lego: {_reason(done.stdout + done.stderr, list(given.values()))}")
-        (made,) = folder.glob("certificates/*.pem")
-        # An empty line ends what HAProxy's runtime API is given.
-        return "".join(f"{line}\n" for line in made.read_text(encoding="utf-8").splitlines() if line)
+        except subprocess.TimeoutExpired as error:
+            raise AgentError(f"lego did not finish within {ORDER_SECONDS} s") from error
+        if result.returncode != 0:
+            raise AgentError(f"lego: {_reason(result.stdout + result.stderr, list(dns_variables.values()))}")
+        (pem_file,) = directory.glob("certificates/*.pem")
+        # An empty line would terminate the payload in HAProxy's runtime API.
+        return "".join(f"{line}\n" for line in pem_file.read_text(encoding="utf-8").splitlines() if line)
 
 
 def _command(order: Order, folder: Path) -> list[str]:
-    # Nobody reads the web root: HAProxy works the answer out.
+    # The web root is unused: HAProxy computes the challenge response.
     challenge = ["--http", f"--http.webroot={folder}"]
     if order.dns_provider:
-        challenge = [f"--dns={order.dns_provider}", *(f"--dns.resolvers={one}" for one in order.dns_resolvers)]
+        challenge = [
+            f"--dns={order.dns_provider}",
+            *(f"--dns.resolvers={resolver}" for resolver in order.dns_resolvers),
+        ]
         challenge += [] if order.dns_wait else ["--dns.disable-cp"]
     account = [f"--server={order.directory}", f"--email={order.email}", "--accept-tos"]
     names = [f"--domains={domain}" for domain in order.domains]
@@ -103,7 +105,7 @@ def _command(order: Order, folder: Path) -> list[str]:
 
 
 def _reason(output: str, secrets: list[str]) -> str:
-    """Its last line, which goes into alerts. Some providers have their token in the address that they complain of."""
+    """Return lego's last line for alerts, with secrets masked. Some providers put their token into a logged URL."""
     last = output.strip().rpartition("\n")[2].strip()
     for secret in secrets:
         last = last.replace(secret, "…") if len(secret) >= SHORTEST_SECRET else last

@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The environment's certificate, as the shared volume keeps it for all nodes, and when the next one is due. Pure."""
+"""The certificate record that all nodes share on the shared volume, and when to renew it. Pure."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
 RETRY_SECONDS = 3600
-"""Between two orders for the same names: authorities limit both failures and certificates."""
+"""The minimum time between orders for the same domains. Authorities rate-limit both failures and certificates."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Record:
-    """The last certificate and the last attempt. Moments are epoch seconds.
+    """The latest certificate and the latest order attempt. Times are epoch seconds.
 
     Attributes:
-        subject: authority and names of the certificate; ``tried_subject`` those of the attempt.
-        failure: of the attempt; empty when it went well.
+        subject: The authority and domains of the certificate. ``tried_subject`` has those of the attempt.
+        failure: The attempt's error. Empty on success.
     """
 
     pem: str = ""
@@ -27,13 +27,13 @@ class Record:
     failure: str = ""
 
     def is_good(self, subject: str, now: float) -> bool:
-        """Whether a node may take it. A restore may bring an old one, or that of another environment."""
+        """Return whether nodes may install it. A restore can bring back an expired or foreign certificate."""
         return self.subject == subject and now < self.ends
 
     def is_due(self, subject: str, now: float) -> bool:
-        """Whether a new one is needed: when a third of its time is left, however long that is."""
+        """Return whether the subject has changed or at most a third of the lifetime is left."""
         return self.subject != subject or now >= self.ends - (self.ends - self.begins) / 3
 
     def may_try(self, subject: str, now: float) -> bool:
-        """Whether the last attempt is long enough ago."""
+        """Return whether the retry delay since the last attempt has passed."""
         return self.tried_subject != subject or abs(now - self.tried) >= RETRY_SECONDS

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Orders a certificate when one is due, and has this node's HAProxy show the environment's."""
+"""Order a certificate when one is due, and install the shared certificate in this node's HAProxy."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ from trivet.node.specs.gateway import CERTIFICATE_FILE, TRUSTED_FILE
 
 
 def renew(path: Path, order: Order, *, retry: bool, force: bool = False) -> Record:
-    """The record, after an order if one was due. A node that finds another one ordering waits for its result.
+    """Order a certificate if one is due, and return the record. If another node is ordering, wait for its result.
 
     Args:
-        path: where the record is kept.
-        retry: do not wait for the hour after a failure.
-        force: Order a certificate with a new key, although none is due.
+        path: The record's file.
+        retry: Skip the one-hour delay after a failure.
+        force: Order a certificate with a new key even if none is due.
     """
     with path.with_suffix(".lock").open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -38,14 +38,14 @@ def renew(path: Path, order: Order, *, retry: bool, force: bool = False) -> Reco
             return replace(record, failure="")
         if not (retry or force or record.may_try(order.subject, now)):
             return record
-        # Before the order: a node that dies in it, or cannot write, must not order over and over.
-        record = replace(record, tried=now, tried_subject=order.subject, failure="the order was broken off")
+        # Record the attempt first, so that a node that crashes or cannot write does not order repeatedly.
+        record = replace(record, tried=now, tried_subject=order.subject, failure="the order was interrupted")
         replace_file(path, json.dumps(asdict(record)), PRIVATE)
         try:
             begins, ends = _lifetime(pem := obtain(order))
             record = replace(record, pem=pem, subject=order.subject, begins=begins, ends=ends, failure="")
-        except (AgentError, OSError) as problem:
-            record = replace(record, failure=str(problem))
+        except (AgentError, OSError) as error:
+            record = replace(record, failure=str(error))
         replace_file(path, json.dumps(asdict(record)), PRIVATE)
         return record
 
@@ -66,23 +66,23 @@ def _lifetime(pem: str) -> tuple[float, float]:
 
 
 def show(pem: str, path: Path = CERTIFICATE_FILE.default) -> bool:
-    """Have HAProxy show a certificate, without a reload; whether anything changed.
+    """Install a certificate in HAProxy without a reload, and return whether anything changed.
 
-    The file is for its next start, and is written only when HAProxy has taken what is in it.
+    The file is for HAProxy's next start, and is written only after HAProxy has accepted the certificate.
 
     Raises:
-        AgentError: HAProxy does not run, or refuses it.
+        AgentError: HAProxy is not running, or rejected the certificate.
     """
     runtime = Runtime()
     leaf = ssl.PEM_cert_to_DER_cert("".join(pem.partition("-----END CERTIFICATE-----")[:2]))
-    is_shown = hashlib.sha1(leaf, usedforsecurity=False).hexdigest().upper() in runtime.ask(f"show ssl cert {path}")
-    if is_shown and path.exists() and path.read_text(encoding="utf-8") == pem:
+    is_installed = hashlib.sha1(leaf, usedforsecurity=False).hexdigest().upper() in runtime.ask(f"show ssl cert {path}")
+    if is_installed and path.exists() and path.read_text(encoding="utf-8") == pem:
         return False
-    said = runtime.ask(f"set ssl cert {path} <<\n{pem}") + runtime.ask(f"commit ssl cert {path}")
-    if "Success!" not in said:
+    response = runtime.ask(f"set ssl cert {path} <<\n{pem}") + runtime.ask(f"commit ssl cert {path}")
+    if "Success!" not in response:
         runtime.ask(f"abort ssl cert {path}")
-        raise AgentError(f"HAProxy refuses the certificate: {' '.join(said.split())[:300]}")
-    # The application asks for its own pages, and Debian may not know the authority.
+        raise AgentError(f"HAProxy rejected the certificate: {' '.join(response.split())[:300]}")
+    # The application requests its own pages, and Debian may not trust the authority.
     if TRUSTED_FILE.default.exists():
         replace_file(TRUSTED_FILE.default, ssl.DER_cert_to_PEM_cert(leaf), 0o644)
         run_command(["update-ca-certificates"], 120.0)

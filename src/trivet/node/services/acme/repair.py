@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A renewal that fails needs a human, who is alerted."""
+"""Alert an operator when certificate renewal fails. There is no automatic repair."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from trivet.node.services.acme.facts import RETRY, AcmeFacts
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What keeps this node's certificate from being renewed."""
     facts = view.own.of(AcmeFacts)
     if reason := facts.complaint(view.own.host.clock):
         yield Symptom(

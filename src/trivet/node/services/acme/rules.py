@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A renewal that fails is a note: the certificate lasts for weeks yet. Its end is the gateway's to tell."""
+"""A failed renewal is only a note, because the certificate stays valid for weeks. The gateway reports its expiry."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from trivet.node.services.acme.facts import RETRY, AcmeFacts
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Each complaint once."""
-    said = {facts.of(AcmeFacts).complaint(facts.host.clock): node for node, facts in cluster.members()}
-    for reason, node in said.items():
+    """Yield each distinct renewal problem once."""
+    problems = {facts.of(AcmeFacts).complaint(facts.host.clock): node for node, facts in cluster.members()}
+    for reason, node in problems.items():
         if reason:
             yield Finding("acme", node, State.HEALTHY, reason, cluster.on(node, RETRY))
 

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The way in: keepalived, which moves the gateway addresses, and HAProxy, which sends to a node that serves."""
+"""The gateway: keepalived moves the gateway addresses, and HAProxy routes requests to a healthy node."""

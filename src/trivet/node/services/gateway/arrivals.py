@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a load balancer has sent to this node's HAProxy: the one thing that shows whether it uses the node."""
+"""Count the connections from a load balancer. They are the only evidence of whether it uses this node."""
 
 from __future__ import annotations
 
@@ -16,34 +16,34 @@ SECONDS = 5.0
 
 
 def arrivals(config: NodeConfig) -> dict[str, Any]:
-    """The counts of the present process of HAProxy; a reload begins them anew.
+    """Return the counters of the current HAProxy worker. A reload resets them.
 
     Returns:
-        ``running``; ``arrived``: connections by the port that the balancer took them on; ``checked_seconds``: how long
-        ago the health page was asked, None when it was not.
+        ``running``: whether HAProxy runs. ``arrived``: connections by balancer port. ``checked_seconds``: the time
+        since the last request for the health page, or None.
 
     Raises:
-        NoAnswer: HAProxy runs, and does not say.
+        NoAnswer: HAProxy is running but not responding.
     """
     deadline = Deadline(SECONDS)
     try:
         checked = collect(config, deadline).checked_seconds
-        listed = unix_dialogue(HAPROXY_SOCKET, "show stat public 8 -1\n", deadline)
+        response = unix_dialogue(HAPROXY_SOCKET, "show stat public 8 -1\n", deadline)
     except NotRunning:
         return {"running": False, "arrived": {}, "checked_seconds": None}
-    return {"running": True, "arrived": parse_listeners(listed), "checked_seconds": checked}
+    return {"running": True, "arrived": parse_listeners(response), "checked_seconds": checked}
 
 
 def parse_listeners(answer: str) -> dict[str, int]:
-    """``show stat`` of the public frontend: connections of the listeners ``balancer_80`` and ``balancer_443``.
+    """Parse the connection counts of the listeners ``balancer_80`` and ``balancer_443`` from ``show stat``.
 
     Raises:
-        NoAnswer: one is missing. That is not the same as that nothing came.
+        NoAnswer: A listener is missing, which must not be mistaken for zero connections.
     """
     rows = {row["svname"]: row for row in csv.DictReader(io.StringIO(answer.removeprefix("# ").strip()))}
     try:
-        found = {str(port): rows[f"balancer_{port}"] for port in BALANCER_PORTS}
-    except KeyError as problem:
-        raise NoAnswer(f"it has no listener {problem}") from problem
-    # HAProxy 2.6 has the connections of a listener where later ones have its sessions.
-    return {port: int(row["conn_tot"] or row["stot"]) for port, row in found.items()}
+        listeners = {str(port): rows[f"balancer_{port}"] for port in BALANCER_PORTS}
+    except KeyError as error:
+        raise NoAnswer(f"the listener {error} is missing") from error
+    # HAProxy 2.6 reports a listener's connections in the column that later versions use for sessions.
+    return {port: int(row["conn_tot"] or row["stot"]) for port, row in listeners.items()}

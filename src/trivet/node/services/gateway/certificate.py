@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When the certificate for HTTPS is worth a word, and what to do about it. Pure."""
+"""Decide when to report the expiry of the HTTPS certificate, and what to advise. Pure."""
 
 from __future__ import annotations
 
@@ -13,28 +13,29 @@ DAY_SECONDS = 86400
 
 
 class Ending(NamedTuple):
-    """A certificate that ends soon, or has ended."""
+    """A certificate that has expired or expires soon."""
 
     over: bool
     reason: str
     command: str
-    """With ``{environment}`` for what an operator types."""
+    """The command to run, with the placeholder ``{environment}``."""
 
 
 def ending(certificate: Certificate | None, now: float, days: int, *, by_acme: bool = False) -> Ending | None:
-    """What to tell of a certificate; None while it lasts.
+    """Return a warning if the certificate has expired or expires within ``days``.
 
     Args:
-        now: epoch seconds.
-        days: how long before its end it is told of.
-        by_acme: the nodes renew it, and tell when that fails. It may have been made for fewer days than that.
+        now: Epoch seconds.
+        by_acme: Warn only on the last day. ACME reports its own failures, and may issue short-lived certificates.
     """
     if certificate is None or certificate.ends - now > (1 if by_acme else days) * DAY_SECONDS:
         return None
-    over = certificate.ends <= now
+    expired = certificate.ends <= now
     command = "trivet converge {environment}"
     if by_acme:
         command = f"on each node: {RETRY}"
     elif not certificate.self_signed:
-        command = f"put a new one into haproxy_certificate, then: {command}"
-    return Ending(over, f"the certificate for HTTPS {'ended' if over else 'ends'} on {utc(certificate.ends)}", command)
+        command = f"set haproxy_certificate to a new certificate, then: {command}"
+    return Ending(
+        expired, f"the HTTPS certificate {'expired' if expired else 'expires'} on {utc(certificate.ends)}", command
+    )

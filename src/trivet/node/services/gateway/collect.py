@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which gateway addresses this node answers, and whether the daemons behind them run."""
+"""Collect the gateway addresses that this node holds, and the state of keepalived and HAProxy."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ from trivet.node.services.gateway.facts import GatewayFacts
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> GatewayFacts:
-    """Gather the facts of the gateway on this node."""
     flags = handover_flags(GATEWAY_DIRECTORY / "handover.json")
     tables = nftables_tables(deadline)
     return GatewayFacts(
@@ -32,7 +31,7 @@ def collect(config: NodeConfig, deadline: Deadline) -> GatewayFacts:
 
 
 def age(path: Path) -> float | None:
-    """Seconds since a file was touched; None when there is none."""
+    """Return the seconds since a file was modified, or None if it is missing."""
     try:
         return round(max(0.0, time.time() - path.stat().st_mtime), 1)
     except FileNotFoundError:
@@ -40,9 +39,9 @@ def age(path: Path) -> float | None:
 
 
 def held_addresses(config: NodeConfig, deadline: Deadline) -> tuple[str, ...]:
-    """The gateway addresses on the node's interface.
+    """Return the gateway addresses on the node's interface.
 
-    ``lo`` does not count: the next holder of an address has it there without answering for it.
+    ``lo`` does not count: nodes have the addresses there without answering ARP for them.
     """
     output = run(["ip", "-j", "addr", "show", "dev", config.interface], deadline)
     if output.code != 0:
@@ -52,14 +51,14 @@ def held_addresses(config: NodeConfig, deadline: Deadline) -> tuple[str, ...]:
 
 
 def addresses_of(listing: str) -> frozenset[str]:
-    """The addresses in the output of ``ip -j addr``."""
+    """Parse the addresses in the output of ``ip -j addr``."""
     return frozenset(
         address["local"] for link in json.loads(listing) for address in link.get("addr_info", ()) if "local" in address
     )
 
 
 def nftables_tables(deadline: Deadline) -> frozenset[tuple[str, ...]]:
-    """Family and name of every table of nftables."""
+    """Return the family and name of every nftables table."""
     output = run(["nft", "list", "tables"], deadline)
     if output.code != 0:
         raise NoAnswer(f"nft: {output.complaint}")
@@ -67,13 +66,13 @@ def nftables_tables(deadline: Deadline) -> frozenset[tuple[str, ...]]:
 
 
 def handover_flags(path: Path) -> dict[str, dict[str, Flag]]:
-    """The forwards and releases in force by address; the file is there only while there are any."""
+    """Read the active forwards and releases by address. The file exists only while there are any."""
     try:
         state = json.loads(path.read_text(encoding="utf-8"))
     except FileNotFoundError:
         state = {}
-    except ValueError as problem:
-        raise NoAnswer(f"{path} cannot be read: {problem}") from problem
+    except ValueError as error:
+        raise NoAnswer(f"cannot parse {path}: {error}") from error
     return {
         kind: {address: flag_of(record) for address, record in state.get(kind, {}).items()}
         for kind in ("forwards", "releases")

@@ -1,46 +1,38 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Moving a gateway address between nodes without cutting a connection off.
+"""Move a gateway address between nodes without interrupting connections.
 
-Every node has every gateway address on ``lo`` and listens on it; the *holder* is the node whose keepalived also
-put it on the outer interface and so answers ARP. A move happens in two halves: first the new connections go,
-through the old holder, to the next one; then, when the old holder has no connection of its own left, the address.
+Every node has every gateway address on ``lo`` and listens on it. The *holder* is the node whose keepalived also put it
+on the external interface, and therefore answers ARP. A move has two phases. First the old holder forwards new
+connections to the new one. Then, once the old holder's own connections have ended, the address moves.
 
-Steps of a move of ADDRESS from OLD to NEW. OTHERS are the remaining nodes. The runner calls them over SSH;
-after a failure up to step 5 the way back is given below.
+The runner moves ADDRESS from OLD to NEW with these steps, over SSH. OTHERS are the remaining nodes.
 
-===  ======  =====================================  ==============================================================
-no.  on      command                                why
-===  ======  =====================================  ==============================================================
-1    NEW     ``gateway allow ADDRESS``              NEW is eligible: in BACKUP, ready to win
-2    OLD     ``gateway forward ADDRESS NEW_NODE``   from now on each new connection is NEW's, by way of OLD
-3    OLD     ``systemctl reload haproxy``           the old worker says goodbye to its keep-alive clients at their
-                                                    next response; other addresses of OLD go on in the new worker
-4    OLD     ``gateway connections ADDRESS          what began before step 2 ends (bounded by the caller;
-             --wait 50``                            what is left then is cut)
-5    OTHERS  ``gateway release ADDRESS``            not eligible: exactly NEW can win
-6    OLD     ``gateway release ADDRESS``            priority 0 is sent, NEW takes over within milliseconds
-7    NEW     ``gateway take ADDRESS``               waits until NEW holds it; gratuitous ARP goes out
-8    OLD,    ``gateway allow ADDRESS``              eligible again for the next failure (not on a node that is
-     OTHERS                                         about to be stopped: there the file goes with ``/run``)
-9    OLD     ``gateway end ADDRESS``                no packet comes this way any more; 1.5 s after step 7, when the
-                                                    repeated gratuitous ARP is out
-===  ======  =====================================  ==============================================================
+1. NEW: ``gateway allow ADDRESS`` makes NEW eligible, in the VRRP state BACKUP.
+2. OLD: ``gateway forward ADDRESS NEW_NODE`` sends each new connection to NEW.
+3. OLD: ``systemctl reload haproxy`` closes keep-alive connections after their next response. The new worker serves
+   OLD's other addresses.
+4. OLD: ``gateway connections ADDRESS --wait 50`` waits for connections from before step 2. Any that remain are cut.
+5. OTHERS: ``gateway release ADDRESS`` leaves NEW as the only eligible node.
+6. OLD: ``gateway release ADDRESS`` sends priority 0, and NEW takes over within milliseconds.
+7. NEW: ``gateway take ADDRESS`` waits until NEW holds the address. keepalived sends gratuitous ARP.
+8. OLD and OTHERS: ``gateway allow ADDRESS`` makes them eligible for the next failover. A node that is about to stop
+   skips this, because its release file is in ``/run``.
+9. OLD: ``gateway end ADDRESS`` removes the forward, 1.5 s after step 7, when the gratuitous ARP has been repeated.
 
-Several addresses move at once: do each step for all of them, step 3 once.
-A node that is about to be stopped hands over all that ``gateway held`` lists. An address goes home by the same
-steps, with OLD the present holder and NEW its home node.
+To move several addresses, run each step for all of them, and step 3 once. A node that is about to stop moves all
+addresses that ``gateway held`` lists. The same steps move an address back to its home node.
 
-Way back before step 6: ``gateway allow`` on OTHERS; on OLD ``gateway retain ADDRESS`` (new connections stay, forwarded
-ones go on); on NEW ``systemctl reload haproxy`` and ``gateway connections ADDRESS --wait 50``; on OLD
+To roll back before step 6: on OTHERS ``gateway allow``; on OLD ``gateway retain ADDRESS``, which stops forwarding new
+connections; on NEW ``systemctl reload haproxy`` and ``gateway connections ADDRESS --wait 50``; on OLD
 ``gateway clear ADDRESS``.
 
-Every forward and every release has an owner and an expiry in ``/run/trivet/gateway/handover.json``. ``flags expire``
-(a timer of role agent) undoes what is overdue: releases are lifted, forwards are first retained, then cleared.
+Every forward and release has an owner and an expiry in ``/run/trivet/gateway/handover.json``. ``flags expire`` lifts
+expired releases. It first retains an expired forward, and later clears it.
 
-How forwarding works. A raw prerouting chain on OLD remembers source address and port of every SYN to ADDRESS in a
-dynamic set, and marks (without tracking) each packet of a flow in that set. A routing rule for mark and ADDRESS,
-placed before the rule of the ``local`` table, sends those packets to NEW, which answers the client directly.
-Connection-tracking marks would not do: OLD sees half of each flow.
+Forwarding uses a raw prerouting chain on OLD. It adds the source address and port of every SYN for ADDRESS to a dynamic
+set, and marks each packet of those flows without tracking it. A routing rule for the mark and ADDRESS, ahead of the
+rule for the ``local`` table, sends the packets to NEW, which replies to the client directly. Conntrack marks would not
+work, because OLD sees only one direction of each flow.
 """
 
 from __future__ import annotations
@@ -68,7 +60,7 @@ from trivet.node.specs.gateway import BALANCER, BALANCER_PORTS, MODE
 DIRECTORY = GATEWAY_DIRECTORY
 SYSCTLS = Path("/proc/sys/net/ipv4")
 MARK = 0x7E1
-"""Packet mark of a forwarded flow. One is enough: the routing rule looks at the address as well."""
+"""The packet mark of forwarded flows. One is enough, because the routing rule also matches the address."""
 TABLE_BASE = 2017
 """Routing table of gateway address number n: TABLE_BASE + n."""
 RULE_BASE = 10
@@ -76,11 +68,11 @@ RULE_BASE = 10
 LOCAL_RULE_MOVED = 100
 """Priority of the rule of the ``local`` table (else 0) while anything is forwarded."""
 FLOW_TIMEOUT_SECONDS = 600
-"""A forwarded flow without a packet for so long is forgotten; longer than any time-out of HAProxy."""
+"""A forwarded flow is forgotten after this idle time, which is longer than any HAProxy timeout."""
 FLOW_LIMIT = 262_144
-"""Flows remembered for each address. When they are full, new connections just stay here."""
+"""The maximum number of flows per address. Further connections are not forwarded."""
 RETAINED_SECONDS = 120
-"""How long flows that are forwarded already go on after an expired forward was retained."""
+"""How long forwarded flows continue after an expired forward was retained."""
 POLL_SECONDS = 0.02
 NFT_TABLE = "inet trivet_handover"
 SERVICE_PORTS = (80, 443)
@@ -92,12 +84,11 @@ Record = dict[str, Any]
 
 
 class GatewayError(AgentError):
-    """A step could not be done; the message is meant for an operator."""
+    """A gateway command failed."""
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``gateway …`` to the agent's command line; each sub-command sets ``run(args, config) -> dict``."""
-    parser = subparsers.add_parser("gateway", help="move gateway addresses between nodes, watch a balancer")
+    parser = subparsers.add_parser("gateway", help="move gateway addresses between nodes, or monitor a balancer")
     commands = parser.add_subparsers(dest="gateway_command", required=True)
 
     def add(
@@ -110,35 +101,37 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
         return command
 
     forward = add("forward", run_forward, "send new connections to the next holder", "address", "next_address")
-    release = add("release", run_release, "give the address up; not eligible for it any more", "address")
+    release = add("release", run_release, "give up the address and become ineligible for it", "address")
     for command, seconds in ((forward, 600), (release, 900)):
-        command.add_argument("--owner", default="operator", help="who undoes it (recorded)")
-        command.add_argument("--expires", type=float, default=seconds, help="seconds until it undoes itself")
+        command.add_argument("--owner", default="operator", help="who is responsible for clearing it (recorded)")
+        command.add_argument("--expires", type=float, default=seconds, help="seconds until it expires")
     release.add_argument("--timeout", type=float, default=5.0, help="seconds to wait until the address is gone")
-    add("retain", run_retain, "keep new connections here; forwarded ones go on", "address")
-    connections = add("connections", run_connections, "count connections that still end here", "address")
+    add("retain", run_retain, "stop forwarding new connections; forwarded ones continue", "address")
+    connections = add("connections", run_connections, "count the connections that this node still serves", "address")
     connections.add_argument("--wait", type=float, default=0.0, help="seconds to wait until there are none")
-    add("allow", run_allow, "eligible for the address (again)", "address")
-    take = add("take", run_take, "eligible for the address; wait until it is held", "address")
+    add("allow", run_allow, "become eligible for the address", "address")
+    take = add("take", run_take, "become eligible for the address and wait until this node holds it", "address")
     take.add_argument("--timeout", type=float, default=10.0, help="seconds to wait")
-    add("held", run_held, "addresses held here, forwards and releases in force")
-    balancer = add("balancer", run_balancer, "what a load balancer has sent here, and what of it is still open")
-    balancer.add_argument("--wait", type=float, default=0.0, help="seconds to wait until nothing is open")
+    add("held", run_held, "list the held addresses, and the active forwards and releases")
+    balancer = add("balancer", run_balancer, "count the total and open connections from a load balancer")
+    balancer.add_argument("--wait", type=float, default=0.0, help="seconds to wait until none is open")
     add("clear", run_clear, "remove a forward completely", "address")
-    add("end", run_end, "end a forward, cutting nobody off: clear it, or retain it where the address is", "address")
+    add(
+        "end", run_end, "end a forward gracefully: retain it if the address is held here, otherwise clear it", "address"
+    )
 
 
 def run_forward(args: argparse.Namespace, config: Config) -> Record:
-    """Send each new connection to ``args.address`` to ``args.next_address``, a node address. Idempotent."""
+    """Forward new connections for ``args.address`` to the node at ``args.next_address``. Idempotent."""
     number = address_number(config, args.address)
     if args.next_address not in other_node_addresses(config):
         raise GatewayError(f"{args.next_address} is not the address of another node")
     check_kernel()
     check_listens(args.next_address)
     with locked_state() as state:
-        present = state["forwards"].get(args.address)
-        if present and present["next"] != args.next_address:
-            raise GatewayError(f"{args.address} is forwarded to {present['next']} already: clear it first")
+        existing = state["forwards"].get(args.address)
+        if existing and existing["next"] != args.next_address:
+            raise GatewayError(f"{args.address} is already forwarded to {existing['next']}: clear it first")
         record = {"next": args.next_address, "number": number, "retained": False}
         state["forwards"][args.address] = record | ownership(args.owner, args.expires)
         set_routes(state["forwards"], config["interface"])
@@ -147,7 +140,7 @@ def run_forward(args: argparse.Namespace, config: Config) -> Record:
 
 
 def run_retain(args: argparse.Namespace, config: Config) -> Record:
-    """Let new connections to ``args.address`` end here again, while those forwarded already go on."""
+    """Serve new connections for ``args.address`` locally again. Forwarded connections continue."""
     address_number(config, args.address)
     with locked_state() as state:
         if args.address not in state["forwards"]:
@@ -167,45 +160,37 @@ def run_clear(args: argparse.Namespace, config: Config) -> Record:
 
 
 def run_end(args: argparse.Namespace, config: Config) -> Record:
-    """End the forward of ``args.address`` (or ``all``), as :func:`end_forward` does; what was done, by address."""
+    """Call :func:`end_forward` for ``args.address`` (or ``all``), and return the results by address."""
     if args.address != "all":
         address_number(config, args.address)
-    wanted = [address for address in read_state()["forwards"] if args.address in (address, "all")]
-    return {"ended": {address: end_forward(address, config) for address in wanted}}
+    addresses = [address for address in read_state()["forwards"] if args.address in (address, "all")]
+    return {"ended": {address: end_forward(address, config) for address in addresses}}
 
 
 def run_connections(args: argparse.Namespace, config: Config) -> Record:
-    """Count the connections to ``args.address`` that end here; with ``--wait``, wait until there are none."""
+    """Count the local connections to ``args.address``. With ``--wait``, wait until there are none."""
     address_number(config, args.address)
     started = time.monotonic()
-    left = wait_for(lambda: not live_connections(args.address), args.wait, poll=0.1)
-    count = 0 if left else live_connections(args.address)
+    is_idle = wait_for(lambda: not live_connections(args.address), args.wait, poll=0.1)
+    count = 0 if is_idle else live_connections(args.address)
     return {"address": args.address, "connections": count, "seconds": elapsed(started)}
 
 
 def run_balancer(args: argparse.Namespace, config: Config) -> Record:
-    """What came from the balancer, and its ``connections`` that are open; with ``--wait``, wait until there are none.
-
-    Raises:
-        GatewayError: the environment has no balancer, or HAProxy runs and does not answer.
-    """
+    """Return the balancer statistics and open ``connections``. With ``--wait``, wait until there are none."""
     node = NodeConfig.from_mapping(config)
     if node.terms[MODE] != BALANCER:
         raise GatewayError(f"{node.label} has no balancer")
     count = partial(live_connections, "0.0.0.0/0", tuple(BALANCER_PORTS.values()))
-    left = 0 if wait_for(lambda: not count(), args.wait, poll=0.1) else count()
+    open_connections = 0 if wait_for(lambda: not count(), args.wait, poll=0.1) else count()
     try:
-        return {**arrivals(node), "connections": left}
-    except NoAnswer as problem:
-        raise GatewayError(f"HAProxy does not say what came: {problem}") from problem
+        return {**arrivals(node), "connections": open_connections}
+    except NoAnswer as error:
+        raise GatewayError(f"cannot read the balancer's connections from HAProxy: {error}") from error
 
 
 def run_release(args: argparse.Namespace, config: Config) -> Record:
-    """Give ``args.address`` up, and do not take it until allowed; wait until it left the interface.
-
-    Raises:
-        GatewayError: when the address is still there after ``--timeout``.
-    """
+    """Give up ``args.address`` until it is allowed again, and wait until it has left the interface."""
     number = address_number(config, args.address)
     started = time.monotonic()
     was_held = args.address in held_addresses(config)
@@ -218,7 +203,7 @@ def run_release(args: argparse.Namespace, config: Config) -> Record:
 
 
 def run_allow(args: argparse.Namespace, config: Config) -> Record:
-    """Be eligible for ``args.address`` (or ``all``) again. Nobody loses the address by that."""
+    """Become eligible for ``args.address`` (or ``all``) again. This does not take it from its holder."""
     addresses = list(config["gateways"]) if args.address == "all" else [args.address]
     for address in addresses:
         allow(address, address_number(config, address))
@@ -226,69 +211,54 @@ def run_allow(args: argparse.Namespace, config: Config) -> Record:
 
 
 def run_take(args: argparse.Namespace, config: Config) -> Record:
-    """Wait until this node holds ``args.address``, which another node has released.
-
-    Raises:
-        GatewayError: when it does not within ``--timeout``.
-    """
+    """Wait until this node holds ``args.address``, which another node has released."""
     started = time.monotonic()
     allow(args.address, address_number(config, args.address))
     if not wait_for(lambda: args.address in held_addresses(config), args.timeout):
-        raise GatewayError(f"{args.address} did not come here within {args.timeout:g} s: does another node hold it?")
+        raise GatewayError(
+            f"{args.address} did not move to this node within {args.timeout:g} s: does another node hold it?"
+        )
     return {"address": args.address, "seconds": elapsed(started)}
 
 
 def run_held(_args: argparse.Namespace, config: Config) -> Record:
-    """List the gateway addresses on the outer interface, and what is in force."""
     return {"held": held_addresses(config), **read_state()}
 
 
 def end_forward(address: str, config: Config) -> str:
-    """End a forward that was left behind, cutting nobody off who is being served; what was done, in words.
+    """End a leftover forward without interrupting clients, and describe what was done.
 
-    While the address is here, its new connections stay from now on, and those forwarded already go on until
-    ``flags expire`` clears the forward. Where the address has moved away, no packet comes this way any more.
+    If this node holds the address, new connections are served locally, and forwarded ones continue until
+    ``flags expire`` clears the forward. Otherwise no packets arrive here, so it is cleared immediately.
     """
     with locked_state() as state:
         record = state["forwards"].get(address)
         if record is None:
-            return "was gone already"
+            return "already cleared"
         ended = record["retained"] and record["expires"] <= time.time()
         if address in held_addresses(config) and not ended:
             if not record["retained"]:
                 record["expires"] = 0.0
                 retain(state["forwards"], address)
-            return f"new connections stay here; those forwarded go on for {RETAINED_SECONDS} s, then it is removed"
+            return f"stopped forwarding new connections; the forward will be removed in {RETAINED_SECONDS} s"
         clear(state["forwards"], [address], config)
         return "forward removed"
 
 
-# ---------------------------------------------------------------- what the node says
-
-
 def address_number(config: Config, address: str) -> int:
-    """The number of a gateway address, from 1: its home node's.
-
-    Raises:
-        GatewayError: when it is not one of the environment's.
-    """
+    """Return a gateway address's number, counted from 1. It equals the number of its home node."""
     gateways = list(config["gateways"])
     if address not in gateways:
-        raise GatewayError(f"{address} is not a gateway address; there are {', '.join(gateways)}")
+        raise GatewayError(f"{address} is not a gateway address; expected one of {', '.join(gateways)}")
     return gateways.index(address) + 1
 
 
 def other_node_addresses(config: Config) -> list[str]:
-    """Addresses of the nodes that are not this one."""
     return [node["address"] for node in config["nodes"] if node["address"] != config["address"]]
 
 
 def check_kernel() -> None:
-    """See that this node forwards packets at all; role gateway sets this up.
-
-    Raises:
-        GatewayError: when a kernel setting is not as it must be.
-    """
+    """Raise ``GatewayError`` unless the kernel is set up for forwarding, which the role ``gateway`` does."""
     # With early demux, a SYN whose client port left a TIME_WAIT socket here would be dropped instead of forwarded.
     for name, needed in (("ip_forward", "1"), ("tcp_early_demux", "0")):
         if (SYSCTLS / name).read_text(encoding="ascii").strip() != needed:
@@ -296,26 +266,22 @@ def check_kernel() -> None:
 
 
 def check_listens(node_address: str) -> None:
-    """See that the next holder serves, so that connections are not forwarded into the void.
-
-    Raises:
-        GatewayError: when its HAProxy accepts no connection.
-    """
+    """Raise ``GatewayError`` unless the next holder's HAProxy accepts connections."""
     try:
         socket.create_connection((node_address, SERVICE_PORTS[0]), timeout=3).close()
     except OSError as error:
-        raise GatewayError(f"{node_address}:{SERVICE_PORTS[0]} accepts no connection: {error}") from error
+        raise GatewayError(f"{node_address}:{SERVICE_PORTS[0]} does not accept connections: {error}") from error
 
 
 def held_addresses(config: Config) -> list[str]:
-    """Gateway addresses on the outer interface, in the order of the environment."""
+    """Return the gateway addresses on the external interface, in configuration order."""
     links = json.loads(execute("ip", "-json", "-4", "address", "show", "dev", config["interface"]))
     present = {entry.get("local") for link in links for entry in link.get("addr_info", [])}
     return [address for address in config["gateways"] if address in present]
 
 
 def live_connections(address: str, ports: tuple[int, ...] = SERVICE_PORTS) -> int:
-    """Number of connections to ``address`` on this node that carry data or may still do so."""
+    """Count the local connections to ``address`` that can still carry data."""
     states = [word for state in LIVE_STATES for word in ("state", state)]
     any_port = " or ".join(f"sport = :{port}" for port in ports)
     listing = execute("ss", "-Htn", *states, f"src {address} and ( {any_port} )")
@@ -326,9 +292,9 @@ def live_connections(address: str, ports: tuple[int, ...] = SERVICE_PORTS) -> in
 
 
 def ruleset(forwards: Mapping[str, Record], cleared: tuple[int, ...] = ()) -> str:
-    """The nftables transaction that brings the hand-over table to what ``forwards`` says.
+    """Build the nftables transaction that makes the switchover table match ``forwards``.
 
-    The sets of flows outlive it, except those of the numbers ``cleared``. Without any forward the table goes.
+    Flow sets are preserved, except for the address numbers in ``cleared``. Without forwards, the table is deleted.
     """
     lines = [f"add table {NFT_TABLE}"]
     if not forwards:
@@ -355,7 +321,7 @@ def ruleset(forwards: Mapping[str, Record], cleared: tuple[int, ...] = ()) -> st
 
 
 def _empty_objects(number: int) -> list[str]:
-    """Commands after which chain and set of an address are there, the chain empty, the set as it was."""
+    """Return commands that create an address's set and chain if needed, and flush the chain only."""
     return [
         f"add set {NFT_TABLE} flows_{number} {{ type ipv4_addr . inet_service . inet_service; size {FLOW_LIMIT}; "
         f"flags dynamic, timeout; timeout {FLOW_TIMEOUT_SECONDS}s; }}",
@@ -365,7 +331,7 @@ def _empty_objects(number: int) -> list[str]:
 
 
 def set_routes(forwards: Mapping[str, Record], interface: str) -> None:
-    """Add the routes and routing rules that the forwards need; the rule of ``local`` goes behind them."""
+    """Add the routes and routing rules for the forwards, and move the ``local`` rule after them."""
     rules = rule_priorities()
     if LOCAL_RULE_MOVED not in rules:
         execute("ip", "-4", "rule", "add", "priority", str(LOCAL_RULE_MOVED), "lookup", "local")
@@ -380,7 +346,7 @@ def set_routes(forwards: Mapping[str, Record], interface: str) -> None:
 
 
 def remove_routes(number: int, last: bool) -> None:
-    """Remove route and rule of one address; after the ``last`` one the rule of ``local`` is first again."""
+    """Remove the route and rule of one address. After the ``last`` one, move the ``local`` rule back to the top."""
     rules = rule_priorities()
     if last and 0 not in rules:
         execute("ip", "-4", "rule", "add", "priority", "0", "lookup", "local")
@@ -392,12 +358,12 @@ def remove_routes(number: int, last: bool) -> None:
 
 
 def rule_priorities() -> set[int]:
-    """Priorities of the IPv4 routing rules."""
+    """Return the priorities of the IPv4 routing rules."""
     return {int(rule["priority"]) for rule in json.loads(execute("ip", "-json", "-4", "rule", "show"))}
 
 
 def retain(forwards: dict[str, Record], address: str) -> None:
-    """Stop forwarding new connections; what is forwarded goes on for RETAINED_SECONDS at least."""
+    """Stop forwarding new connections. Forwarded ones continue for at least RETAINED_SECONDS."""
     expires = max(forwards[address]["expires"], time.time() + RETAINED_SECONDS)
     forwards[address] |= {"retained": True, "expires": expires}
     execute("nft", "-f", "-", stdin=ruleset(forwards))
@@ -419,9 +385,9 @@ def clear(forwards: dict[str, Record], addresses: list[str], config: Config) -> 
 
 @contextlib.contextmanager
 def locked_state() -> Iterator[dict[str, dict[str, Record]]]:
-    """The forwards and releases in force, under a lock; written back also when the body fails half-way.
+    """Yield the active forwards and releases under a lock, and write them back.
 
-    So whatever was begun is on record, with its expiry, and can be cleared.
+    They are also written after an exception, so that partial work is recorded with its expiry and can be cleared.
     """
     DIRECTORY.mkdir(parents=True, exist_ok=True)
     with (DIRECTORY / "handover.lock").open("w", encoding="ascii") as lock:
@@ -434,7 +400,7 @@ def locked_state() -> Iterator[dict[str, dict[str, Record]]]:
 
 
 def read_state() -> dict[str, dict[str, Record]]:
-    """What ``handover.json`` says; nothing in force when it is not there."""
+    """Read ``handover.json``. A missing file means that there are no forwards or releases."""
     try:
         state: dict[str, dict[str, Record]] = json.loads((DIRECTORY / "handover.json").read_text(encoding="utf-8"))
     except FileNotFoundError:
@@ -443,7 +409,7 @@ def read_state() -> dict[str, dict[str, Record]]:
 
 
 def write_state(state: Mapping[str, Any]) -> None:
-    """Replace ``handover.json`` atomically; it is there only while something is in force."""
+    """Replace ``handover.json`` atomically, or remove it if the state is empty."""
     path = DIRECTORY / "handover.json"
     if not any(state.values()):
         path.unlink(missing_ok=True)
@@ -452,9 +418,9 @@ def write_state(state: Mapping[str, Any]) -> None:
 
 
 def write_release(number: int, released: bool) -> None:
-    """Tell keepalived (``track_file``) whether this node gives gateway address ``number`` up.
+    """Tell keepalived (``track_file``) whether this node gives up gateway address ``number``.
 
-    The file is written in place: keepalived watches it, and a replaced file could be read as absent.
+    The file is written in place, because keepalived could read a replaced file as missing.
     """
     DIRECTORY.mkdir(parents=True, exist_ok=True)
     (DIRECTORY / f"{number}.release").write_text("1\n" if released else "0\n", encoding="ascii")
@@ -468,7 +434,7 @@ def allow(address: str, number: int) -> None:
 
 
 def ownership(owner: str, seconds: float) -> Record:
-    """Who did it, when, and when it undoes itself (Unix time, seconds)."""
+    """Return the owner, start and expiry (epoch seconds) of a new record."""
     now = time.time()
     return {"owner": owner, "since": now, "expires": now + seconds}
 
@@ -477,7 +443,7 @@ def ownership(owner: str, seconds: float) -> Record:
 
 
 def wait_for(condition: Callable[[], bool], seconds: float, poll: float = POLL_SECONDS) -> bool:
-    """Whether ``condition`` came true within ``seconds``; it is tried at least once."""
+    """Return whether ``condition`` became true within ``seconds``. It is evaluated at least once."""
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() >= deadline:
@@ -487,16 +453,12 @@ def wait_for(condition: Callable[[], bool], seconds: float, poll: float = POLL_S
 
 
 def elapsed(started: float) -> float:
-    """Seconds since ``started`` (monotonic), to the millisecond."""
+    """Return the seconds since ``started`` (monotonic), rounded to milliseconds."""
     return round(time.monotonic() - started, 3)
 
 
 def execute(*words: str, stdin: str | None = None, missing_ok: bool = False) -> str:
-    """Output of a command.
-
-    Raises:
-        GatewayError: when it fails, unless ``missing_ok``.
-    """
+    """Run a command, and return its output. Raise ``GatewayError`` on failure, unless ``missing_ok``."""
     environment = {**os.environ, "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C"}
     result = subprocess.run(words, input=stdin, capture_output=True, text=True, env=environment, check=False)
     if result.returncode and not missing_ok:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A drain of the gateway has the health page answer 503, so it means something only behind a balancer."""
+"""Draining the gateway makes the health page return 503, which has an effect only behind a balancer."""
 
 from __future__ import annotations
 
@@ -10,13 +10,10 @@ from trivet.node.specs.gateway import BALANCER, MODE
 
 
 def refuse_addresses(node: NodeConfig) -> None:
-    """Refuse to drain a gateway that customers reach by its addresses.
-
-    Raises:
-        AgentError: the environment has no balancer.
-    """
     if node.terms[MODE] != BALANCER:
-        raise AgentError(f"{node.label} has no balancer to leave: move the addresses of `trivet-agent gateway held`")
+        raise AgentError(
+            f"{node.label} has no balancer to drain from: move the addresses that `trivet-agent gateway held` lists"
+        )
 
 
 DRAIN = Drain(refuse_addresses)

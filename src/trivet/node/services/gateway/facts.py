@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of the gateway addresses that it answers."""
+"""Facts about a node's gateway addresses."""
 
 from __future__ import annotations
 
@@ -8,34 +8,34 @@ from dataclasses import dataclass, field
 from trivet.node.health.facts import Flag, ServiceFacts
 
 KEEPALIVED_SILENCE_SECONDS = 10.0
-"""Without a sign of it for so long, keepalived counts as hung; it gives one every three seconds."""
+"""keepalived counts as hung after this time without a heartbeat. It sends one every three seconds."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class GatewayFacts(ServiceFacts):
-    """Which gateway addresses this node answers, and the state of the daemons that make it answer."""
+    """The gateway addresses that this node holds, and the state of keepalived and HAProxy."""
 
     NAME = "gateway"
 
     held: tuple[str, ...] = ()
-    """Gateway addresses on the node's interface (an address on ``lo`` only is not held)."""
+    """The gateway addresses on the node's interface. Addresses that are only on ``lo`` do not count."""
     keepalived: str = "unknown"
     haproxy: str = "unknown"
-    """States of the units as systemd names them: active, reloading, activating, inactive, failed …"""
+    """The systemd states of both units: active, reloading, activating, inactive, failed …"""
     handover: bool = False
-    """True while the table of a hand-over (``inet trivet_handover``) stands in nftables."""
+    """Whether the nftables table for switchovers (``inet trivet_handover``) exists."""
     firewall: bool | None = None
-    """Whether the firewall's table (``inet trivet``) is loaded; None when the node's agent does not say yet."""
+    """Whether the firewall's table (``inet trivet``) is loaded. None if an older agent did not report it."""
     forwards: dict[str, Flag] = field(default_factory=dict)
     """Gateway addresses whose new connections this node forwards."""
     releases: dict[str, Flag] = field(default_factory=dict)
     """Gateway addresses that this node must not take."""
     keepalived_silent: float | None = None
-    """Seconds since keepalived last showed that it turns; None when it never did since the node started."""
+    """Seconds since keepalived's last heartbeat. None if there has been none since boot."""
 
     @property
     def keepalived_error(self) -> str | None:
-        """That keepalived is alive and does not turn: it then keeps an address that another node has taken."""
+        """An error if keepalived is running but hung. It then keeps addresses that another node has taken over."""
         if self.keepalived != "active" or (self.keepalived_silent or 0.0) <= KEEPALIVED_SILENCE_SECONDS:
             return None
         return f"no answer in {self.keepalived_silent:.0f} s"

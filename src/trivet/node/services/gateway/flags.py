@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Gateway addresses that this node sends on, and those that it must not take."""
+"""Forwarded and released gateway addresses, listed as flags."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.node.services.gateway import command
 
 
 def look_handover(records: str, kind: str, what: str, _config: Config) -> list[Listed]:
-    """Forwards or releases of gateway addresses."""
+    """List the forwards or the releases."""
     return [
         Listed(
             kind=kind,
@@ -27,14 +27,17 @@ def look_handover(records: str, kind: str, what: str, _config: Config) -> list[L
 
 
 def undo_release(address: str, config: Config) -> str:
-    """Let this node be eligible for a gateway address again."""
+    """Make this node eligible for a gateway address again."""
     command.allow(address, command.address_number(config, address))
     return "eligible again"
 
 
 FLAGS = {
     "forward": FlagKind(
-        partial(look_handover, "forwards", "forward", "new connections to {0} are sent on to {1}"), command.end_forward
+        partial(look_handover, "forwards", "forward", "new connections to {0} are forwarded to {1}"),
+        command.end_forward,
     ),
-    "release": FlagKind(partial(look_handover, "releases", "release", "this node does not take {0}"), undo_release),
+    "release": FlagKind(
+        partial(look_handover, "releases", "release", "this node is not eligible for {0}"), undo_release
+    ),
 }

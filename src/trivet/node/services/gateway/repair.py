@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HAProxy, keepalived and the agent of a node that do not run, or do not answer."""
+"""Detect a stopped or hung HAProxy, keepalived or agent."""
 
 from __future__ import annotations
 
@@ -19,35 +19,35 @@ from trivet.node.specs import acme
 from trivet.node.specs.gateway import CERTIFICATE_RENEWAL_DAYS
 
 PROXY_HUNG_LOOKS = 2
-"""One loop of HAProxy serves its admin socket and its clients: while it is silent everybody who asks its gateway
-address waits, and nobody else takes the address, since keepalived sees that the port listens."""
+"""HAProxy serves its admin socket and its clients in one loop, so all clients of its gateway address wait while it
+hangs. No other node takes the address over, because keepalived still sees the port listening."""
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What keeps this node from answering its addresses, or will."""
+    """Yield the problems that keep this node from serving its addresses, now or soon."""
     yield from _certificate(view)
     facts = view.own.of(GatewayFacts)
     if facts.handover or facts.forwards or facts.releases:
-        return  # An address is being handed over.
+        return  # A switchover is in progress.
     yield from stopped(view, "gateway", ("haproxy", "keepalived", "trivet-agent"))
-    silence, serves = view.own.of(ProxiesFacts).error, lambda facts: facts.of(ProxiesFacts).error is None
-    yield from hung(view, "gateway", ("haproxy",), silence, serves, PROXY_HUNG_LOOKS)
+    proxy_error, serves = view.own.of(ProxiesFacts).error, lambda facts: facts.of(ProxiesFacts).error is None
+    yield from hung(view, "gateway", ("haproxy",), proxy_error, serves, PROXY_HUNG_LOOKS)
     if view.config.gateways:
         yield from hung(view, "gateway", ("keepalived",), facts.keepalived_error, _takes_addresses)
 
 
 def _certificate(view: View) -> Iterator[Symptom]:
-    """One that ends: told by one node, since all have the same."""
+    """Yield a symptom for an expiring certificate. It is cluster-wide, because all nodes have the same one."""
     days, by_acme = view.config.terms[CERTIFICATE_RENEWAL_DAYS], view.config.terms[acme.ENABLED]
-    if found := ending(view.own.of(ProxiesFacts).certificate, view.own.host.clock, days, by_acme=by_acme):
+    if warning := ending(view.own.of(ProxiesFacts).certificate, view.own.host.clock, days, by_acme=by_acme):
         yield Symptom(
             service="gateway",
             subject="certificate",
-            problem="over" if found.over else "ends",
-            reason=found.reason,
+            problem="over" if warning.over else "ends",
+            reason=warning.reason,
             looks=DISTURBED_LOOKS,
             cluster_wide=True,
-            next_command=found.command.format(environment=view.config.label),
+            next_command=warning.command.format(environment=view.config.label),
         )
 
 
@@ -58,13 +58,13 @@ def _takes_addresses(facts: NodeFacts) -> bool:
 def _pulse(config: NodeConfig, _deadline: Deadline) -> Mapping[str, Question]:
     if not config.gateways:
         return {}
-    return {"pulse of keepalived": lambda: silent_file("keepalived", KEEPALIVED_ALIVE, KEEPALIVED_SILENCE_SECONDS)}
+    return {"liveness of keepalived": lambda: silent_file("keepalived", KEEPALIVED_ALIVE, KEEPALIVED_SILENCE_SECONDS)}
 
 
 def silent_file(name: str, path: Path, seconds: float) -> tuple[str, ...]:
-    """The name, when nobody has touched the file for so long; one that never was there says nothing."""
-    silence = age(path)
-    return (name,) if silence is not None and silence > seconds else ()
+    """Return ``name`` if the file exists and was not modified for ``seconds``."""
+    age_seconds = age(path)
+    return (name,) if age_seconds is not None and age_seconds > seconds else ()
 
 
 REPAIR = Repair(symptoms=symptoms, pulse=_pulse)

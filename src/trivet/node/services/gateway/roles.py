@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who answers which gateway address. Pure."""
+"""Find the holders of the gateway addresses. Pure."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from trivet.node.services.gateway.facts import GatewayFacts
 
 
 def gateway_holders(facts: ClusterFacts) -> dict[str, tuple[str, ...]]:
-    """The nodes that answer each gateway address, by address; an address that nobody holds is not there."""
+    """Return the nodes that hold each gateway address. Addresses without a holder are omitted."""
     holders: dict[str, tuple[str, ...]] = {}
     for name, node in answering(facts).items():
         for address in node.of(GatewayFacts).held:

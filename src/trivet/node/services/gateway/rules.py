@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Gateway: every gateway address is answered by exactly one node, or the balancer checks every node."""
+"""Health rules for the gateway: exactly one node holds each address, or the balancer checks every node."""
 
 from __future__ import annotations
 
@@ -24,7 +24,6 @@ SERVICE = "gateway"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the gateways of all nodes."""
     members = {name for name, _ in cluster.members()}
     for node, facts in cluster.machines():
         yield from _of_node(cluster, node, facts) if node in members else _of_web_node(cluster, node, facts)
@@ -40,61 +39,65 @@ def _of_node(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]
     if cluster.expectation.gateways:
         units["keepalived"] = gateway.keepalived
     first = "keepalived" if cluster.expectation.gateways else "haproxy"
-    if silent := cluster.silent(SERVICE, node, gateway, first, units[first]):
-        yield silent
+    if unresponsive := cluster.silent(SERVICE, node, gateway, first, units[first]):
+        yield unresponsive
         return
     for unit, state in units.items():
-        if found := cluster.unit(SERVICE, node, unit, state):
-            yield found
+        if finding := cluster.unit(SERVICE, node, unit, state):
+            yield finding
     if cluster.expectation.gateways and gateway.keepalived_error is not None:
-        reason = f"keepalived is alive and does not turn: {gateway.keepalived_error}"
+        reason = f"keepalived is running but hung: {gateway.keepalived_error}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, "systemctl restart keepalived"))
     yield from _of_silence(cluster, node, facts)
     yield from _of_checks(cluster, node, facts.of(ProxiesFacts))
     if gateway.handover and not gateway.forwards:
         command = cluster.on(node, "trivet-agent gateway clear all")
-        reason = "connections to a gateway address are being handed to another node"
-        yield Finding(SERVICE, node, State.BUSY, reason, f"if no rotation runs: {command}")
+        reason = "connections to a gateway address are being forwarded to another node"
+        yield Finding(SERVICE, node, State.BUSY, reason, f"if no rollout is running: {command}")
     for address, flag in gateway.forwards.items():
-        reason, next_command = cluster.flag_words(flag, f"connections to {address} are handed to another node")
+        reason, next_command = cluster.flag_words(flag, f"connections to {address} are forwarded to another node")
         yield Finding(SERVICE, node, State.BUSY, reason, next_command)
     for address, flag in gateway.releases.items():
-        reason, next_command = cluster.flag_words(flag, f"kept from taking {address}")
+        reason, next_command = cluster.flag_words(flag, f"made ineligible for {address}")
         yield Finding(SERVICE, node, State.BUSY, reason, next_command)
 
 
 def _of_checks(cluster: Cluster, node: str, proxy: ProxiesFacts) -> Iterator[Finding]:
-    """A balancer that does not ask is down, does not have the node, is not let in, or would not notice its loss."""
+    """Report missing balancer checks: it is down, lacks the node, is blocked, or would not detect a node failure."""
     limit = cluster.expectation.checked_within_seconds
-    unasked = proxy.uptime_seconds if proxy.checked_seconds is None else proxy.checked_seconds
-    if limit is not None and proxy.error is None and unasked > limit:
+    unchecked_seconds = proxy.uptime_seconds if proxy.checked_seconds is None else proxy.checked_seconds
+    if limit is not None and proxy.error is None and unchecked_seconds > limit:
         page = f"{BALANCER_HEALTH_PAGE.default} on port {BALANCER_HEALTH_PORT.default}"
-        command = "look at the balancer's targets and checks, and at trivet_balancer_networks: docs/how-to/balancer.md"
-        yield Finding(SERVICE, node, State.BROKEN, f"no balancer has asked {page} for {unasked} s", command)
+        command = (
+            "check the balancer's targets and health checks, and trivet_balancer_networks: docs/how-to/balancer.md"
+        )
+        yield Finding(
+            SERVICE, node, State.BROKEN, f"no balancer has requested {page} for {unchecked_seconds} s", command
+        )
 
 
 def _of_web_node(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]:
-    """A web node has no gateway address; its HAProxy is the application's way to the services."""
+    """Check only HAProxy, through which the application reaches the services. A web node has no gateway address."""
     gateway = facts.of(GatewayFacts)
     if gateway.error is not None:
-        yield Finding(SERVICE, node, State.UNKNOWN, f"no answer: {gateway.error}", cluster.logs(node, "haproxy"))
-    elif found := cluster.unit(SERVICE, node, "haproxy", gateway.haproxy):
-        yield found
+        yield Finding(SERVICE, node, State.UNKNOWN, f"not responding: {gateway.error}", cluster.logs(node, "haproxy"))
+    elif finding := cluster.unit(SERVICE, node, "haproxy", gateway.haproxy):
+        yield finding
     yield from _of_silence(cluster, node, facts)
 
 
 def _of_silence(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]:
     if facts.of(GatewayFacts).haproxy == "active" and facts.of(ProxiesFacts).error is not None:
-        reason = f"HAProxy runs, but does not say what it does: {facts.of(ProxiesFacts).error}"
+        reason = f"HAProxy is running, but its state cannot be read: {facts.of(ProxiesFacts).error}"
         yield Finding(SERVICE, node, State.UNKNOWN, reason, cluster.logs(node, "haproxy"))
 
 
 def _of_old_proxy(cluster: Cluster, node: str, facts: NodeFacts) -> Iterator[Finding]:
-    """A HAProxy that has not read its file, by whatever way that was written; where a mark says so that is told."""
+    """Note an HAProxy that has not loaded its changed configuration, unless a pending marker already reports it."""
     marked = any(item.service == "haproxy" for item in facts.host.pending)
     proxy = facts.of(ProxiesFacts)
     if proxy.error is None and proxy.older_seconds and not marked:
-        reason = f"its HAProxy is {proxy.older_seconds:.0f} s older than {HAPROXY_FILE.default} and has not read it"
+        reason = f"HAProxy has not loaded {HAPROXY_FILE.default}, modified {proxy.older_seconds:.0f} s after it started"
         yield Finding(SERVICE, node, State.HEALTHY, reason, f"trivet converge {cluster.expectation.argument}")
 
 
@@ -116,21 +119,21 @@ def _of_address(cluster: Cluster, address: str) -> Iterator[Finding]:
     if holders:
         reason = f"{address} is held by {len(holders)} nodes at once: {listed(holders)}"
     else:
-        reason = f"{address} is held by no node that answers"
+        reason = f"{address} is not held by any reachable node"
     yield Finding(SERVICE, None, state, reason, command)
 
 
 def _of_certificates(cluster: Cluster) -> Iterator[Finding]:
-    """A note while there is time: a rotation is not begun on what is wrong, and renews a self-signed one."""
+    """Report an upcoming expiry as a note: a problem would block the rollout that renews a self-signed certificate."""
     days, by_acme = cluster.terms[CERTIFICATE_RENEWAL_DAYS], cluster.terms[acme.ENABLED]
-    endings: dict[Ending, list[str]] = {}
+    warnings: dict[Ending, list[str]] = {}
     for node, facts in cluster.members():
-        if found := ending(facts.of(ProxiesFacts).certificate, facts.host.clock, days, by_acme=by_acme):
-            endings.setdefault(found, []).append(node)
-    for found, nodes in endings.items():
-        state = State.BROKEN if found.over else State.HEALTHY
-        command = found.command.format(environment=cluster.expectation.argument)
-        yield Finding(SERVICE, None, state, f"{found.reason} ({listed(nodes)})", command)
+        if warning := ending(facts.of(ProxiesFacts).certificate, facts.host.clock, days, by_acme=by_acme):
+            warnings.setdefault(warning, []).append(node)
+    for warning, nodes in warnings.items():
+        state = State.BROKEN if warning.over else State.HEALTHY
+        command = warning.command.format(environment=cluster.expectation.argument)
+        yield Finding(SERVICE, None, state, f"{warning.reason} ({listed(nodes)})", command)
 
 
 def _moving(gateways: dict[str, GatewayFacts]) -> bool:

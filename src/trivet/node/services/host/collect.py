@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The machine under the services, and the flags that Trivet keeps on it."""
+"""Collect the facts of the machine, including Trivet's flags."""
 
 from __future__ import annotations
 
@@ -48,7 +48,6 @@ _CHRONY_SOURCE, _CHRONY_OFFSET, _CHRONY_LEAP = 1, 4, 13
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
-    """Gather the facts of the host."""
     memory = memory_mib(Path("/proc/meminfo").read_text(encoding="ascii"))
     clock_source, clock_offset = clock_discipline(deadline)
     now = time.time()
@@ -57,7 +56,7 @@ def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
         clock_source=clock_source,
         clock_offset_seconds=clock_offset,
         load=os.getloadavg(),
-        # What the node may use, not what the machine under a container has.
+        # The CPUs available to the node, which in a container may be fewer than the host's.
         vcpus=len(os.sched_getaffinity(0)),
         memory_mib=memory["MemTotal"],
         memory_available_mib=memory["MemAvailable"],
@@ -78,13 +77,13 @@ def collect(config: NodeConfig, deadline: Deadline) -> HostFacts:
         mail_bounced=mail_queue.count_bounced(deadline) if mail_queue.DEFERRED.is_dir() else 0,
         key_expiries=key_expiries(SOURCES_DIRECTORY),
         clock=now,
-        # Last, since it takes no more than what is left.
+        # Last, because it uses only the remaining time.
         falls=restarts.collect(config.units, deadline.units(), deadline.left()),
     )
 
 
 def key_expiries(directory: Path) -> dict[str, float]:
-    """When the signing keys expire, from the comment that a converge writes into each sources file."""
+    """Read the signing keys' expiry dates from the comment that a converge writes into each sources file."""
     expiries = {}
     for file in directory.glob("trivet-*.sources"):
         with contextlib.suppress(OSError, ValueError):
@@ -95,7 +94,6 @@ def key_expiries(directory: Path) -> dict[str, float]:
 
 
 def states(units: Iterable[str], deadline: Deadline) -> dict[str, str]:
-    """The states of services by name."""
     loaded = deadline.units()
     return {
         unit: php_fpm_state(loaded) if unit == "php-fpm" else unit_state(f"{unit}.service", deadline) for unit in units
@@ -103,27 +101,27 @@ def states(units: Iterable[str], deadline: Deadline) -> dict[str, str]:
 
 
 def memory_mib(meminfo: str) -> dict[str, int]:
-    """``/proc/meminfo`` in MiB, by name."""
+    """Parse ``/proc/meminfo`` into MiB by name."""
     pairs = (line.split(":", 1) for line in meminfo.splitlines() if line.endswith(" kB"))
     return {name: int(value.split()[0]) // 1024 for name, value in pairs}
 
 
 def disks(paths: Iterable[Path]) -> dict[str, Disk]:
-    """Room on the file systems of some directories, each once, by the first of its directories that is there."""
-    found: dict[str, Disk] = {}
-    seen: set[int] = set()
+    """Return the free space of each file system, keyed by the first of ``paths`` that is on it."""
+    usage: dict[str, Disk] = {}
+    devices: set[int] = set()
     for path in paths:
-        # A broken disk must not hide the rest of the host (the healer reads its flags there): its service fails by it.
+        # A broken disk must not fail the host facts, which hold the healer's flags. Its service reports the error.
         with contextlib.suppress(OSError):
             device = path.stat().st_dev
-            if device not in seen:
-                found[str(path)] = disk(path)
-                seen.add(device)
-    return found
+            if device not in devices:
+                usage[str(path)] = disk(path)
+                devices.add(device)
+    return usage
 
 
 def disk(path: Path) -> Disk:
-    """Room on the file system of ``path``; btrfs and the like count no inodes and are never short of them."""
+    """Return the free space at ``path``. File systems without an inode count, such as btrfs, report 100 % free."""
     status = os.statvfs(path)
     usable = status.f_blocks - status.f_bfree + status.f_bavail
     return Disk(
@@ -134,25 +132,25 @@ def disk(path: Path) -> Disk:
 
 
 def locked(path: Path) -> bool:
-    """True when a process holds a lock on the file. Asked by F_GETLK: trying to lock could make apt fail."""
+    """Return whether a process has locked the file. Use F_GETLK, because taking the lock could make apt fail."""
     try:
         with path.open("rb") as file:
-            question = struct.pack(_FLOCK, fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0)
-            answer = fcntl.fcntl(file.fileno(), fcntl.F_GETLK, question)
+            request = struct.pack(_FLOCK, fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0)
+            result = fcntl.fcntl(file.fileno(), fcntl.F_GETLK, request)
     except OSError:
         return False
-    return bool(struct.unpack(_FLOCK, answer)[0] != fcntl.F_UNLCK)
+    return bool(struct.unpack(_FLOCK, result)[0] != fcntl.F_UNLCK)
 
 
 def clock_discipline(deadline: Deadline) -> tuple[str | None, float | None]:
-    """What chrony follows and how far the clock is off, in seconds; a container runs no chrony."""
+    """Return chrony's time source and the clock offset in seconds. Containers do not run chrony."""
     if unit_state("chrony.service", deadline) != "active":
         return None, None
     return parse_tracking(run(["chronyc", "-c", "tracking"], deadline).stdout)
 
 
 def parse_tracking(text: str) -> tuple[str | None, float | None]:
-    """``chronyc -c tracking``: one CSV line, or a complaint."""
+    """Parse ``chronyc -c tracking``, which prints one CSV line or an error."""
     row = next(csv.reader([text.strip()]), [])
     if len(row) <= _CHRONY_LEAP or row[_CHRONY_LEAP] == "Not synchronised":
         return None, None
@@ -160,16 +158,16 @@ def parse_tracking(text: str) -> tuple[str | None, float | None]:
 
 
 def flags(directory: Path) -> dict[str, Any]:
-    """The flag files of a directory by name, with their JSON content; other content is a flag too."""
+    """Read the flag files in a directory, by name. A file that is not JSON also counts as a flag."""
     if not directory.is_dir():
         return {}
-    # Hidden and temporary names are files being written.
+    # Names with a dot are temporary files.
     paths = (path for path in directory.iterdir() if "." not in path.name)
     return {path.name: content for path in sorted(paths) if (content := _content(path)) is not None}
 
 
 def pending(directories: Mapping[str, Path]) -> tuple[Pending, ...]:
-    """What waits for a reload or a restart, from the marks in a directory for each."""
+    """Read the markers of pending reloads and restarts."""
     return tuple(
         Pending(service=service, kind=kind, reason=_reason(mark), since=flag_of(mark).since)
         for kind, directory in directories.items()
@@ -181,7 +179,7 @@ def _content(path: Path) -> Any:
     try:
         text = path.read_text(encoding="utf-8", errors="replace")
     except OSError:
-        return None  # Removed in this very moment.
+        return None  # The file was just removed.
     try:
         return json.loads(text) if text.strip() else {}
     except ValueError:
@@ -195,18 +193,17 @@ def _reason(content: Any) -> str:
 
 
 def drain_of(content: Any) -> Drain:
-    """A drain flag from the content of its file."""
     return Drain(**asdict(flag_of(content)), reason=_reason(content))
 
 
 def in_force(content: Any, now: float) -> Flag | None:
-    """A flag from the content of its file; an expired one counts as none."""
+    """Parse a flag, and return None if it has expired."""
     flag = flag_of(content)
     return None if flag.expires is None or flag.expires <= now else flag
 
 
 def vote(content: Any, now: float) -> Vote | None:
-    """The vote from the content of the lease's file; an expired one counts as none."""
+    """Parse the lease file's content, and return None if the vote has expired."""
     flag = in_force(content, now)
     if flag is None:
         return None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which undelivered mail needs attention. Pure."""
+"""Detect undelivered mail that needs attention. Pure."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ DELAY_SECONDS = 3600
 
 
 class MailProblem(NamedTuple):
-    """A note in the status.
+    """A note in the health report.
 
     Attributes:
-        command: To run on the node.
-        alerts: It also raises an alert.
+        command: The diagnostic command to run on the node.
+        alerts: Whether it also raises an alert.
     """
 
     kind: str
@@ -28,12 +28,11 @@ class MailProblem(NamedTuple):
 
 
 def mail_problems(host: HostFacts) -> Iterator[MailProblem]:
-    """The problems of one node."""
     if host.mail_bounced:
-        reason = f"messages of the shop that bounced in the last {BOUNCE_HOURS} hours: {host.mail_bounced}"
+        reason = f"messages that bounced in the last {BOUNCE_HOURS} hours: {host.mail_bounced}"
         yield MailProblem("bounced", reason, "journalctl -t postfix/smtp -t postfix/qmgr -n 50 --no-pager", alerts=True)
     if host.mail_waiting:
-        reason = f"messages of the shop that wait for the mail relay: {host.mail_waiting}"
+        reason = f"messages queued for the mail relay: {host.mail_waiting}"
         since = host.mail_waiting_since
         if since is not None and host.clock - since > DELAY_SECONDS:
             yield MailProblem("delayed", f"{reason}, the oldest since {utc(since)}", "postqueue -p", alerts=True)

@@ -12,7 +12,7 @@ from pathlib import Path
 from trivet.node.health.external import Deadline, NoAnswer, run
 
 DEFERRED = Path("/var/spool/postfix/deferred")
-"""The queue of messages whose delivery has failed temporarily: a file each, in folders of one letter."""
+"""The queue of temporarily failed messages: one file each, in single-letter directories."""
 BOUNCE_HOURS = 24
 QUERY_SECONDS = 1.0
 _LOST = r"status=(?:bounced|expired)"
@@ -20,12 +20,12 @@ _NOTICE = r"sender non-delivery notification: "
 
 
 def count_deferred(queue: Path) -> int:
-    """The number of messages in a queue; 0 if there is no queue."""
-    return sum(len(files) for _folder, _folders, files in os.walk(queue))
+    """Count the messages in a queue, if it exists."""
+    return sum(len(files) for _directory, _subdirectories, files in os.walk(queue))
 
 
 def oldest_deferred(deadline: Deadline) -> float | None:
-    """When the oldest deferred message arrived, in epoch seconds."""
+    """Return the arrival time of the oldest deferred message, in epoch seconds."""
     with contextlib.suppress(NoAnswer, ValueError, KeyError):
         messages = map(json.loads, run(["postqueue", "-j"], _short(deadline)).stdout.splitlines())
         return min((float(item["arrival_time"]) for item in messages if item["queue_name"] == "deferred"), default=None)
@@ -33,7 +33,7 @@ def oldest_deferred(deadline: Deadline) -> float | None:
 
 
 def count_bounced(deadline: Deadline) -> int:
-    """How many messages the relay has refused, or Postfix has given up on, in the last BOUNCE_HOURS."""
+    """Count the messages that the relay rejected, or that expired, in the last BOUNCE_HOURS."""
     sources = [f"--identifier=postfix/{name}" for name in ("smtp", "error", "qmgr", "bounce")]
     options = ["--quiet", "--output=cat", f"--since=-{BOUNCE_HOURS}h", f"--grep={_LOST}|{_NOTICE}"]
     with contextlib.suppress(NoAnswer):
@@ -42,7 +42,7 @@ def count_bounced(deadline: Deadline) -> int:
 
 
 def lost_messages(log: str) -> set[str]:
-    """The queue ids of lost messages in Postfix's log, without its own notices to their senders."""
+    """Return the queue ids of lost messages in Postfix's log, except its own non-delivery notifications."""
     lost = re.findall(rf"(?m)^(\w+): .*, {_LOST}", log)
     return set(lost) - set(re.findall(rf"(?m)^\w+: {_NOTICE}(\w+)", log))
 

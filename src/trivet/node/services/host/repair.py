@@ -11,7 +11,7 @@ from trivet.node.services.host.mail_problems import mail_problems
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """All of them need an operator."""
+    """Yield the host's symptoms. None of them has an automatic repair."""
     for problem in mail_problems(view.own.host):
         if problem.alerts:
             yield Symptom(
@@ -28,7 +28,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
                 service="host",
                 subject=member.name,
                 problem="not heard",
-                reason=f"the healer of {member.name} does not answer: it is stopped, or the node is down or cut off",
+                reason=f"the healer of {member.name} is not responding: it is stopped, or the node is unreachable",
                 looks=DISTURBED_LOOKS,
                 cluster_wide=True,
                 next_command=f"ssh {member.address} systemctl status trivet-heal",

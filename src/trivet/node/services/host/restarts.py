@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When systemd last had to start services of this node again by itself.
+"""Collect the times at which systemd automatically restarted this node's services.
 
-A unit that falls over and over is "activating" for most of the time, or "active" for the moment of a look: its state
-says nothing. systemd counts its automatic starts, and the journal of the machine knows the moment of each.
+A unit's state does not reveal a restart loop: it is mostly "activating", and briefly "active". systemd counts the
+automatic restarts, and the journal has the time of each.
 """
 
 from __future__ import annotations
@@ -16,45 +16,45 @@ from trivet.node.health.flaps import FEWEST_FALLS, WINDOW_SECONDS
 from trivet.node.specs.web import PHP_FPM_UNIT
 
 RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3"
-"""systemd's message that it starts a unit again (``sd-messages.h``: SD_MESSAGE_UNIT_RESTART_SCHEDULED)."""
+"""The id of systemd's restart message (``sd-messages.h``: SD_MESSAGE_UNIT_RESTART_SCHEDULED)."""
 SECONDS = 2.0
-"""The longest that this takes: on a machine that is overloaded every program needs seconds."""
+"""The timeout for the whole query. On an overloaded machine every program takes seconds."""
 _SPARE_SECONDS = 0.3
-"""What it leaves its caller."""
+"""The time reserved for the caller."""
 _PROPERTIES = "Id,NRestarts,InactiveExitTimestampMonotonic"
 
 
 def collect(units: Iterable[str], loaded: Mapping[str, str], left_seconds: float) -> dict[str, tuple[float, ...]]:
-    """Moments (epoch seconds) of the automatic starts of the last minutes, by unit; only of units that had some.
+    """Return the times (epoch seconds) of recent automatic restarts, for each unit that had any.
 
-    Nothing where systemd or its journal do not say in time: a host must not be unknown for that.
+    Return nothing if systemd or the journal times out, which must not make the host's state unknown.
 
     Args:
-        loaded: the units that systemd has loaded.
-        left_seconds: how long the caller can wait at most.
+        loaded: The units that systemd has loaded.
+        remaining_seconds: The time until the caller's deadline.
     """
     deadline = Deadline(min(SECONDS, left_seconds - _SPARE_SECONDS))
     try:
         names = full_names(units, loaded)
-        if fallen := fallen_lately(_shown(names, deadline), monotonic()):
-            return starts({name: names[name] for name in fallen}, _scheduled(fallen, deadline))
+        if restarted := fallen_lately(_shown(names, deadline), monotonic()):
+            return starts({name: names[name] for name in restarted}, _scheduled(restarted, deadline))
     except NoAnswer:
         pass
     return {}
 
 
 def full_names(units: Iterable[str], loaded: Mapping[str, str]) -> dict[str, str]:
-    """The units by the names that systemd has for them; ``php-fpm`` is any version that is loaded."""
+    """Map full systemd unit names to short ones. ``php-fpm`` matches every loaded version."""
     versions = {name: "php-fpm" for name in loaded if PHP_FPM_UNIT.fullmatch(name)}
     return versions | {f"{unit}.service": unit for unit in units if unit != "php-fpm"}
 
 
 def fallen_lately(shown: str, now: float) -> list[str]:
-    """Units that systemd has started again by itself, the last time within the window.
+    """Return the units with repeated automatic restarts, the last of them within the window.
 
     Args:
-        shown: what ``systemctl show`` prints: blocks of properties with blank lines between them.
-        now: seconds of the monotonic clock, which is systemd's.
+        output: The output of ``systemctl show``: blocks of properties, separated by blank lines.
+        now: The monotonic clock, which systemd uses too.
     """
     blocks = (dict(line.split("=", 1) for line in block.splitlines() if "=" in line) for block in shown.split("\n\n"))
     return [
@@ -66,12 +66,12 @@ def fallen_lately(shown: str, now: float) -> list[str]:
 
 
 def starts(names: Mapping[str, str], lines: str) -> dict[str, tuple[float, ...]]:
-    """The moments in lines of the journal (``--output=json``), by unit."""
-    found: dict[str, list[float]] = {}
-    for unit, moment in _entries(lines):
+    """Parse journal lines (``--output=json``) into restart times by unit."""
+    times: dict[str, list[float]] = {}
+    for unit, timestamp in _entries(lines):
         if unit in names:
-            found.setdefault(names[unit], []).append(moment)
-    return {unit: tuple(sorted(moments)) for unit, moments in found.items()}
+            times.setdefault(names[unit], []).append(timestamp)
+    return {unit: tuple(sorted(timestamps)) for unit, timestamps in times.items()}
 
 
 def _entries(lines: str) -> Iterator[tuple[str, float]]:

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The encrypted way from node to node."""
+"""The WireGuard mesh that encrypts traffic between the nodes."""

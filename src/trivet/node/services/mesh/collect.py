@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The mesh as this machine's WireGuard sees it."""
+"""Collect this machine's WireGuard state."""
 
 from __future__ import annotations
 
@@ -12,13 +12,12 @@ from trivet.node.services.mesh.facts import MeshFacts
 from trivet.node.specs.mesh import INTERFACE, UNIT
 
 REJECT_SECONDS = 180
-"""After which WireGuard refuses the keys of a handshake (REJECT_AFTER_TIME of its paper, section 6.2)."""
+"""WireGuard rejects session keys older than this (REJECT_AFTER_TIME, section 6.2 of its paper)."""
 _ALLOWED, _HANDSHAKE = 3, 4
 """Columns of ``wg show INTERFACE dump``."""
 
 
 def collect(_config: NodeConfig, deadline: Deadline) -> MeshFacts:
-    """Gather the facts of the mesh on this machine."""
     unit = unit_state(f"{UNIT}.service", deadline)
     output = run(["wg", "show", INTERFACE.default, "dump"], deadline)
     if output.code != 0:
@@ -27,11 +26,11 @@ def collect(_config: NodeConfig, deadline: Deadline) -> MeshFacts:
 
 
 def unheard(dump: str, now: float) -> tuple[str, ...]:
-    """Addresses of the members without a handshake that still counts.
+    """Return the addresses of the peers without a valid handshake.
 
     Args:
-        dump: of ``wg show INTERFACE dump``; its first line is the machine's own.
-        now: epoch seconds.
+        dump: The output of ``wg show INTERFACE dump``. Its first line describes this machine.
+        now: Epoch seconds.
     """
     members = [line.split("\t") for line in dump.splitlines()[1:]]
     return tuple(

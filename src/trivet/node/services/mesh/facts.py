@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a machine says of its part of the mesh."""
+"""Facts about a machine's mesh connections."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from trivet.node.health.facts import ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class MeshFacts(ServiceFacts):
-    """The other machines as this one's WireGuard knows them."""
+    """The state of WireGuard on one machine."""
 
     NAME = "mesh"
 
     unit: str = "unknown"
     unheard: tuple[str, ...] = ()
-    """Addresses of those that it has no valid keys with: nothing goes there, and nothing comes from there."""
+    """The addresses of the peers without valid session keys. No traffic passes in either direction."""
 
 
 FACTS = MeshFacts

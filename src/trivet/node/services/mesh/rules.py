@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The mesh: every machine hears every other one."""
+"""Health rules for the mesh: every machine is connected to every other one."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ SERVICE = "mesh"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the mesh of all machines. One that does not answer at all is told as such, and by nobody as unheard."""
+    """Check each machine's peers. Unreachable machines are skipped, because they are reported separately."""
     names = {node.address: node.name for node in cluster.expectation.machines}
-    answering = {name for name, _ in cluster.machines()}
+    reachable = {name for name, _ in cluster.machines()}
     for name, facts in cluster.machines():
         mesh = facts.of(MeshFacts)
-        if silent := cluster.silent(SERVICE, name, mesh, UNIT, mesh.unit):
-            yield silent
-        elif cut_off := [names[at] for at in mesh.unheard if names.get(at) in answering]:
-            reason = f"hears nothing from {listed(cut_off)} that is encrypted, and takes nothing else"
+        if unresponsive := cluster.silent(SERVICE, name, mesh, UNIT, mesh.unit):
+            yield unresponsive
+        elif disconnected := [names[address] for address in mesh.unheard if names.get(address) in reachable]:
+            reason = f"no WireGuard handshake with {listed(disconnected)}, and unencrypted traffic is rejected"
             yield Finding(SERVICE, name, State.BROKEN, reason, cluster.on(name, "wg show"))
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The HAProxy of each machine.
+"""The HAProxy on each machine.
 
-It has no word of its own in ``status``: what it does not reach is told with the service that it is for.
+It is not a separate service in ``status``. A backend's problems are reported under that backend's service.
 """

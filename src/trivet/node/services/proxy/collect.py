@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What this node's HAProxy thinks of the servers behind it, and which writer its connections stick to."""
+"""Collect the server states and the sticky database writer from this node's HAProxy."""
 
 from __future__ import annotations
 
@@ -22,7 +22,6 @@ _STAT_OF_SERVERS = "show stat -1 4 -1"
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> ProxiesFacts:
-    """Gather the facts of HAProxy on this node."""
     del config
     info = parse_info(unix_dialogue(HAPROXY_SOCKET, "show info\n", deadline))
     stat = unix_dialogue(HAPROXY_SOCKET, f"{_STAT_OF_SERVERS}\n", deadline)
@@ -41,10 +40,10 @@ def collect(config: NodeConfig, deadline: Deadline) -> ProxiesFacts:
 
 
 def older(path: Path, began: float) -> float:
-    """How much older a process is than its file; 0 when it is younger, or the file is not there.
+    """Return how many seconds after a process started its file was modified, or 0 if it was not.
 
     Args:
-        began: epoch seconds, from an uptime in whole seconds.
+        started: Epoch seconds, computed from an uptime in whole seconds.
     """
     try:
         seconds = path.stat().st_mtime - began
@@ -54,22 +53,22 @@ def older(path: Path, began: float) -> float:
 
 
 def parse_info(answer: str) -> dict[str, str]:
-    """``show info``: one ``name: value`` a line."""
+    """Parse ``show info``: one ``name: value`` per line."""
     pairs = (line.split(":", 1) for line in answer.splitlines() if ":" in line)
     return {name.strip(): value.strip() for name, value in pairs}
 
 
 def parse_certificate(answer: str) -> Certificate | None:
-    """``show ssl cert FILE``: one ``name: value`` a line, the date as OpenSSL writes it; None where there is none."""
-    found = parse_info(answer)
-    if "notAfter" not in found:
+    """Parse ``show ssl cert FILE``, which has OpenSSL's date format. Return None if there is no certificate."""
+    fields = parse_info(answer)
+    if "notAfter" not in fields:
         return None
-    ends = calendar.timegm(time.strptime(found["notAfter"], "%b %d %H:%M:%S %Y GMT"))
-    return Certificate(ends=float(ends), self_signed=found.get("Issuer") == found.get("Subject"))
+    ends = calendar.timegm(time.strptime(fields["notAfter"], "%b %d %H:%M:%S %Y GMT"))
+    return Certificate(ends=float(ends), self_signed=fields.get("Issuer") == fields.get("Subject"))
 
 
 def parse_stat(answer: str) -> tuple[ProxyServer, ...]:
-    """``show stat`` restricted to servers: CSV whose header begins with ``# ``."""
+    """Parse ``show stat`` for servers: CSV whose header starts with ``# ``."""
     rows = csv.DictReader(io.StringIO(answer.removeprefix("# ").strip()))
     return tuple(
         ProxyServer(
@@ -87,32 +86,32 @@ def parse_stat(answer: str) -> tuple[ProxyServer, ...]:
 
 
 def parse_checked(answer: str) -> int | None:
-    """The same answer: seconds since the last check of a balancer. A server that had no session says -1."""
+    """Return the seconds since a balancer's last check, from ``show stat``. ``lastsess`` is -1 without a session."""
     rows = csv.DictReader(io.StringIO(answer.removeprefix("# ").strip()))
     ages = (int(row["lastsess"]) for row in rows if row["pxname"] == BALANCER_CHECKS_BACKEND.default)
     return min((age for age in ages if age >= 0), default=None)
 
 
 def status_word(status: str, weight: str) -> str:
-    """HAProxy's own word, but for a server that its agent drained: that one is ``UP`` with weight 0 to HAProxy."""
+    """Return HAProxy's status, or ``DRAIN`` for a server that its agent drained (``UP`` with weight 0)."""
     return "DRAIN" if status.startswith("UP") and weight == "0" else status
 
 
 def parse_writer(answer: str, servers: tuple[ProxyServer, ...]) -> str | None:
-    """The server that the table of the writer's backend holds, None when it is empty."""
+    """Return the server in the writer's stick table, or None if the table is empty."""
     return sticky_server(answer, {item.server_id: item.server for item in servers if item.backend == WRITER_BACKEND})
 
 
 def sticky_server(answer: str, names: Mapping[int, str]) -> str | None:
-    """The name of the server that ``show table`` says connections stick to; None when the table is empty.
+    """Return the name of the server in the output of ``show table``, or None if the table is empty.
 
-    The key (the server's name) is preferred to its number: the number is local to one HAProxy.
+    The key (the server's name) takes precedence over the id, which is local to one HAProxy.
 
     Args:
-        names: of the backend's servers, by HAProxy's number.
+        names: The backend's server names, by id.
     """
     for line in answer.splitlines():
-        # "-" is no name: the entry was set by number over the runtime API.
+        # The key is "-" if the entry was set by id through the runtime API.
         if (key := re.search(r"\bserver_key=(\S+)", line)) and key[1] != "-":
             return key[1]
         if number := re.search(r"\bserver_id=(\d+)", line):

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``proxy …``: hold and release the connections of a backend, and tell what HAProxy on this node does.
+"""``proxy …``: hold and release a backend's connections, and show the state of this node's HAProxy.
 
-A hold does not touch the servers. Found on HAProxy 2.6.12: maintenance cuts the sessions that are in flight
-(``on-marked-down shutdown-sessions``) and stops the health checks, and a drained server still gets every connection
-that sticks to it. So each backend that can be held has a switch, a server of its name in the backend ``handover``.
-While the switch is in maintenance, ``use-server hold`` sends every new connection to the hold port; sessions in flight
-end in peace, and the checks go on, so that HAProxy knows the new primary by the time of the release.
+A hold does not change the servers' states. In HAProxy 2.6.12, maintenance closes active sessions
+(``on-marked-down shutdown-sessions``) and stops health checks, and a drained server still gets sticky connections.
+Instead, each backend that can be held has a switch: a server with its name in the backend ``handover``. While the
+switch is in maintenance, ``use-server hold`` sends new connections to the hold port. Active sessions finish normally,
+and health checks continue, so HAProxy knows the new primary when the hold is released.
 """
 
 from __future__ import annotations
@@ -46,43 +46,53 @@ CONFIGURATION = gateway.HAPROXY_FILE.default
 STATE_FILE = gateway.HAPROXY_STATE_FILE.default
 """Read by HAProxy when it reloads (``server-state-file``)."""
 UNSAVED = {"srv_check_port": "0", "srv_check_addr": "-", "srv_agent_addr": "-", "srv_agent_port": "0"}
-"""Fields of a saved state that say nothing, as if they had not been changed at run time."""
+"""Values that mark fields of the saved state as unchanged at run time."""
 SETTLE_SECONDS = 5.0
-"""How long a release waits until exactly one server is known as the primary."""
+"""How long a release waits for HAProxy to see exactly one primary."""
 POLL_SECONDS = 0.025
 WAIT_POLL_SECONDS = 0.1
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``proxy …`` to the agent's command line."""
-    commands = subparsers.add_parser("proxy", help="this node's HAProxy").add_subparsers(required=True)
-    hold = commands.add_parser("hold", help="new connections wait; those in flight go on")
+    commands = subparsers.add_parser("proxy", help="control this node's HAProxy").add_subparsers(required=True)
+    hold = commands.add_parser("hold", help="hold new connections; active ones continue")
     hold.add_argument("backend", choices=tuple(HOLD_PORTS))
     hold.add_argument(
-        "--wait", type=float, default=0.0, metavar="SECONDS", help="wait until nothing is in flight, at most so long"
+        "--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for active connections to end"
     )
     hold.set_defaults(run=run_hold)
-    release = commands.add_parser("release", help="let the held connections go")
+    release = commands.add_parser("release", help="release the held connections")
     release.add_argument("backend", choices=tuple(HOLD_PORTS))
     release.add_argument(
-        "--ready", default=(), type=_names, metavar="NODE,NODE", help="servers to use, where one alone is the primary"
+        "--ready",
+        default=(),
+        type=_names,
+        metavar="NODE,NODE",
+        help="servers to use, in a backend with a single primary",
     )
-    release.add_argument("--maint", default=(), type=_names, metavar="NODE,NODE", help="servers to take out")
+    release.add_argument(
+        "--maint", default=(), type=_names, metavar="NODE,NODE", help="servers to put into maintenance"
+    )
     release.set_defaults(run=run_release)
-    sessions = commands.add_parser("sessions", help="current sessions per backend and server")
+    sessions = commands.add_parser("sessions", help="show the sessions per backend and server")
     sessions.add_argument("backend", nargs="?")
     sessions.set_defaults(run=run_sessions)
-    wait = commands.add_parser("wait", help="wait until a server is used, or is not used and idle")
+    wait = commands.add_parser("wait", help="wait until a server is in use, or is unused and idle")
     wait.add_argument("server", metavar="NODE")
-    aim = wait.add_mutually_exclusive_group(required=True)
-    aim.add_argument("--used-in", type=_names, metavar="BACKEND,BACKEND", help="until it gets work in these")
-    aim.add_argument(
-        "--idle-in", type=_names, metavar="BACKEND,BACKEND", help="until it gets work nowhere, and has none in these"
+    condition = wait.add_mutually_exclusive_group(required=True)
+    condition.add_argument(
+        "--used-in", type=_names, metavar="BACKEND,BACKEND", help="wait until it is up in these backends"
+    )
+    condition.add_argument(
+        "--idle-in",
+        type=_names,
+        metavar="BACKEND,BACKEND",
+        help="wait until it is unused, with no session in these backends",
     )
     wait.add_argument("--timeout", type=float, required=True, metavar="SECONDS")
     wait.set_defaults(run=run_wait)
-    commands.add_parser("states", help="servers, holds and the writer").set_defaults(run=run_states)
-    commands.add_parser("save", help="save what a reload would forget").set_defaults(run=run_save)
+    commands.add_parser("states", help="show the servers, holds and the writer").set_defaults(run=run_states)
+    commands.add_parser("save", help="save the server states for a reload").set_defaults(run=run_save)
 
 
 def _names(text: str) -> tuple[str, ...]:
@@ -90,41 +100,42 @@ def _names(text: str) -> tuple[str, ...]:
 
 
 def run_hold(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Hold a backend. Idempotent; the agent ends a hold that nobody released."""
+    """Hold a backend. Idempotent. The agent releases a hold that exceeds its limit."""
     runtime = Runtime()
     runtime.tell(f"set server {HANDOVER_BACKEND}/{args.backend} state maint")
-    end = time.monotonic() + args.wait
-    while (left := in_flight(runtime, args.backend)) and time.monotonic() < end:
+    deadline = time.monotonic() + args.wait
+    while (remaining := in_flight(runtime, args.backend)) and time.monotonic() < deadline:
         for worker in (runtime, *former_workers()):
             end_half_closed(worker, real_servers(parse_stat(worker.ask(stat_command(args.backend))), args.backend))
         time.sleep(POLL_SECONDS)
-    return {"backend": args.backend, "held": True, "in_flight": left}
+    return {"backend": args.backend, "held": True, "in_flight": remaining}
 
 
 def in_flight(runtime: Runtime, backend: str) -> int:
-    """Connections of a backend that have a server: by HAProxy, a process before its last reload, or the hold port."""
+    """Count a backend's active connections: in HAProxy, in its old workers, and through the hold port."""
     workers = (runtime, *former_workers())
-    servers = [item for one in workers for item in real_servers(parse_stat(one.ask(stat_command(backend))), backend)]
+    servers = [
+        item for worker in workers for item in real_servers(parse_stat(worker.ask(stat_command(backend))), backend)
+    ]
     held = ask_agent("held") or {}
     spliced: dict[str, int] = held.get(backend, {}).get("spliced", {})
     return sum(item.sessions for item in servers) + sum(spliced.values())
 
 
 def run_release(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Let the connections of a backend go. Idempotent."""
     return release(Runtime(), args.backend, args.ready, args.maint)
 
 
 def release(runtime: Runtime, backend: str, ready: Sequence[str], maint: Sequence[str]) -> dict[str, Any]:
-    """End the hold of a backend.
+    """Release the hold of a backend. Idempotent.
 
     Args:
-        ready: names of the servers to use; connections that stick move to the first one that is up, unless the
-            server that they stick to is one of them.
-        maint: names of the servers to take out; what is still in flight there is cut.
+        ready: The servers to use. Sticky connections move to the first one that is up, unless they already stick to
+            one of them.
+        maint: The servers to put into maintenance, which closes their remaining sessions.
 
     Raises:
-        AgentError: a server is named twice or does not exist, none is named ready, or HAProxy does not do it.
+        AgentError: The server lists are invalid, or HAProxy rejected a command.
     """
     if BACKENDS[backend].any_server:
         runtime.tell(f"set server {HANDOVER_BACKEND}/{backend} state ready")
@@ -133,7 +144,7 @@ def release(runtime: Runtime, backend: str, ready: Sequence[str], maint: Sequenc
     if unknown := {*ready, *maint} - names:
         raise AgentError(f"{backend} has no server {', '.join(sorted(unknown))}")
     if not ready or {*ready} & {*maint}:
-        raise AgentError("a release needs a ready server, and no server can be ready and in maintenance")
+        raise AgentError("--ready must name at least one server, and none that is also in --maint")
     for name in maint:
         runtime.tell(f"set server {backend}/{name} state maint")
     for name in ready:
@@ -148,9 +159,9 @@ def release(runtime: Runtime, backend: str, ready: Sequence[str], maint: Sequenc
 
 
 def _believe(runtime: Runtime, backend: str, primary: str, names: set[str]) -> None:
-    """Tell HAProxy who the primary is, which its checks would find out in a second; they go on and correct a lie.
+    """Set the primary in HAProxy without waiting a second for its checks. The checks still correct a wrong value.
 
-    The others first: for a moment without a primary connections are held, with two of them writes could go astray.
+    Mark the others down first: with no primary, connections are held, but with two, writes could be lost.
     """
     for name in sorted(names - {primary}):
         runtime.tell(f"set server {backend}/{name} health down")
@@ -160,22 +171,19 @@ def _believe(runtime: Runtime, backend: str, primary: str, names: set[str]) -> N
 def settle(
     look: Callable[[], list[Server]], backend: str, ready: Sequence[str], seconds: float = SETTLE_SECONDS
 ) -> bool:
-    """Wait until a ready server is up, and, where only one can be the primary, until it alone is.
-
-    False when the time is over.
-    """
-    end = time.monotonic() + seconds
+    """Wait until a ready server is up and, in a single-primary backend, no other is. Return false on timeout."""
+    deadline = time.monotonic() + seconds
     while True:
         up = {item.name for item in look() if item.up}
         if up & {*ready} and (backend == STICKY_BACKEND or len(up) == 1):
             return True
-        if time.monotonic() >= end:
+        if time.monotonic() >= deadline:
             return False
         time.sleep(POLL_SECONDS)
 
 
 def move_entry(runtime: Runtime, ready: Sequence[str]) -> None:
-    """Make connections stick to a ready server, if the one that they stick to is none."""
+    """Point the stick table at a ready server, unless it already points at one."""
     servers = real_servers(parse_stat(runtime.ask(stat_command(STICKY_BACKEND))), STICKY_BACKEND)
     entry = parse_entry(runtime.ask(f"show table {STICKY_BACKEND}"), servers)
     up = {item.name: item for item in servers if item.up}
@@ -187,14 +195,13 @@ def move_entry(runtime: Runtime, ready: Sequence[str]) -> None:
 
 
 def writer(runtime: Runtime) -> str | None:
-    """The server that connections to the writer stick to on this node."""
+    """Return the database writer in this node's stick table."""
     servers = real_servers(parse_stat(runtime.ask(stat_command(STICKY_BACKEND))), STICKY_BACKEND)
     return parse_entry(runtime.ask(f"show table {STICKY_BACKEND}"), servers)
 
 
 def run_sessions(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Current sessions: HAProxy's own, and those that the hold ports have connected since (they are HAProxy's
-    sessions of the server ``hold`` too, beside the ones that still wait)."""
+    """List HAProxy's sessions and the hold ports' connections. HAProxy counts the latter under the server ``hold``."""
     servers = parse_stat(Runtime().ask(stat_command(args.backend or "-1")))
     sessions: dict[str, dict[str, int]] = {}
     for item in servers:
@@ -205,81 +212,78 @@ def run_sessions(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[s
 
 
 def run_wait(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Wait for a server here instead of by questions from outside: each of those costs a tenth of a second of a CPU
-    on every node, while customers are served.
+    """Wait until a server is in use or idle. With ``--idle-in``, apply its drain flag immediately.
 
-    One that is to be idle is given nothing new at once, where its agent says that it is drained.
-
-    Raises:
-        AgentError: HAProxy does not answer, or refuses the weight.
+    The wait runs on the node, because each remote poll would cost 0.1 s of CPU on every node.
     """
     runtime = Runtime()
-    end = time.monotonic() + args.timeout
+    deadline = time.monotonic() + args.timeout
     if args.idle_in:
         _give_nothing_new(runtime, args.server)
     while True:
         servers = _called(runtime, args.server)
-        why = not_used(servers, _here(runtime, args.used_in)) if args.used_in else not_idle(servers, args.idle_in)
+        reason = not_used(servers, _here(runtime, args.used_in)) if args.used_in else not_idle(servers, args.idle_in)
         if args.idle_in:
-            former = [(worker, _called(worker, args.server)) for worker in former_workers()]
-            why = why or _busy([item for _worker, seen in former for item in seen], args.idle_in)
-        if not why or time.monotonic() >= end:
-            return {"done": not why, "why": why}
+            old_workers = [(worker, _called(worker, args.server)) for worker in former_workers()]
+            reason = reason or _busy(
+                [item for _worker, worker_servers in old_workers for item in worker_servers], args.idle_in
+            )
+        if not reason or time.monotonic() >= deadline:
+            return {"done": not reason, "why": reason}
         if args.idle_in:
-            for worker, seen in ((runtime, servers), *former):
-                end_half_closed(worker, [item for item in seen if item.backend in args.idle_in])
+            for worker, worker_servers in ((runtime, servers), *old_workers):
+                end_half_closed(worker, [item for item in worker_servers if item.backend in args.idle_in])
         time.sleep(WAIT_POLL_SECONDS)
 
 
 def _here(runtime: Runtime, backends: Sequence[str]) -> list[str]:
-    """Those that this proxy has: that of a web node has none for customers."""
+    """Filter the backends to those that this HAProxy has. A web node's has no public backends."""
     known = {item.backend for item in parse_stat(runtime.ask(stat_command()))}
     return [name for name in backends if name in known]
 
 
 def _called(worker: Runtime, name: str) -> list[Server]:
-    """A server in every backend that has it."""
+    """Return the server with this name from every backend."""
     return [item for item in parse_stat(worker.ask(stat_command())) if item.name == name]
 
 
 def _give_nothing_new(runtime: Runtime, server: str) -> None:
-    """What the next agent check will do, wherever this server gets work and its agent says that it is drained.
+    """Set the server's weight to 0 wherever its agent reports it as drained, ahead of the next agent check.
 
-    Where the agent does not, or does not answer, the proxies of the other nodes would go on sending it work: it is left
-    as it is here too, and whoever waits for it to be idle learns that it is not.
+    If the agent reports no drain or does not respond, the other proxies keep using the server. It is then left
+    unchanged here too, so that the caller sees that it is not idle.
     """
-    said: dict[str, str | None] = {}
+    responses: dict[str, str | None] = {}
     for item in parse_stat(runtime.ask(stat_command())):
         service = BACKEND_SERVICES.get(item.backend)
         if item.name != server or item.state != "UP" or service is None:
             continue
-        if service not in said:
-            said[service] = agent_answer(service, item.endpoint[0])
-        if said[service] == DRAINED_ANSWER:
+        if service not in responses:
+            responses[service] = agent_answer(service, item.endpoint[0])
+        if responses[service] == DRAINED_ANSWER:
             runtime.tell(f"set server {item.backend}/{item.name} weight 0%")
 
 
 def not_used(servers: Sequence[Server], backends: Sequence[str]) -> str:
-    """Why a server does not get work in all of these backends, in words; empty when it does."""
+    """Describe the backends in which the server is not up. Return an empty string if it is up in all."""
     states = {item.backend: item.state for item in servers}
     return ", ".join(f"{name} {states.get(name, 'missing')}" for name in backends if states.get(name) != "UP")
 
 
 def not_idle(servers: Sequence[Server], backends: Sequence[str]) -> str:
-    """Why a server is not idle: it still gets work in any backend, or has a session in one of these."""
+    """Describe why a server is not idle: it is up in any backend, or has sessions in one of ``backends``."""
     used = [f"{item.backend} UP" for item in servers if item.state == "UP"]
     return ", ".join(filter(None, [*used, _busy(servers, backends)]))
 
 
 def _busy(servers: Sequence[Server], backends: Sequence[str]) -> str:
-    """The sessions in these backends, in words; empty when there are none."""
+    """Describe the sessions in these backends. Return an empty string if there are none."""
     return ", ".join(
         f"{item.backend}: {item.sessions} sessions" for item in servers if item.sessions and item.backend in backends
     )
 
 
 def run_states(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Every server's state, what is held, and the writer."""
     runtime = Runtime()
     servers = parse_stat(runtime.ask(stat_command()))
     return {
@@ -302,53 +306,53 @@ def run_states(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[st
 
 
 def run_save(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Save the state of the servers for the process that a reload starts.
+    """Save the server states for the worker that a reload starts.
 
-    Without it the new process takes every server for a good one until its first check: replicas for primaries.
+    Otherwise that worker treats every server as healthy until its first check, and would use replicas as primaries.
     """
-    places = configured_places(CONFIGURATION.read_text(encoding="utf-8"))
-    replace_file(STATE_FILE, still_true(Runtime().ask("show servers state"), places), sync=False)
+    endpoints = configured_places(CONFIGURATION.read_text(encoding="utf-8"))
+    replace_file(STATE_FILE, still_true(Runtime().ask("show servers state"), endpoints), sync=False)
     return {"saved": str(STATE_FILE)}
 
 
 def configured_places(configuration: str) -> dict[tuple[str, str], str]:
-    """Where each server is (``address:port``) by backend and name, in the configuration that is loaded next."""
-    places = {}
+    """Return each server's ``address:port`` in an HAProxy configuration, by backend and name."""
+    endpoints = {}
     backend = ""
-    for words in map(str.split, configuration.splitlines()):
-        if words[:1] in (["backend"], ["listen"]):
-            backend = words[1]
-        elif words[:1] == ["server"]:
-            places[backend, words[1]] = words[2]
-    return places
+    for tokens in map(str.split, configuration.splitlines()):
+        if tokens[:1] in (["backend"], ["listen"]):
+            backend = tokens[1]
+        elif tokens[:1] == ["server"]:
+            endpoints[backend, tokens[1]] = tokens[2]
+    return endpoints
 
 
 def still_true(state: str, places: Mapping[tuple[str, str], str]) -> str:
-    """The saved states of the servers that stay where they are.
+    """Filter a server state dump to the servers whose address has not changed.
 
-    HAProxy takes the ports of the old process for changes made at run time, and puts them above a changed
-    configuration; so a server that moved loses its state, and the places of checks are left to the configuration.
+    HAProxy treats saved ports as runtime changes, which override a changed configuration. So a server that moved loses
+    its state, and the addresses of checks are always left to the configuration.
     """
     lines = state.splitlines()
     names = next((line for line in lines if line.startswith("# be_id")), "#").split()[1:]
-    kept = lines[:2]  # The format's version, and the names.
+    kept = lines[:2]  # The format version and the column names.
     for line in lines[2:]:
         fields = dict(zip(names, line.split(), strict=False))
-        place = places.get((fields.get("be_name", ""), fields.get("srv_name", "")))
-        if place and place == f"{fields.get('srv_addr')}:{fields.get('srv_port')}":
+        endpoint = places.get((fields.get("be_name", ""), fields.get("srv_name", "")))
+        if endpoint and endpoint == f"{fields.get('srv_addr')}:{fields.get('srv_port')}":
             kept.append(" ".join((fields | UNSAVED).values()))
     return "\n".join(kept) + "\n"
 
 
 def ask_agent(question: str) -> Any:
-    """Put a question to this node's agent; its JSON answer, or None when there is none."""
+    """Send a request to this node's agent, and return its JSON response or None."""
     with contextlib.suppress(ValueError):
         return json.loads(agent_answer(question, "127.0.0.1") or "null")
     return None
 
 
 def agent_answer(question: str, address: str) -> str | None:
-    """The line that an agent's check port answers; None when it does not."""
+    """Send a request to an agent's check port, and return the response line or None."""
     try:
         with socket.create_connection((address, CHECK_PORT), timeout=ANSWER_SECONDS) as connection:
             connection.sendall(f"{question}\n".encode())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the HAProxy of a node knows of all servers."""
+"""Facts about a node's HAProxy."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from trivet.node.health.facts import ServiceFacts
 
 WRITER_BACKEND = "db_writer"
 HOLD_SERVER = "hold"
-"""The server of last resort in a backend: a port that holds connections until somebody serves them."""
+"""A backend's fallback server: the port that holds connections until a real server is available."""
 HOLD_SWITCHES = "handover"
-"""A backend with one server per backend that can be held; in maintenance it holds."""
+"""Has one server as a switch for each backend that can be held. Maintenance means that the backend is held."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -30,13 +30,13 @@ class ProxyServer:
 
     @property
     def usable(self) -> bool:
-        """True when HAProxy sends new connections there (``DRAIN`` takes only those that stick)."""
+        """Whether HAProxy sends new connections to it. A ``DRAIN`` server gets only sticky ones."""
         return self.status.startswith(("UP", "no check"))
 
 
 @dataclass(frozen=True, kw_only=True)
 class Certificate:
-    """What HAProxy shows who comes by HTTPS."""
+    """The certificate that HAProxy serves for HTTPS."""
 
     ends: float
     """Epoch seconds."""
@@ -45,25 +45,25 @@ class Certificate:
 
 @dataclass(frozen=True, kw_only=True)
 class ProxiesFacts(ServiceFacts):
-    """The servers that this node's HAProxy knows, and where its sticky writer is."""
+    """The servers of this node's HAProxy, and its sticky writer."""
 
     NAME = "proxies"
 
     servers: tuple[ProxyServer, ...] = ()
     sticky_writer: str | None = None
-    """Server name that the table of ``db_writer`` holds; None when the table is empty."""
+    """The server name in the stick table of ``db_writer``. None if the table is empty."""
     version: str = ""
     uptime_seconds: int = 0
-    """How long the worker runs that answers; a reload begins a new one."""
+    """The uptime of the current worker. A reload starts a new one."""
     older_seconds: float = 0.0
-    """How much older this worker is than the configuration's file; 0 for one that is not."""
+    """How many seconds after this worker started the configuration file was modified, or 0."""
     certificate: Certificate | None = None
     """None on a web node, which has no public frontend."""
     checked_seconds: int | None = None
-    """Since a balancer last asked the health page; None when none has asked this worker."""
+    """Seconds since a balancer last requested the health page. None if this worker has had no such request."""
 
     def backend(self, name: str) -> tuple[ProxyServer, ...]:
-        """The servers of one backend, in HAProxy's order."""
+        """Return the servers of one backend, in HAProxy's order."""
         return tuple(server for server in self.servers if server.backend == name)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the HAProxies do with the servers behind them: which they use, and what they hold back."""
+"""Findings about the server states and holds in each HAProxy."""
 
 from __future__ import annotations
 
@@ -11,30 +11,30 @@ from trivet.node.health.findings import Finding, State
 from trivet.node.services.proxy.facts import HOLD_SWITCHES, ProxiesFacts
 
 _COMING = re.compile(r"DOWN \d+/\d+")
-"""Down, with some of the checks passed that make it up."""
+"""A server that is down but has passed some of the checks needed to come up."""
 _EXPLAINED = ("down", "coming")
 _PROBLEMS = {
-    "missing": (State.BROKEN, "does not know it"),
-    "maintenance": (State.BROKEN, "has it in maintenance"),
-    "down": (State.BROKEN, "sees it down"),
-    "coming": (State.BUSY, "sees it come up"),
-    "drained": (State.BUSY, "drains it"),
+    "missing": (State.BROKEN, "has no server for this node"),
+    "maintenance": (State.BROKEN, "has this node in maintenance"),
+    "down": (State.BROKEN, "reports this node as down"),
+    "coming": (State.BUSY, "reports this node as coming up"),
+    "drained": (State.BUSY, "is draining this node"),
 }
 
 
 def server_findings(
     cluster: Cluster, service: str, backends: tuple[str, ...], known: list[Finding]
 ) -> Iterator[Finding]:
-    """What is wrong with the servers of these backends, one finding per server and problem.
+    """Yield one finding per server and problem in these backends.
 
     Args:
-        known: what is known of the service already; a server whose node has such a finding is rightly down.
+        known: The service's existing findings. A server is expected to be down if its node has an unhealthy one.
     """
-    excused = {finding.node for finding in known if finding.state is not State.HEALTHY}
-    # Behind the public frontend are all nodes, and only members have it; the clusters are asked from everywhere.
+    unhealthy_nodes = {finding.node for finding in known if finding.state is not State.HEALTHY}
+    # Only service nodes have the public frontend, which uses all nodes. Every node connects to the other services.
     public = service == "web"
-    asking = cluster.members() if public else cluster.machines()
-    proxies = {node: facts.of(ProxiesFacts) for node, facts in asking if facts.of(ProxiesFacts).error is None}
+    proxy_nodes = cluster.members() if public else cluster.machines()
+    proxies = {node: facts.of(ProxiesFacts) for node, facts in proxy_nodes if facts.of(ProxiesFacts).error is None}
     absent = {item.name for item in cluster.expectation.machines if not item.in_service}
     for node, _ in cluster.machines() if public else cluster.members():
         if node in absent:
@@ -44,7 +44,7 @@ def server_findings(
             for proxy, facts in proxies.items():
                 statuses = {item.server: item.status for item in facts.backend(backend)}
                 problem = _problem(statuses.get(node))
-                if problem is not None and not (problem in _EXPLAINED and node in excused):
+                if problem is not None and not (problem in _EXPLAINED and node in unhealthy_nodes):
                     problems.setdefault(problem, []).append(proxy)
             for problem, seen_by in problems.items():
                 yield _finding(cluster, service, backend, node, problem, seen_by)
@@ -65,17 +65,17 @@ def _problem(status: str | None) -> str | None:
 
 
 def _finding(cluster: Cluster, service: str, backend: str, node: str, problem: str, seen_by: list[str]) -> Finding:
-    state, words = _PROBLEMS[problem]
+    state, description = _PROBLEMS[problem]
     by_drain = problem in ("drained", "maintenance") and cluster.drain(service, node) is not None
-    reason = f"HAProxy on {listed(seen_by)} {words} in {backend}"
+    reason = f"HAProxy on {listed(seen_by)} {description} in {backend}"
     command = cluster.on(seen_by[0], "trivet-agent proxy states")
     return Finding(service, node, State.BUSY if by_drain else state, reason, command, by_drain=by_drain)
 
 
 def hold_findings(cluster: Cluster, service: str, backends: tuple[str, ...]) -> Iterator[Finding]:
-    """Backends whose new connections a HAProxy holds back, which is meant for the moments of a hand-over."""
+    """Yield a finding for each held backend. A hold should last only for the duration of a switchover."""
     for node, facts in cluster.machines():
         for switch in facts.of(ProxiesFacts).backend(HOLD_SWITCHES):
             if switch.server in backends and switch.status.startswith("MAINT"):
-                reason = f"its HAProxy holds back new connections of {switch.server}"
-                yield Finding(service, node, State.BUSY, reason, f"if no rotation runs: {cluster.clean_command}")
+                reason = f"HAProxy is holding new connections to {switch.server}"
+                yield Finding(service, node, State.BUSY, reason, f"if no rollout is running: {cluster.clean_command}")

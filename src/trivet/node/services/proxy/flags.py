@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backends whose new connections wait."""
+"""Held backends, listed as flags."""
 
 from __future__ import annotations
 
@@ -19,18 +19,18 @@ SYSTEMD_SECONDS = 5.0
 
 
 def look_holds(_config: Config) -> list[Listed]:
-    """Backends held back. The agent ends a hold by itself; who began it is not noted, nor needed."""
+    """List the held backends. Their owner is not recorded, because the agent releases overdue holds anyway."""
     if unit_state("haproxy.service", Deadline(SYSTEMD_SECONDS)) in ("inactive", "failed", "masked"):
-        return []  # A hold lives in the memory of HAProxy.
+        return []  # Holds exist only in HAProxy's memory.
     switches = parse_stat(Runtime().ask(stat_command(HANDOVER_BACKEND)))
     return [
         Listed(
             kind="hold",
             subject=switch.name,
             owner=UNKNOWN_OWNER,
-            what=f"this node's proxy makes new connections of {switch.name} wait; "
-            f"the agent ends it after {HOLD_LIMITS[switch.name]:.0f} s"
-            + (", or when no run has the lease any more" if switch.name in HELD_BY_RUN else ""),
+            what=f"this node's proxy is holding new connections to {switch.name}; "
+            f"the agent releases them after {HOLD_LIMITS[switch.name]:.0f} s"
+            + (", or once no run holds the lease" if switch.name in HELD_BY_RUN else ""),
         )
         for switch in switches
         if not switch.up
@@ -38,7 +38,6 @@ def look_holds(_config: Config) -> list[Listed]:
 
 
 def undo_hold(backend: str, _config: Config) -> str:
-    """Let the connections of a backend go."""
     Runtime().tell(f"set server {HANDOVER_BACKEND}/{backend} state ready")
     return "released"
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Sessions of the processes that reloads have replaced: they go on, until their server is lost.
+"""Close sessions of old HAProxy workers whose server is no longer usable.
 
-Such a process checks no server any more, and hears of no hand-over. Its clients would wait for a dead node for hours,
-or write to one that is no longer the writer. So what the present process knows is applied to them.
+After a reload, an old worker runs no health checks and misses switchovers. Its clients could wait for a dead node for
+hours, or write to a node that is no longer the writer. So the current worker's server states are applied to them.
 """
 
 from __future__ import annotations
@@ -24,15 +24,15 @@ from trivet.node.services.proxy.haproxy import (
 )
 
 OF_REQUESTS = ("web", "search", "cache", "purge")
-"""Backends without ``on-marked-down shutdown-sessions``: a request may still be answered, and has a time limit."""
+"""Backends without ``on-marked-down shutdown-sessions``. Their requests may still complete, and have a timeout."""
 _SESSION = re.compile(r"^(0x[0-9a-f]+): .* be=(\S+) srv=(\S+)", re.MULTILINE)
 
 
 def lost_servers(servers: Sequence[Server], writer: str | None) -> set[tuple[str, str]]:
-    """Backend and name of the servers that nobody may stay with. Pure.
+    """Return the (backend, name) of the servers whose sessions must be closed. Pure.
 
     Args:
-        writer: the server that connections stick to; None while that is not known.
+        writer: The server in the stick table, or None if it is unknown.
     """
     lost = [item for item in servers if item.state in ("DOWN", "MAINT") and item.backend not in OF_REQUESTS]
     lost += [item for item in real_servers(servers, STICKY_BACKEND) if writer and item.name != writer]
@@ -40,28 +40,28 @@ def lost_servers(servers: Sequence[Server], writer: str | None) -> set[tuple[str
 
 
 def end_lost() -> list[str]:
-    """End the sessions that former processes have with lost servers; ``backend/server`` of each.
+    """Close the old workers' sessions with lost servers, and return ``backend/server`` for each.
 
     Raises:
-        AgentError: the master or the present process does not answer.
+        AgentError: The master or the current worker is not responding.
     """
     if not (workers := former_workers()):
         return []
-    present = Runtime()
-    servers = parse_stat(present.ask(stat_command()))
-    writer = parse_entry(present.ask(f"show table {STICKY_BACKEND}"), real_servers(servers, STICKY_BACKEND))
-    lost, ended = lost_servers(servers, writer), []
+    current = Runtime()
+    servers = parse_stat(current.ask(stat_command()))
+    writer = parse_entry(current.ask(f"show table {STICKY_BACKEND}"), real_servers(servers, STICKY_BACKEND))
+    lost, closed = lost_servers(servers, writer), []
     for worker in workers:
         with contextlib.suppress(AgentError):
-            ended += _end(worker, lost)
-    return ended
+            closed += _end(worker, lost)
+    return closed
 
 
 def _end(worker: Runtime, lost: Collection[tuple[str, str]]) -> list[str]:
-    ended = []
+    closed = []
     for session, backend, server in _SESSION.findall(worker.ask("show sess")):
         if (backend, server) in lost:
-            # One that is over by now is none; HAProxy says so.
+            # Ignore the response: the session may have ended already.
             worker.ask(f"shutdown session {session}")
-            ended.append(f"{backend}/{server}")
-    return ended
+            closed.append(f"{backend}/{server}")
+    return closed

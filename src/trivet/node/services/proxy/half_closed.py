@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Sessions of HAProxy whose server has closed, and whose client has not noticed: they wait for nothing.
+"""Close HAProxy sessions that the server has closed without the client noticing.
 
-A client that is idle, or that has forked, keeps its end open; until ``timeout client-fin`` HAProxy counts the session
-(seen in 2.6). The kernel tells which they are: HAProxy's socket to the server is in CLOSE_WAIT.
+An idle or forked client keeps its end open, and HAProxy 2.6 counts the session until ``timeout client-fin``. Such
+sessions are recognized by HAProxy's socket to the server being in CLOSE_WAIT.
 """
 
 from __future__ import annotations
@@ -22,46 +22,42 @@ SOCKETS = Path("/proc/net/tcp")
 
 
 def end_half_closed(runtime: Runtime, servers: Collection[Server], sockets: Path = SOCKETS) -> int:
-    """End the sessions with these servers that the server has ended; how many there were.
-
-    Raises:
-        AgentError: HAProxy does not answer, or refuses.
-    """
+    """Close the half-closed sessions with these servers, and return their number."""
     busy = [server for server in servers if server.sessions]
-    ended = left_by(sockets.read_text(encoding="ascii"), {server.endpoint for server in busy})
-    if not ended:
+    closed_endpoints = left_by(sockets.read_text(encoding="ascii"), {server.endpoint for server in busy})
+    if not closed_endpoints:
         return 0
     backends = {server.backend for server in busy}
-    found = sessions_of(runtime.ask("show sess all"), backends, ended)
-    for session in found:
-        # One that is over by now is none; HAProxy says so.
+    sessions = sessions_of(runtime.ask("show sess all"), backends, closed_endpoints)
+    for session in sessions:
+        # Ignore the response: the session may have ended already.
         runtime.ask(f"shutdown session {session}")
-    return len(found)
+    return len(sessions)
 
 
 def left_by(table: str, servers: Collection[tuple[str, int]]) -> set[str]:
-    """The local ends (``address:port``) of connections that one of these servers has closed.
+    """Return the local ``address:port`` of each connection that one of these servers has closed.
 
     Args:
-        table: as the kernel's ``/proc/net/tcp`` has it (IPv4).
+        table: The content of ``/proc/net/tcp`` (IPv4).
     """
     rows = (line.split() for line in table.splitlines()[1:])
     return {"{}:{}".format(*_place(row[1])) for row in rows if row[3] == _CLOSE_WAIT and _place(row[2]) in servers}
 
 
 def _place(text: str) -> tuple[str, int]:
-    """Address and port of the kernel's hexadecimal form, in which the address has the machine's byte order."""
+    """Parse the kernel's hexadecimal ``address:port``. The address is in host byte order."""
     address, _, port = text.partition(":")
     return socket.inet_ntoa(struct.pack("=I", int(address, 16))), int(port, 16)
 
 
 def sessions_of(answer: str, backends: Collection[str], ends: Collection[str]) -> list[str]:
-    """The sessions in ``show sess all`` whose connections to a server of these backends begin at these local ends."""
-    found = []
+    """Return the sessions in ``show sess all`` that connect to these backends from these local endpoints."""
+    sessions = []
     session = ""
     for line in answer.splitlines():
         if match := _SESSION.match(line):
             session = match[1]
         elif (match := _BACKEND.match(line)) and match[1] in backends and match[2] in ends:
-            found.append(session)
-    return found
+            sessions.append(session)
+    return sessions

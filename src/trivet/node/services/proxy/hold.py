@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hold ports: accept a connection, wait until HAProxy has a server for it, then connect the two ends.
+"""Hold ports: accept a connection, wait until HAProxy has a server for it, then splice the two.
 
-HAProxy refuses at once when it has no server. Behind it, as the last server, a hold port turns the time of a hand-over
-or of an election after a crash into latency. So it does for web servers that are all too busy for their checks.
+HAProxy rejects connections immediately when a backend has no server. As the fallback server, a hold port turns a
+switchover, a failover election, or web servers that are too busy for their checks into latency instead of errors.
 """
 
 from __future__ import annotations
@@ -36,55 +36,51 @@ from trivet.node.services.proxy.haproxy import (
 from trivet.node.specs.registry import BACKENDS
 
 HOLD_SECONDS = 20.0
-"""The longest that a connection is held, unless its backend may be held for longer."""
+"""The maximum time to hold a connection, unless its backend has a longer limit."""
 REQUEST_SECONDS = 300.0
-"""The longest that a request is held, where any server takes it (as on the platform). Below the patience of the proxy
-with one that is held (``haproxy.cfg``), so that its client gets an answer and no broken connection."""
+"""The maximum time to hold an HTTP request (as on Platform.sh). It is below HAProxy's timeout for held requests
+(``haproxy.cfg``), so that the client gets a response instead of a broken connection."""
 OVERLOAD_SECONDS = 60.0
-"""The longest that requests wait for web servers that were too busy for their checks. Then these count as dead."""
+"""How long requests wait for web servers that are too busy for their checks, before these count as dead."""
 HELD_LIMIT = 1024
-"""Connections held and spliced at a time on one port; more are refused."""
+"""The maximum number of held and spliced connections per port. Further ones are rejected."""
 HELD_REQUESTS_LIMIT = 3000
-"""The same where any server takes them: 10 requests a second on a node for as long as they are held. Each needs two
-files of the agent's (``LimitNOFILE``)."""
+"""The limit for HTTP requests: 10 per second and node for the whole hold. Each needs two file descriptors
+(``LimitNOFILE``)."""
 REQUESTS_PER_PROCESSOR = 2
 """Held requests are released this many at a time, plus one for each newer request that a server is processing.
 Releasing all at once would make servers with cold caches fail their health checks. With a fixed number, newer requests
 would take nearly all the capacity."""
 TURN_SECONDS = 5.0
-"""A request that takes longer is no reason for the next one to wait on."""
+"""A released request that takes longer than this no longer delays the next one."""
 POLL_SECONDS = 0.05
 WATCH_SECONDS = 0.5
-"""How often the servers behind spliced connections are looked at."""
+"""How often to check the servers of spliced connections."""
 CONNECT_SECONDS = 2.0
 PEERS_SECONDS = 6.0
-"""How long to wait for the other nodes to say who the writer is; HAProxy's own peers need up to 5 s after a start."""
+"""How long to wait for the other nodes to report the writer. HAProxy's peers need up to 5 s after a start."""
 CHUNK_BYTES = 65536
 
 TRY_AGAIN = (
     b"HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain; charset=utf-8\r\nRetry-After: 10\r\n"
     b"Cache-Control: no-store\r\nConnection: close\r\n\r\nThis page is not available. Please try again in a moment.\n"
 )
-"""What a request gets that would be held too long, is one too many, or has no server to wait for."""
+"""The response to a request that times out, exceeds the limit, or has no server to wait for."""
 
 AskPeers = Callable[[], Awaitable[list[str | None]]]
-"""Asks the other nodes whom they write to: a name, "" for nobody yet, None for no answer."""
+"""Returns each other node's writer: a name, "" if it has none yet, or None if it did not respond."""
 
 log = logging.getLogger(__name__)
 
 
 class AsyncRuntime:
-    """HAProxy's stats socket, as ``haproxy.Runtime``, without blocking the event loop.
-
-    Raises (every method):
-        AgentError: HAProxy does not run, did not answer in time, or refused the command.
-    """
+    """The asyncio variant of ``haproxy.Runtime``."""
 
     def __init__(self, path: Path = HAPROXY_SOCKET) -> None:
         self.path = path
 
     async def ask(self, command: str) -> str:
-        """Put one question."""
+        """Send a command, and return its output."""
         try:
             async with asyncio.timeout(ANSWER_SECONDS):
                 reader, writer = await asyncio.open_unix_connection(str(self.path))
@@ -93,22 +89,22 @@ class AsyncRuntime:
                     return (await reader.read()).decode(errors="replace")
                 finally:
                     writer.close()
-        except (OSError, TimeoutError) as problem:
-            raise AgentError(f"HAProxy does not answer on {self.path}: {problem}") from problem
+        except (OSError, TimeoutError) as error:
+            raise AgentError(f"HAProxy is not responding on {self.path}: {error}") from error
 
     async def tell(self, command: str) -> None:
-        """Give one order."""
+        """Send a command that prints nothing on success."""
         refused(command, await self.ask(command))
 
 
 def elect(servers: Sequence[Server], answers: Sequence[str | None], waited: float) -> Server | None:
-    """The writer for a node whose table is empty, None while it is too early to say.
+    """Choose the writer for a node whose stick table is empty. Return None if it is too early to decide.
 
-    A node that has just started must not move the writer of all by guessing: the others are asked first.
+    The other nodes' choice takes precedence, so that a freshly started node does not move the cluster's writer.
 
     Args:
-        answers: what the other nodes say, see AskPeers.
-        waited: seconds since the question came up.
+        peer_writers: The result of :data:`QueryPeerWriters`.
+        waited: Seconds since the first attempt.
     """
     names = Counter(name for name in answers if name)
     if names:
@@ -119,7 +115,7 @@ def elect(servers: Sequence[Server], answers: Sequence[str | None], waited: floa
 
 
 class HoldPort:
-    """One hold port: the backend that it stands for, and the connections that it has."""
+    """The hold port of one backend, and its connections."""
 
     def __init__(self, backend: str, port: int, runtime: AsyncRuntime, ask_peers: AskPeers) -> None:
         self.backend = backend
@@ -139,14 +135,14 @@ class HoldPort:
 
     @property
     def counts(self) -> dict[str, object]:
-        """Connections that wait, and those connected, by server."""
+        """The number of waiting connections, and of spliced connections by server."""
         return {
             "waiting": len(self._connections) - len(self._spliced),
             "spliced": dict(Counter(self._spliced.values())),
         }
 
     async def serve(self) -> None:
-        """Accept connections for ever."""
+        """Accept connections until cancelled."""
         loop = asyncio.get_running_loop()
         with socket.create_server(("127.0.0.1", self.port), backlog=512) as listener:
             listener.setblocking(False)
@@ -167,26 +163,26 @@ class HoldPort:
             self._answer.cancel()
 
     async def _handle(self, client: socket.socket) -> None:
-        """Hold one connection, then splice it; whatever goes wrong, it is closed."""
+        """Hold a connection, then splice it. Always close it at the end."""
         with client, contextlib.suppress(OSError, TimeoutError, asyncio.CancelledError):
             client.setblocking(False)
             client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             if (seconds := await self._patience()) <= 0:
                 self._refuse(client)
                 return
-            with contextlib.ExitStack() as turn:
+            with contextlib.ExitStack() as slot:
                 try:
                     async with asyncio.timeout(self._seconds):
                         if self._any_server:
                             await self._begin_turn()
-                            turn.callback(self._end_turn)
-                        # The limit of an overload is for the servers, not for the requests that came earlier.
+                            slot.callback(self._end_turn)
+                        # The overload limit covers only the wait for a server, not the wait behind earlier requests.
                         async with asyncio.timeout(None if seconds == self._seconds else await self._patience()):
                             name, server = await self._connect()
                 except TimeoutError:
                     self._refuse(client)
                     raise
-                asyncio.get_running_loop().call_later(TURN_SECONDS, turn.close)
+                asyncio.get_running_loop().call_later(TURN_SECONDS, slot.close)
                 with server:
                     task = asyncio.current_task()
                     assert task is not None
@@ -196,10 +192,10 @@ class HoldPort:
 
     async def _begin_turn(self) -> None:
         """Wait until one more held request may be released, in the order of arrival."""
-        least = REQUESTS_PER_PROCESSOR * (os.cpu_count() or 1)
+        min_slots = REQUESTS_PER_PROCESSOR * (os.cpu_count() or 1)
         async with self._queue:
             self._turn_ended.clear()
-            while self._turns >= least and await self._newer_requests() <= self._turns - least:
+            while self._turns >= min_slots and await self._newer_requests() <= self._turns - min_slots:
                 with contextlib.suppress(TimeoutError):
                     async with asyncio.timeout(WATCH_SECONDS):
                         await self._turn_ended.wait()
@@ -211,14 +207,14 @@ class HoldPort:
         self._turn_ended.set()
 
     async def _newer_requests(self) -> int:
-        """The number of requests that HAProxy has sent directly to usable servers."""
+        """Count the requests that HAProxy has sent directly to usable servers."""
         try:
             return sum(server.sessions for server in await self._look(0.0))
         except AgentError:
             return 0
 
     async def _patience(self) -> float:
-        """How long a connection that comes now may wait. A request is not kept waiting for servers that are dead."""
+        """Return how long a new connection may be held. Requests do not wait for dead servers."""
         if not self._any_server:
             return self._seconds
         try:
@@ -226,7 +222,7 @@ class HoldPort:
                 return self._seconds
             servers = [item for item in await self._servers() if item.weight > 0]
         except AgentError:
-            # HAProxy is being reloaded, or is busy: it has just sent this request.
+            # HAProxy is reloading or busy, but not down: it has just sent this request.
             return self._seconds
         if any(item.up for item in servers):
             return self._seconds
@@ -240,13 +236,13 @@ class HoldPort:
         return real_servers(parse_stat(await self._runtime.ask(stat_command(self.backend))), self.backend)
 
     def _refuse(self, client: socket.socket) -> None:
-        """Answer a request that gets no server. Other protocols have no word for it: their connection is closed."""
+        """Send a 503 to an HTTP client. Other protocols have no equivalent, so their connection is only closed."""
         if self._any_server:
             with contextlib.suppress(OSError):
                 client.send(TRY_AGAIN)
 
     async def _connect(self) -> tuple[str, socket.socket]:
-        """A connection to the server of the moment, and its name."""
+        """Wait for a usable server, and return its name and a connection to it."""
         loop = asyncio.get_running_loop()
         while True:
             chosen = random.choice(await self._chosen())
@@ -265,7 +261,7 @@ class HoldPort:
                 raise
 
     async def _chosen(self) -> tuple[Server, ...]:
-        """The servers that HAProxy has for it; all that wait share one poll."""
+        """Wait for usable servers. All waiting connections share one poll."""
         if self._answer is None or self._answer.done():
             self._answer = asyncio.ensure_future(self._poll())
         return await asyncio.shield(self._answer)
@@ -276,12 +272,12 @@ class HoldPort:
             try:
                 if servers := await self._look(time.monotonic() - started):
                     return servers
-            except AgentError as problem:
-                log.debug("%s", problem)
+            except AgentError as error:
+                log.debug("%s", error)
             await asyncio.sleep(POLL_SECONDS)
 
     async def _look(self, waited: float) -> tuple[Server, ...]:
-        """The servers of which HAProxy would use one now; none while the backend is held or has none."""
+        """Return the servers that HAProxy could use now. There are none while the backend is held."""
         if await self._is_held():
             return ()
         servers = await self._servers()
@@ -291,7 +287,7 @@ class HoldPort:
         return (chosen,) if chosen else ()
 
     async def _writer(self, servers: Sequence[Server], waited: float) -> Server | None:
-        """The writer: the one that connections stick to, else the one that the nodes agree on."""
+        """Return the writer from the stick table, or else the one that the nodes agree on."""
         entry = parse_entry(await self._runtime.ask(f"show table {STICKY_BACKEND}"), servers)
         if entry is not None:
             return choose(servers, entry)
@@ -306,12 +302,12 @@ class HoldPort:
             self._watcher = asyncio.create_task(self._close_lost())
 
     async def _close_lost(self) -> None:
-        """Close what is spliced to a server that went down, as HAProxy does with its own sessions."""
+        """Close the connections to servers that went down, as HAProxy does with its own sessions."""
         while self._spliced:
             await asyncio.sleep(WATCH_SECONDS)
             with contextlib.suppress(AgentError):
                 gone = (item for item in await self._servers() if item.state in ("DOWN", "MAINT"))
-                # A busy web server answers the requests that it has.
+                # An overloaded web server will still complete its current requests.
                 lost = {item.name for item in gone if not (self._any_server and item.is_late)}
                 for task, name in self._spliced.items():
                     if name in lost:
@@ -319,9 +315,9 @@ class HoldPort:
 
 
 async def splice(client: socket.socket, server: socket.socket) -> None:
-    """Copy both ways until the server has closed, or both ends have.
+    """Copy data in both directions until the server closes the connection.
 
-    A database or Redis that closes has nothing more to hear: the client may be idle and not notice for hours.
+    The client is not waited for: an idle one may not notice for hours that the database or Redis has closed.
     """
     to_server = asyncio.create_task(_copy(client, server))
     try:
@@ -339,7 +335,7 @@ async def _copy(source: socket.socket, target: socket.socket) -> None:
             await loop.sock_sendall(target, data)
         target.shutdown(socket.SHUT_WR)
     except OSError:
-        # One direction is broken: end the other one, which may wait for data, by ending both sockets.
+        # Shut down both sockets, so that the other direction stops waiting for data.
         for end in (source, target):
             with contextlib.suppress(OSError):
                 end.shutdown(socket.SHUT_RDWR)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""nginx and PHP-FPM of this node, proved by real pages: from nginx itself and through HAProxy."""
+"""Check this node's nginx and PHP-FPM by requesting real pages, directly and through HAProxy."""
 
 from __future__ import annotations
 
@@ -19,14 +19,13 @@ _REDIRECTS = (301, 302, 307, 308)
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> WebFacts:
-    """Gather the facts of nginx and PHP-FPM on this node."""
     facts = collect_own(config, deadline)
     # The HAProxy of a web node has no public frontend.
     return facts if config.web_only else replace(facts, proxied=measured(lambda: _proxied(config, deadline)))
 
 
 def collect_own(config: NodeConfig, deadline: Deadline) -> WebFacts:
-    """The same without the shop's front page, which costs more than all other questions and may need TLS."""
+    """Collect everything but the shop's front page, which costs more than all other queries and may need TLS."""
     return WebFacts(
         nginx=unit_state("nginx.service", deadline),
         php_fpm=php_fpm_state(deadline.units()),
@@ -35,9 +34,9 @@ def collect_own(config: NodeConfig, deadline: Deadline) -> WebFacts:
 
 
 def php_fpm_state(units: Mapping[str, str]) -> str:
-    """The state of PHP-FPM, whose unit has the version, or the instance of the application, in its name.
+    """Return the state of PHP-FPM, whose unit name includes the PHP version or the application instance.
 
-    After a change of the version, and while a release takes over from another, several are there.
+    After a PHP upgrade and during a deploy there are several units. A running one takes precedence.
     """
     states = [state for unit, state in units.items() if PHP_FPM_UNIT.fullmatch(unit)]
     return min(states, key=lambda state: state in ("inactive", "failed", "masked"), default="inactive")
@@ -57,12 +56,12 @@ def _proxied(config: NodeConfig, deadline: Deadline) -> Response:
 
 
 def measured(request: Callable[[], Response]) -> Page:
-    """Make a request for a page and note how it went."""
+    """Send a request, and record its status or error and its duration."""
     started = time.monotonic()
     try:
         response = request()
-    except NoAnswer as problem:
-        return Page(error=str(problem), seconds=round(time.monotonic() - started, 3), late=isinstance(problem, Late))
+    except NoAnswer as error:
+        return Page(error=str(error), seconds=round(time.monotonic() - started, 3), late=isinstance(error, Late))
     return Page(status=response.status, seconds=round(time.monotonic() - started, 3))
 
 

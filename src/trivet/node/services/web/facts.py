@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of its nginx and PHP-FPM."""
+"""Facts about a node's nginx and PHP-FPM."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from trivet.node.health.facts import ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class Page:
-    """The answer to one request for a real page; ``status`` is 0 when there was none."""
+    """The result of a page request. ``status`` is 0 if there was no response."""
 
     status: int = 0
     seconds: float = 0.0
     error: str | None = None
     late: bool = False
-    """The request was taken, and the time was over before its answer."""
+    """Whether the request was accepted but timed out."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class WebFacts(ServiceFacts):
-    """nginx and PHP-FPM: their units, and a real page by both ways."""
+    """The unit states of nginx and PHP-FPM, and the results of two page requests."""
 
     NAME = "web"
 

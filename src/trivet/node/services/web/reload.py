@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has PHP-FPM read its settings anew while other nodes take the requests.
+"""Reload PHP-FPM while other nodes serve the requests.
 
-PHP-FPM ends every child before it begins a new one. So all new requests wait for the slowest one under way, and what is
-still under way after ``process_control_timeout`` is cut. A drained node has neither.
+PHP-FPM stops all children before it starts new ones. New requests then wait for the slowest active one, and requests
+that outlast ``process_control_timeout`` are killed. Draining the node first avoids both.
 """
 
 from __future__ import annotations
@@ -26,23 +26,20 @@ OWNER = "reload"
 ASK_SECONDS = 5.0
 SYSTEMD_SECONDS = 90.0
 TAKEN_SECONDS = 3.0
-"""Until every HAProxy has asked the agent again: ``agent-inter`` is 2 s."""
+"""The time until every HAProxy has repeated its agent check. ``agent-inter`` is 2 s."""
 QUIET_SECONDS = 60.0
-"""How long requests under way are waited for, unless the caller says otherwise."""
+"""The default time to wait for active requests."""
 CHILDREN_SECONDS = 120.0
-"""How long old children may take to end."""
+"""How long old children may take to exit."""
 POLL_SECONDS = 0.1
 PROCESSES = Path("/proc")
 
 
 def reload_php(units: Sequence[str], config: NodeConfig, seconds: float = QUIET_SECONDS) -> dict[str, object]:
-    """Reload those units of PHP-FPM that run, and wait until their new children serve.
+    """Reload the running PHP-FPM units, and wait until their old children have exited.
 
     Args:
-        seconds: how long requests under way are waited for. What then still is has ``process_control_timeout`` left.
-
-    Raises:
-        AgentError: systemd did not reload them.
+        seconds: How long to wait for active requests. Any that remain then get ``process_control_timeout`` to finish.
     """
     deadline = Deadline(ASK_SECONDS)
     running = [unit for unit in units if unit_state(unit, deadline) in ("active", "reloading")]
@@ -59,9 +56,9 @@ def reload_php(units: Sequence[str], config: NodeConfig, seconds: float = QUIET_
 
 @contextmanager
 def _others_serving(config: NodeConfig, seconds: float) -> Iterator[bool]:
-    """Have every proxy send new requests to other nodes; whether it is so.
+    """Drain this node's web servers for the duration of the block, and yield whether that was done.
 
-    It is not where nobody else serves, nor where the node is drained already: that drain is its owner's to end.
+    It is not done if no other node serves requests, or if the node already has another owner's drain flag.
     """
     flags = FlagFiles(DRAIN_DIRECTORY)
     if flags.get(SERVICE) is not None or not other_serves(config):
@@ -74,12 +71,12 @@ def _others_serving(config: NodeConfig, seconds: float) -> Iterator[bool]:
         yield True
     finally:
         flags.clear(SERVICE)
-        # The next node may be drained only when this one is used again.
+        # The next node may be drained only after this one is back in use.
         time.sleep(TAKEN_SECONDS)
 
 
 def other_serves(config: NodeConfig) -> bool:
-    """Whether another node takes requests, and answers the application's health page."""
+    """Return whether another node is undrained and its health page returns 200."""
     others = [member.address for member in config.members if member.name != config.name]
     return any(agent_answer(SERVICE, address) == TAKING_ANSWER and _answers(address, config) for address in others)
 
@@ -99,17 +96,17 @@ def _answers(address: str, config: NodeConfig) -> bool:
 
 
 def requests_under_way(config: NodeConfig) -> int:
-    """The requests that nginx is answering, beside this question; 0 when it does not say."""
+    """Count nginx's active requests, except this query. Return 0 if nginx does not respond."""
     try:
         page = http_get("127.0.0.1", config.terms[NGINX_PORT], "/nginx-status", Deadline(ASK_SECONDS))
     except NoAnswer:
         return 0
-    found = re.search(rb"Writing: (\d+)", page.body)
-    return max(0, int(found[1]) - 1) if found else 0
+    match = re.search(rb"Writing: (\d+)", page.body)
+    return max(0, int(match[1]) - 1) if match else 0
 
 
 def children(unit: str) -> set[int]:
-    """The processes that the master of a unit has begun."""
+    """Return the process ids of the children of a unit's main process."""
     master = _shown("MainPID", [unit]).strip()
     try:
         return {int(word) for word in (PROCESSES / master / "task" / master / "children").read_text().split()}
@@ -122,6 +119,6 @@ def _shown(name: str, units: Sequence[str]) -> str:
 
 
 def _wait(is_so: Callable[[], bool], seconds: float) -> None:
-    end = time.monotonic() + seconds
-    while not is_so() and time.monotonic() < end:
+    deadline = time.monotonic() + seconds
+    while not is_so() and time.monotonic() < deadline:
         time.sleep(POLL_SECONDS)

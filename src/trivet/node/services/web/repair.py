@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""nginx and PHP-FPM that do not run, or do not answer although what they wait for does."""
+"""Detect nginx and PHP-FPM that are stopped, or that hang although their dependencies respond."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts
 from trivet.node.services.web.facts import WebFacts
 
 GATEWAY_TIMEOUTS = (0, 502, 504)
-"""Answers of nginx whose cause is on its own node: none at all, or PHP-FPM gave none. 500 may be anybody's fault."""
+"""Statuses with a local cause: no response from nginx, or none from PHP-FPM. A 500 can have any cause."""
 BEHIND_PHP = (WRITER_BACKEND, "redis_session_primary")
-"""What a page waits for, in the node's own HAProxy."""
+"""The HAProxy backends that a page request depends on."""
 
 
 def _reached(view: View, backend: str) -> bool:
-    """Whether this node's HAProxy has somebody to ask; not when it does not answer itself."""
+    """Return whether this node's HAProxy responds and has a usable server in the backend."""
     if view.own.of(ProxiesFacts).error is not None:
         return False
     servers = view.own.of(ProxiesFacts).backend(backend)
@@ -27,12 +27,11 @@ def _reached(view: View, backend: str) -> bool:
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with this node's nginx and PHP-FPM."""
     web, files = view.own.of(WebFacts), view.own.of(FilesFacts)
     yield from stopped(view, "web", ("nginx", "php-fpm"))
     if web.error is not None or web.direct.status not in GATEWAY_TIMEOUTS:
         return
-    # PHP that waits for what does not answer is not helped by a restart.
+    # A restart does not help PHP that is waiting for an unavailable dependency.
     if not files.mounted or files.mount_error or not all(_reached(view, backend) for backend in BEHIND_PHP):
         return
     error = web.direct.error or f"no answer in time (status {web.direct.status})"

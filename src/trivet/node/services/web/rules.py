@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""nginx and PHP-FPM: a real page, straight and through HAProxy."""
+"""Health rules for nginx and PHP-FPM: a real page must load, directly and through HAProxy."""
 
 from __future__ import annotations
 
@@ -16,41 +16,42 @@ SERVICE = "web"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the web servers of all nodes."""
     members = {name for name, _ in cluster.members()}
-    own = [
+    node_findings = [
         item for node, facts in cluster.machines() for item in _of_node(cluster, node, facts, proxied=node in members)
     ]
-    yield from own
+    yield from node_findings
     yield from _out_of_service(cluster)
     yield from _of_shop(cluster)
-    yield from server_findings(cluster, SERVICE, ("web",), own)
+    yield from server_findings(cluster, SERVICE, ("web",), node_findings)
 
 
 def _out_of_service(cluster: Cluster) -> Iterator[Finding]:
-    """A web node that no HAProxy is to have: somebody is making it or taking it away, or was killed while doing so."""
+    """Report web nodes that are being added or removed, or whose scaling run was killed."""
     for node in cluster.expectation.web_nodes:
         if not node.in_service:
-            reason = f"{node.name} is not in service: it is being made or taken away"
-            command = "the same trivet web scale-out or scale-in again; trivet web scale-out --help says more"
+            reason = f"{node.name} is not in service: it is being added or removed"
+            command = "repeat the trivet web scale-out or scale-in command; see trivet web scale-out --help"
             yield Finding(SERVICE, node.name, State.BUSY, reason, command, by_drain=True)
 
 
 def _of_shop(cluster: Cluster) -> Iterator[Finding]:
-    """A drain is somebody's work in progress where another node serves; everywhere, it is an outage."""
-    serving = {node.name for node in cluster.expectation.machines if node.in_service}
-    answering = [name for name, _ in cluster.machines() if name in serving]
-    if not answering or any(cluster.drain(SERVICE, name) is None for name in answering):
+    """Report an outage if every reachable node is drained. A partial drain is only work in progress."""
+    in_service = {node.name for node in cluster.expectation.machines if node.in_service}
+    reachable = [name for name, _ in cluster.machines() if name in in_service]
+    if not reachable or any(cluster.drain(SERVICE, name) is None for name in reachable):
         return
-    where = "everywhere" if len(answering) == len(serving) else f"on {listed(answering)}, and no other node answers"
+    where = (
+        "everywhere" if len(reachable) == len(in_service) else f"on {listed(reachable)}, and no other node is reachable"
+    )
     reason = f"no node serves the shop: web is drained {where}"
     yield Finding(SERVICE, None, State.BROKEN, reason, cluster.clean_command, by_drain=True)
 
 
 def _of_node(cluster: Cluster, node: str, facts: NodeFacts, *, proxied: bool) -> Iterator[Finding]:
     web = facts.of(WebFacts)
-    if silent := cluster.silent(SERVICE, node, web, "nginx", web.nginx):
-        yield silent
+    if unresponsive := cluster.silent(SERVICE, node, web, "nginx", web.nginx):
+        yield unresponsive
         return
     yield from filter(
         None,
@@ -59,29 +60,29 @@ def _of_node(cluster: Cluster, node: str, facts: NodeFacts, *, proxied: bool) ->
             cluster.unit(SERVICE, node, "php*-fpm", web.php_fpm),
         ),
     )
-    # A reload may cost this page; HAProxy then asks another node, so it is no excuse for the other one.
+    # The direct request may fail during a reload. The proxied one must not, because HAProxy then uses another node.
     if not {web.nginx, web.php_fpm} & set(COMING_OR_GOING):
-        yield from _of_page(cluster, node, facts, "its own nginx", web.direct, "nginx")
+        yield from _of_page(cluster, node, facts, "the local nginx", web.direct, "nginx")
     if proxied:
-        yield from _of_page(cluster, node, facts, "its HAProxy", web.proxied, "haproxy")
+        yield from _of_page(cluster, node, facts, "the local HAProxy", web.proxied, "haproxy")
 
 
 def _of_page(cluster: Cluster, node: str, facts: NodeFacts, way: str, page: Page, unit: str) -> Iterator[Finding]:
-    """Anything but 200 is an outage, except in a state that a change has announced. Silence is never announced."""
+    """Report any status but 200 as broken, or as busy if a change announced it. No response is always broken."""
     if page.status == 200:
         return
     announced = facts.host.announced
     if page.status and announced is not None:
-        reason = f"the page through {way} answers {page.status}, as {announced.owner} has announced"
+        reason = f"the page through {way} returns {page.status}, as announced by {announced.owner}"
         yield Finding(SERVICE, node, State.BUSY, reason, cluster.logs(node, unit))
         return
-    released = facts.of(ApplicationFacts)
-    if cluster.expectation.served_by_release and released.asked and released.recorded is None:
+    application = facts.of(ApplicationFacts)
+    if cluster.expectation.served_by_release and application.asked and application.recorded is None:
         command = f"trivet deploy {cluster.expectation.argument} DIR"
-        yield Finding(SERVICE, node, State.BROKEN, "there is no page before the first deploy", command)
+        yield Finding(SERVICE, node, State.BROKEN, "no application has been deployed yet", command)
         return
-    answer = f"answers {page.status}" if page.status else f"does not come: {page.error or 'no answer'}"
-    reason = f"the page through {way} {answer}"
+    outcome = f"returns {page.status}" if page.status else f"does not load: {page.error or 'no response'}"
+    reason = f"the page through {way} {outcome}"
     yield Finding(SERVICE, node, State.BROKEN, reason, cluster.logs(node, unit), late=page.late)
 
 
