@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from pages import blocks, commands, contracts, figures, former, keys, lists, pictures, python_api, roles, versions
-from pages.places import ROOT
+from pages import blocks, commands, deprecated, figures, keys, pictures, python_api, roles, specs, versions
+from pages.paths import ROOT
 
 WHOLE_PAGES: tuple[Callable[[], dict[str, str]], ...] = (
     roles.pages,
@@ -15,12 +15,13 @@ WHOLE_PAGES: tuple[Callable[[], dict[str, str]], ...] = (
 )
 """Each gives whole pages: path from the root → text."""
 BLOCKS: dict[str, blocks.Block] = {
-    **contracts.BLOCKS,
+    **specs.BLOCKS,
     **keys.BLOCKS,
-    **lists.BLOCKS,
     "figure": figures.figure,
     "figures": figures.figures,
-    "former-variables": former.variables,
+    "deprecated-commands": deprecated.commands,
+    "deprecated-variables": deprecated.variables,
+    "role-usage": roles.usage,
     "python-example": python_api.example,
     "python-functions": python_api.functions,
     "python-members": python_api.members,
@@ -38,7 +39,7 @@ def wanted() -> dict[str, str]:
 
 
 def _filled(whole: set[str]) -> Iterator[tuple[str, str]]:
-    for page in sorted([*ROOT.glob("docs/**/*.md"), ROOT / "README.md"]):
+    for page in sorted([*ROOT.glob("docs/**/*.md"), *ROOT.glob("roles/*/README.md"), ROOT / "README.md"]):
         path = page.relative_to(ROOT).as_posix()
         text = page.read_text(encoding="utf-8")
         if path not in whole and blocks.MARK.search(text):

@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from pages.contracts import table
-from pages.places import ROOT
+from pages.paths import ROOT
+from pages.specs import table
 from trivet.chaos.result import ScenarioResult
 
 FILE = ROOT / "docs" / "figures.json"
@@ -38,11 +38,11 @@ def figure(name: str) -> str:
     return f"{amount(one)} (Debian {one['debian'] or UNKNOWN})"
 
 
-def figures(*groups: str) -> str:
-    """The figures of some groups as a table."""
+def figures(*names: str) -> str:
+    """Return a table of these figures."""
     known = read()
-    rows = [cells(one) for group in groups for name, one in known.items() if name.startswith(f"{group}.")]
-    return table(("what", "figure", "goal", "command", "Debian", "commit"), rows)
+    header = ("measurement", "result", "goal", "command", "Debian", "commit")
+    return table(header, [cells(known[name]) for name in names])
 
 
 def amount(one: Fields) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from pages.contracts import table
+from pages.specs import table
 from trivet.release.project.cleaning import METHODS
 from trivet.release.project.keys import FILES, Use
 from trivet.release.project.stages import VARIABLES
@@ -13,9 +13,9 @@ from trivet.release.project.stages import VARIABLES
 
 def project_keys(file: str) -> str:
     """Every key of a file: a table of those that are served, and a list of the others."""
-    parts = [table(("key", "what it is for", "an error"), _alike(file, Use.SERVED))]
+    parts = [table(("key", "purpose", "refused"), _alike(file, Use.SERVED))]
     if rows := _alike(file, Use.IGNORED):
-        lines = (f"- {keys}: {what}{f'. An error: {refused}' if refused else ''}\n" for keys, what, refused in rows)
+        lines = (f"- {keys}: {what}{f'. Refused: {refused}' if refused else ''}\n" for keys, what, refused in rows)
         parts += ["Ignored, with a warning:\n", "".join(lines)]
     return "\n".join(parts)
 
@@ -45,7 +45,7 @@ def stage_variables() -> str:
 
 def cleaning_methods() -> str:
     """Every method of ``.trivet/cleaning.yaml``."""
-    return table(("method", "what a value becomes"), [(f"`{method}`", what) for method, what in METHODS.items()])
+    return table(("method", "result"), [(f"`{method}`", what) for method, what in METHODS.items()])
 
 
 BLOCKS: dict[str, Callable[..., str]] = {

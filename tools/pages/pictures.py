@@ -18,7 +18,7 @@ from xml.sax.saxutils import escape, quoteattr
 
 import yaml
 
-from pages.places import ROOT
+from pages.paths import ROOT
 
 FOLDER = "docs/pictures"
 LINE = 17

@@ -7,7 +7,7 @@ import inspect
 from collections.abc import Iterator
 from typing import Any
 
-from pages.places import ROOT
+from pages.paths import ROOT
 from trivet import api
 
 CLASSES = "Environment Database Mounts Variables Crons Cache Metrics Magento Lab Grid Branch"
@@ -20,17 +20,17 @@ def example(name: str) -> str:
 
 
 def members() -> str:
-    """A table for each class."""
+    """List the members of each class."""
     return "\n".join(line for name in CLASSES.split() for line in _section(getattr(api, name)))
 
 
 def functions(*names: str) -> str:
-    """A table of these functions."""
-    return "\n".join(["| function | effect |", "|---|---|", *(_row(name, getattr(api, name)) for name in names)])
+    """List these functions."""
+    return "\n".join(_row(name, getattr(api, name)) for name in names)
 
 
 def _section(kind: type) -> Iterator[str]:
-    yield from (f"### {kind.__name__}", "", "| member | effect |", "|---|---|")
+    yield from (f"### {kind.__name__}", "")
     yield from (_row(name, getattr(kind, name)) for name in vars(kind) if _is_documented(kind, name))
     yield ""
 
@@ -47,4 +47,4 @@ def _row(name: str, member: Any) -> str:
         required = [item.name for item in parameters if item.default is item.empty]
         name += f"({','.join([*required, *['…'] * (len(required) < len(parameters))])})"
     summary = (inspect.getdoc(member) or "").partition("\n")[0].replace("``", "`")
-    return f"| `{name.replace(',', ', ')}` | {summary} |"
+    return f"- `{name.replace(',', ', ')}`: {summary}"

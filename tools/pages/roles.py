@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""docs/roles/: a page for each role, from its argument_specs and its verbs."""
+"""Generate docs/roles/ and the usage section of each role's README, from its argument specs and task files."""
 
 from __future__ import annotations
 
@@ -8,124 +8,93 @@ from typing import Any
 
 import yaml
 
-from pages.places import ROOT
+from pages.paths import ROOT
+from pages.specs import table
 
-VERBS = (
-    *("validate", "install", "configure", "start", "stop"),
+TASK_FILES = (
+    *("main", "validate", "install", "configure", "start", "stop"),
     *("bootstrap", "start_async", "stop_async", "disable", "heal", "forget"),
 )
-ENTRY = "main"
-GENERATED = "<!-- Written by bin/docs from roles/{role}/: changes made here are lost. -->"
+HOSTS = {"edge": "trivet_edge", "grid": "trivet_grid"}
+"""The roles that do not run on ``trivet_nodes``."""
+LONGEST_DEFAULT = 40
+GENERATED = "<!-- Written by bin/docs from roles/{role}/. Do not edit. -->"
 
 
 def pages() -> dict[str, str]:
-    """All pages of roles, by path from the root of the repository."""
+    """Return the index and each role's page, by path."""
     roles = sorted(path.parents[1].name for path in (ROOT / "roles").glob("*/defaults/main.yml"))
-    specs = {role: specification(role) for role in roles}
-    texts = {"README": index(specs), **{role: page(role, specs[role]) for role in roles}}
+    specs = {role: _argument_spec(role) for role in roles}
+    texts = {"README": _index(specs), **{role: _page(role, specs[role]) for role in roles}}
     return {f"docs/roles/{name}.md": text for name, text in texts.items()}
 
 
-def specification(role: str) -> dict[str, Any]:
-    """The entry point ``main`` of a role's argument_specs."""
+def usage(role: str) -> str:
+    """Return an example play, and links to the role's variables and to the inventory that it needs."""
+    return f"""```yaml
+- hosts: {HOSTS.get(role, "trivet_nodes")}
+  become: true
+  roles: [trivet.commerce.{role}]
+```
+
+Run it on [a converged inventory](../../docs/how-to/ansible.md). See [its variables](../../docs/roles/{role}.md).
+"""
+
+
+def _argument_spec(role: str) -> dict[str, Any]:
     path = ROOT / "roles" / role / "meta" / "argument_specs.yml"
-    found: dict[str, Any] = yaml.safe_load(path.read_text(encoding="utf-8"))["argument_specs"][ENTRY]
-    return found
+    spec: dict[str, Any] = yaml.safe_load(path.read_text(encoding="utf-8"))["argument_specs"]["main"]
+    return spec
 
 
-def index(specs: dict[str, dict[str, Any]]) -> str:
-    """The list of all roles."""
-    lines = [GENERATED.format(role="*"), "", "# Roles", "", "| role | what it is |", "|---|---|"]
-    lines += [f"| [{role}]({role}.md) | {inline(spec['short_description'])} |" for role, spec in specs.items()]
-    return "\n".join([*lines, ""])
+def _index(specs: dict[str, dict[str, Any]]) -> str:
+    items = [f"- [{role}]({role}.md): {_markdown(spec['short_description'])}" for role, spec in specs.items()]
+    return "\n".join([GENERATED.format(role="*"), "", "# Roles", "", *items, ""])
 
 
-def page(role: str, spec: dict[str, Any]) -> str:
-    """The page of one role."""
-    lines = [
+def _page(role: str, spec: dict[str, Any]) -> str:
+    task_files = [f"`{name}`" for name in TASK_FILES if (ROOT / "roles" / role / "tasks" / f"{name}.yml").is_file()]
+    blocks = [
         GENERATED.format(role=role),
-        "",
         f"# Role `trivet.commerce.{role}`",
-        "",
-        f"{inline(spec['short_description'])}.",
-        "",
+        f"{_markdown(spec['short_description'])}. See [its README](../../roles/{role}/README.md).",
+        *_paragraphs(spec),
+        f"Task files (`tasks_from`): {', '.join(task_files)}.",
     ]
-    for paragraph in paragraphs(spec.get("description")):
-        lines += [paragraph, ""]
-    lines += [f"Verbs (`tasks_from`): {verbs(role)}.", "", "## Variables", ""]
-    options = spec.get("options") or {}
-    for name, option in options.items():
-        lines += variable(name, option)
-    if not options:
-        lines += ["None.", ""]
-    return "\n".join([*lines, *notes(role)]).rstrip("\n") + "\n"
+    if options := spec.get("options"):
+        rows = [(f"`{name}`", _default(role, option), _description(option)) for name, option in options.items()]
+        blocks.append(table(("variable", "default", "description"), rows))
+    return "\n\n".join(blocks).rstrip("\n") + "\n"
 
 
-def verbs(role: str) -> str:
-    """The verbs that a role has, in the order of a service's life."""
-    tasks = ROOT / "roles" / role / "tasks"
-    return ", ".join(f"`{verb}`" for verb in (ENTRY, *VERBS) if (tasks / f"{verb}.yml").is_file())
-
-
-def variable(name: str, option: dict[str, Any]) -> list[str]:
-    """Heading, type, default, description and sub-keys of one variable."""
-    lines = [f"### `{name}`", ""]
-    words = kind(option)
-    if option.get("choices"):
-        words += ", one of " + ", ".join(f"`{choice}`" for choice in option["choices"])
-    if option.get("required"):
-        words += ", required"
-    lines += [*default(words, option), ""]
-    for paragraph in paragraphs(option.get("description")):
-        lines += [paragraph, ""]
-    suboptions = option.get("options") or {}
-    for key, suboption in suboptions.items():
-        text = " ".join(paragraphs(suboption.get("description")))
-        lines.append(f"- `{key}` ({kind(suboption)}): {text}")
-    return [*lines, ""] if suboptions else lines
-
-
-def kind(option: dict[str, Any]) -> str:
-    """The type in words."""
-    plain = str(option.get("type", "str"))
-    return f"{plain} of {option['elements']}" if option.get("elements") else plain
-
-
-def default(words: str, option: dict[str, Any]) -> list[str]:
-    """Type and default on one line, or the default as a block of its own."""
+def _default(role: str, option: dict[str, Any]) -> str:
+    """Return the default, or a link to it if it is long or a template."""
     if "default" not in option:
-        return [f"{words}, no default" if not option.get("required") else words]
+        return "required" if option.get("required") else ""
     value = option["default"]
-    if isinstance(value, str) and "\n" in value.strip():
-        return [f"{words}, default:", "", "```jinja", value.strip(), "```"]
-    # Flow style keeps short lists and dictionaries on one line; strings are shown as they stand.
-    text = (
-        value
-        if isinstance(value, str)
-        else yaml.safe_dump(value, default_flow_style=True, width=10**6, sort_keys=False)
-    )
-    text = text.removesuffix("\n").removesuffix("...").strip() if text else '""'
-    if len(text) > 100:
-        text = yaml.safe_dump(value, default_flow_style=False, width=100, sort_keys=False).strip()
-        return [f"{words}, default:", "", "```yaml", text, "```"]
-    fence = "``" if "`" in text else "`"
-    return [f"{words}, default {fence}{text}{fence}"]
+    if not isinstance(value, str):
+        value = yaml.safe_dump(value, default_flow_style=True, width=10**6, sort_keys=False)
+        value = value.strip().removesuffix("...").strip()
+    if len(value) > LONGEST_DEFAULT or re.search(r"[|`\n]|\{\{", value):
+        return f"[defaults](../../roles/{role}/defaults/main.yml)"
+    return f"`{value}`" if value else '`""`'
 
 
-def paragraphs(description: str | list[str] | None) -> list[str]:
-    """A description as paragraphs of Markdown."""
-    parts = [description] if isinstance(description, str) else description or []
-    return [inline(part) for part in parts]
+def _description(option: dict[str, Any]) -> str:
+    sentences = _paragraphs(option)
+    if choices := option.get("choices"):
+        sentences.append(f"One of {', '.join(f'`{choice}`' for choice in choices)}.")
+    sentences += [f"`{key}`: {_description(inner)}" for key, inner in (option.get("options") or {}).items()]
+    return re.sub(r"(?<!\\)\|", r"\\|", " ".join(sentences))
 
 
-def inline(text: str) -> str:
-    """Ansible's markup as Markdown: C(code), V(value), O(option), I(italics), B(bold)."""
+def _paragraphs(spec: dict[str, Any]) -> list[str]:
+    description = spec.get("description") or []
+    return [_markdown(part) for part in ([description] if isinstance(description, str) else description)]
+
+
+def _markdown(text: str) -> str:
+    """Convert Ansible's markup: C(code), V(value), O(option), E(variable), I(italics), B(bold)."""
     text = re.sub(r"\b[CVOE]\(([^()]*)\)", r"`\1`", " ".join(text.split()))
     text = re.sub(r"\bI\(([^()]*)\)", r"*\1*", text)
     return re.sub(r"\bB\(([^()]*)\)", r"**\1**", text)
-
-
-def notes(role: str) -> list[str]:
-    """A link to the README of a role."""
-    path = f"roles/{role}/README.md"
-    return [f"How the role works: [its README](../../{path})."] if (ROOT / path).is_file() else []

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from pages.blocks import MARK
-from pages.places import ROOT
+from pages.paths import ROOT
 
 BUDGET = 1700
 PAGES = sorted({*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("roles/*/*.md")} - {ROOT / "CHANGELOG.md"})

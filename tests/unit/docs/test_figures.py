@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from pages import figures
-from pages.places import ROOT
+from pages.paths import ROOT
 
 RESIZE = {
     "change": "resize",
@@ -38,11 +38,16 @@ def leave(folder: Path, kind: str, found: figures.Fields) -> None:
     path.write_text(json.dumps({"kind": kind, "commit": "abc", "figures": found}))
 
 
-def test_every_figure_says_how_it_was_made_and_is_shown() -> None:
-    page = (ROOT / "docs" / "promises.md").read_text(encoding="utf-8")
+def test_every_figure_has_its_method() -> None:
     for name, one in figures.read().items():
         assert set(one) - {"goal", "of", "note"} == {"what", "value", "unit", "command", "debian", "commit"}, name
-        assert " | ".join(figures.cells(one)) in page, name
+
+
+def test_published_figures_come_from_a_known_commit() -> None:
+    page = (ROOT / "docs" / "promises.md").read_text(encoding="utf-8")
+    published = [figure for figure in figures.read().values() if " | ".join(figures.cells(figure)) in page]
+    assert len(published) >= 15
+    assert all(figure["debian"] and figure["commit"] and "dirty" not in figure["commit"] for figure in published)
 
 
 def test_the_newest_run_replaces_a_figure_and_no_other(runs: Path) -> None:

@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 import pytest
 import yaml
 from pages import pictures
-from pages.places import ROOT
+from pages.paths import ROOT
 
 SOURCES = sorted((ROOT / pictures.FOLDER).glob("*.yml"))
 SVG = "{http://www.w3.org/2000/svg}"

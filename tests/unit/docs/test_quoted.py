@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 import typer.main
-from pages.places import ROOT
+from pages.paths import ROOT
 
 from trivet.cli.main import app
 

@@ -29,13 +29,13 @@ def test_every_command_is_on_the_page_of_commands() -> None:
     text = commands.pages()[commands.PATH]
     for command in ("trivet converge", "trivet lab up", "trivet rollout resume", "trivet test chaos"):
         assert f"\n## {command}\n" in text
-    assert "- `--size SIZE`: CPU total of the three nodes: 6, 12, 24, 48 or 96. Required." in text
+    assert "`trivet upscale ENV --size=SIZE [--plan]" in text
+    assert "## trivet rotation" not in text and "--contract" not in text
 
 
-def test_an_option_of_many_commands_is_explained_once() -> None:
-    text = commands.pages()[commands.PATH]
-    assert text.count("- `--contract NAME`: What the probe asks") == 1
-    assert "`trivet upscale ENV [--plan] [--yes] [--probe RATE] [--contract NAME] [--json] [OPTION…]`" in text
+def test_every_role_readme_has_an_example_play() -> None:
+    for defaults in (ROOT / "roles").glob("*/defaults"):
+        assert f"roles: [trivet.commerce.{defaults.parent.name}]" in (defaults.parent / "README.md").read_text()
 
 
 def test_a_block_in_a_sentence_and_one_that_is_a_table_are_filled() -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tables of ports, paths, settings and backends, from the services' contracts."""
+"""Tables of ports, paths, settings and backends, from the service specs."""
 
 from __future__ import annotations
 
@@ -7,16 +7,21 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from trivet.node.specs.contract import Days, Limit, Listen, Name, NameBy, Peer, Place, Port, Term
-from trivet.node.specs.registry import BACKENDS, CONTRACTS, SETTINGS
+from trivet.node.specs.registry import BACKENDS, CONTRACTS, SERVICES, SETTINGS
 
 WHO = {
-    Peer.PUBLIC: "everybody",
+    Peer.PUBLIC: "anyone",
     Peer.NODE: "service nodes",
     Peer.CLIENT: "web nodes",
     Peer.ADMIN: "`trivet_admin_networks`",
     Peer.MONITOR: "`base_firewall_monitor_networks`",
     Peer.BALANCER: "`trivet_balancer_networks`",
 }
+
+
+def services() -> str:
+    """List the services in the order of ``trivet status``."""
+    return ", ".join(f"`{service}`" for service in SERVICES)
 
 
 def ports() -> str:
@@ -26,7 +31,7 @@ def ports() -> str:
         (number(port), setting(port), service, what(port), listens(port), opened(port), "yes" if web(port) else "")
         for port, service in sorted(found, key=lambda item: item[0].default)
     ]
-    head = ("port", "setting", "service", "what", "listens on", "open on a service node to", "on a web node, too")
+    head = ("port", "setting", "service", "purpose", "listens on", "open to", "also on web nodes")
     return table(head, rows)
 
 
@@ -66,7 +71,7 @@ def places() -> str:
     """Every path that a contract has."""
     found = [place for contract in CONTRACTS for place in contract.places]
     rows = [(f"`{place.default}`", place.what, f"`{place.name}`" if place.setting else "") for place in found]
-    return table(("path", "what", "setting"), rows)
+    return table(("path", "purpose", "setting"), rows)
 
 
 def backends() -> str:
@@ -82,7 +87,7 @@ def backends() -> str:
         )
         for backend in BACKENDS.values()
     ]
-    head = ("backend", "servers' port", "reached at", "hold port", "its agent check asks for", "which server is used")
+    head = ("backend", "servers' port", "reached at", "hold port", "agent check", "server selection")
     return table(head, rows)
 
 
@@ -92,7 +97,7 @@ def settings() -> str:
         (f"`{name}`", default(term), kind(term), term.what, "yes" if term.changeable else "no")
         for name, term in SETTINGS.items()
     ]
-    return table(("variable", "default", "takes", "what", "a later converge may change it"), rows)
+    return table(("variable", "default", "type", "description", "can change later"), rows)
 
 
 def default(term: Term[Any]) -> str:
@@ -123,8 +128,9 @@ def table(head: Iterable[str], rows: Iterable[Iterable[str]]) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {
+    "services": services,
     "ports": ports,
-    "places": places,
+    "paths": places,
     "backends": backends,
     "settings": settings,
 }

@@ -3,8 +3,14 @@
 
 from __future__ import annotations
 
-from pages.contracts import table
+from pages.specs import table
+from trivet.model.deprecated_commands import DEPRECATED_COMMANDS
 from trivet.node.specs import deprecated
+
+
+def commands() -> str:
+    """List the earlier spellings of commands."""
+    return table(("earlier", "current"), [(f"`{old}`", f"`{new}`") for old, new in DEPRECATED_COMMANDS.items()])
 
 
 def variables() -> str:
@@ -23,8 +29,8 @@ def variables() -> str:
         others.setdefault(today, []).append(old)
     return "\n".join(
         (
-            table(("its value holds", "today"), renamed.items()),
-            table(("no longer read", "today"), sorted((_listed(olds), today) for today, olds in others.items())),
+            table(("still read", "current name"), renamed.items()),
+            table(("no longer read", "replacement"), sorted((_listed(olds), today) for today, olds in others.items())),
         )
     )
 
