@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Changes to an environment: rotation, scaling, deploy, backup and sync, with their lease, journal and report."""
+"""Operations that change an environment: rollout, scaling, deploy, backup, sync and database load."""

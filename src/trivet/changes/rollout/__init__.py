@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rotation: one node at a time is handed over, drained, stopped, resized, started, gated and brought back.
+"""Rollouts: changes that take one node at a time out of service, modify it, check it and bring it back.
 
-Python decides, Ansible and the agent act. ``plan`` and ``journal`` are pure; ``steps`` knows how each step is done.
+``engine`` decides what to do next, and ``steps`` carries it out through the agents, Ansible and the provider.
 """

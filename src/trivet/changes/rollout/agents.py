@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the nodes have the agent that this runner was made with: another may not know what a change asks of it."""
+"""Detect nodes whose agent differs from the controller's and may not support the commands that a change uses."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from trivet.node.agent import archive
 from trivet.node.specs.host import AGENT_ARCHIVE
 
 READ = f"import zipfile; print(zipfile.ZipFile('{AGENT_ARCHIVE.default}').read('__main__.py').decode())"
-"""What the archive starts with names its sources; its bytes depend on the zlib of the machine that packed it."""
+"""Prints the archive's ``__main__.py``, which identifies its sources. A checksum would vary with the zlib version."""
 
 
 def own_starter() -> str:
-    """What ``READ`` prints of the agent of this Trivet. It reads all sources of the agent."""
+    """Return the ``__main__.py`` of this version's agent archive. Reads all of the agent's sources."""
     return archive.starter(Path(trivet.__file__).parent).strip()
 
 
 def foreign_agents(nodes: Nodes) -> tuple[str, ...]:
-    """Names of the nodes that answer and have another agent, or none."""
-    own = own_starter()
-    answers = nodes.run_on(nodes.environment.proxies, ["python3", "-I", "-S", "-c", READ], timeout=20)
-    return tuple(answer.node for answer in answers if answer.reached and answer.output.strip() != own)
+    """Return the reachable nodes that have a different agent, or none."""
+    expected = own_starter()
+    results = nodes.run_on(nodes.environment.proxies, ["python3", "-I", "-S", "-c", READ], timeout=20)
+    return tuple(result.node for result in results if result.reached and result.output.strip() != expected)

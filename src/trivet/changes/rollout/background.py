@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What goes on while the runner does something else."""
+"""Run a function in the background."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from concurrent.futures import Future
 
 
 def meanwhile(act: Callable[[], None]) -> Future[None]:
-    """Do it in a thread of its own. Unlike a pool's, that does not keep the program from ending after Ctrl-C."""
-    done: Future[None] = Future()
+    """Run a function in a daemon thread, which unlike a pool thread does not delay exit after Ctrl-C."""
+    future: Future[None] = Future()
 
     def run() -> None:
         try:
             act()
-            done.set_result(None)
-        except BaseException as error:  # it belongs to whoever asks for the result
-            done.set_exception(error)
+            future.set_result(None)
+        except BaseException as error:  # raised again by Future.result()
+            future.set_exception(error)
 
-    threading.Thread(target=run, name="meanwhile", daemon=True).start()
-    return done
+    threading.Thread(target=run, name="background", daemon=True).start()
+    return future

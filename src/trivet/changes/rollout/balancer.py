@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node's turn behind a load balancer: it leaves in time, and is back before the next one leaves.
+"""Take a node out of an external load balancer and back in during a rollout.
 
-Nobody can tell the balancer anything. It learns of a drained gateway by the health page, and what it has learnt shows
-only in where it sends connections. So each wait has two parts: as long as its checks may take, and until the
-connections that arrive agree. Some are opened from here for that: a shop at night has too few of its own.
+Trivet cannot control the balancer. The balancer detects a drain through the health page, and its state is visible
+only in where it sends connections. Each wait therefore lasts as long as its checks may take, and then until the
+arriving connections confirm it. The controller opens test connections, since an idle shop has too few of its own.
 """
 
 from __future__ import annotations
@@ -23,16 +23,16 @@ from trivet.node.specs.gateway import BALANCER_HEALTH_PAGE, BALANCER_HEALTH_PORT
 
 LOOK_SECONDS = 2.0
 KNOCKS = 3
-"""Connections to each port at each look: one for every node, where the balancer takes them in turn."""
+"""Connections per port and poll: one for each node of a round-robin balancer."""
 KNOCK_SECONDS = 1.0
 HOW = "docs/how-to/balancer.md"
 PAGE = f"{BALANCER_HEALTH_PAGE.default} on port {BALANCER_HEALTH_PORT.default}"
 
 
 def knock(addresses: Sequence[str]) -> set[str]:
-    """Open some connections to a balancer and send nothing; the ports that took one.
+    """Open test connections to a balancer without sending data, and return the ports that accepted one.
 
-    All are open at once and for a while, for a balancer that chooses the node with the fewest.
+    All stay open at the same time, so that a least-connections balancer spreads them too.
     """
     with ExitStack() as stack:
         ports = {}
@@ -42,8 +42,8 @@ def knock(addresses: Sequence[str]) -> set[str]:
             connection.connect_ex(target)
             ports[connection] = str(target[1])
         time.sleep(KNOCK_SECONDS)
-        _, ended, _ = select.select([], list(ports), [], 0)
-        return {ports[connection] for connection in ended if _is_connected(connection)}
+        _, writable, _ = select.select([], list(ports), [], 0)
+        return {ports[connection] for connection in writable if _is_connected(connection)}
 
 
 def _is_connected(connection: socket.socket) -> bool:
@@ -55,7 +55,7 @@ def _is_connected(connection: socket.socket) -> bool:
 
 
 class BalancerTurn:
-    """Takes nodes out of a balancer and back. Their gateway is drained with their other services."""
+    """Waits for the balancer to stop or resume using a node. The gateway is drained with the other services."""
 
     def __init__(self, nodes: Nodes, balancer: Balancer, tell: Callable[[str], None]) -> None:
         self._nodes = nodes
@@ -64,80 +64,73 @@ class BalancerTurn:
         self._tell = tell
 
     def check_others(self, node: Node) -> None:
-        """See that the balancer sends customers to the other nodes, before one is drained.
-
-        Raises:
-            TrivetError: it does not.
-        """
+        """Raise ChangeHalted unless the balancer sends traffic to all other nodes."""
         self._wait_used([other for other in self._nodes.environment.nodes if other.name != node.name])
 
     def leave(self, node: Node) -> None:
-        """Wait until the balancer sends a drained node nothing any more, and until what it has sent is over.
-
-        Raises:
-            TrivetError: it goes on, or connections stay.
-        """
-        seen = self._ask(node)
-        if not seen["running"]:
-            self._tell("its HAProxy does not run: the balancer has no connection to it")
+        """Wait until the balancer stops sending connections to a drained node and the open ones have closed."""
+        stats = self._ask(node)
+        if not stats["running"]:
+            self._tell("HAProxy is not running, so the balancer has no connections to this node")
             return
         checks = self._checks
-        self._tell(f"leaving the balancer: {checks.notice_seconds} s, and until no connection comes")
-        began = last = time.monotonic()
-        while (now := time.monotonic()) < max(began + checks.notice_seconds, last + checks.quiet_seconds):
-            if last > began + checks.notice_seconds + checks.quiet_seconds:
+        self._tell(f"leaving the balancer: waiting {checks.notice_seconds} s, then until connections stop arriving")
+        started = last_arrival = time.monotonic()
+        while (now := time.monotonic()) < max(started + checks.notice_seconds, last_arrival + checks.quiet_seconds):
+            if last_arrival > started + checks.notice_seconds + checks.quiet_seconds:
                 raise ChangeHalted(
-                    f"the balancer still sends connections to {node.name}, {now - began:.0f} s after its drain",
-                    f"have it check {PAGE} by HTTP, and set trivet_balancer_check_* to what it does: {HOW}",
+                    f"the balancer still sends connections to {node.name} {now - started:.0f} s after it was drained",
+                    f"configure an HTTP check of {PAGE}, and set trivet_balancer_check_* to match it: {HOW}",
                 )
             self._knock()
-            before, seen = seen, self._ask(node)
-            if _came(before, seen):
-                last = time.monotonic()
-        # A balancer leaves open connections where they are. The replaced process ends each with its next response.
+            before, stats = stats, self._ask(node)
+            if _came(before, stats):
+                last_arrival = time.monotonic()
+        # The balancer keeps existing connections. After a reload, HAProxy closes each one with its next response.
         reload_proxy(self._nodes, node)
-        if left := self._ask(node, CONNECTIONS_SECONDS)["connections"]:
-            raise ChangeHalted(f"{left} connections of the balancer did not end within {CONNECTIONS_SECONDS} s")
+        if still_open := self._ask(node, CONNECTIONS_SECONDS)["connections"]:
+            raise ChangeHalted(
+                f"{still_open} connections from the balancer did not close within {CONNECTIONS_SECONDS} s"
+            )
 
     def settle(self, node: Node) -> None:
-        """Nothing goes by way of a node here."""
+        """Do nothing: behind a balancer, nodes do not forward traffic."""
 
     def come_home(self, home: Node) -> None:
-        """Nothing moves: the balancer takes a node back that is not drained any more."""
+        """Do nothing: behind a balancer, there is no gateway address to move."""
 
     def wait_back(self, node: Node) -> None:
-        """Wait until the balancer sends customers to a node again, or the next one would leave it a single one.
-
-        Raises:
-            TrivetError: it does not.
-        """
-        self._tell(f"coming back into the balancer: {self._checks.notice_seconds} s, and until connections arrive")
+        """Wait until the balancer uses the node again, so that draining the next node still leaves two."""
+        self._tell(f"rejoining the balancer: waiting {self._checks.notice_seconds} s, then until connections arrive")
         time.sleep(self._checks.notice_seconds)
         self._wait_used([node])
 
     def _wait_used(self, nodes: Sequence[Node]) -> None:
-        """Wait until connections have come to each of these nodes, by every port of the balancer."""
-        began = time.monotonic()
-        seen = {node.name: self._ask(node) for node in nodes}
-        came: dict[str, set[str]] = {node.name: set() for node in nodes}
+        """Wait until each node has received connections through every port of the balancer."""
+        started = time.monotonic()
+        stats = {node.name: self._ask(node) for node in nodes}
+        used_ports: dict[str, set[str]] = {node.name: set() for node in nodes}
         ports: set[str] = set()
         while True:
             ports |= self._knock()
             for node in nodes:
-                before, seen[node.name] = seen[node.name], self._ask(node)
-                came[node.name] |= _came(before, seen[node.name])
-            unused = [name for name, by in came.items() if not (by and by >= ports)]
+                before, stats[node.name] = stats[node.name], self._ask(node)
+                used_ports[node.name] |= _came(before, stats[node.name])
+            unused = [name for name, node_ports in used_ports.items() if not (node_ports and node_ports >= ports)]
             if not unused:
                 return
-            if time.monotonic() - began > self._checks.notice_seconds:
+            if time.monotonic() - started > self._checks.notice_seconds:
                 break
-        if not ports and all(self._is_checked(seen[name]) for name in unused):
-            self._tell(f"the balancer is not reached from here, and no customer came; it checks {', '.join(unused)}")
+        if not ports and all(self._is_checked(stats[name]) for name in unused):
+            self._tell(
+                "the balancer is unreachable from the controller and sent no traffic, "
+                f"but its health checks reach {', '.join(unused)}"
+            )
             return
-        missing = " and ".join(sorted((ports - came[unused[0]]) or map(str, BALANCER_PORTS), key=int))
+        missing = " and ".join(sorted((ports - used_ports[unused[0]]) or map(str, BALANCER_PORTS), key=int))
         raise ChangeHalted(
-            f"the balancer has sent {unused[0]} no connection of port {missing} for {self._checks.notice_seconds} s",
-            f"look at its targets and at trivet_balancer_networks; it must take the nodes in turn: {HOW}",
+            f"the balancer sent {unused[0]} no connection on port {missing} for {self._checks.notice_seconds} s",
+            f"check its targets and trivet_balancer_networks; it must use all nodes (round robin): {HOW}",
         )
 
     def _is_checked(self, seen: dict[str, Any]) -> bool:
@@ -153,5 +146,5 @@ class BalancerTurn:
 
 
 def _came(before: dict[str, Any], after: dict[str, Any]) -> set[str]:
-    """The ports by which connections came between two looks. After a reload HAProxy counts from 0."""
+    """Return the ports that received connections between two polls. A reload resets HAProxy's counters."""
     return {port for port, count in after["arrived"].items() if count and count != before["arrived"].get(port)}

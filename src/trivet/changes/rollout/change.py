@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a rolling change is for, and the steps that a node goes through for it. Pure.
+"""The kinds of rollout and their steps.
 
-Every change is made by the same engine: one node at a time is taken out, something is done to it, and it must prove
-itself before it serves again. Kinds differ in that something alone.
+All kinds share the steps that take a node out of service and bring it back. They differ only in the step between.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from trivet.node.specs.host import DEBIAN_RELEASE
 
 
 class Step(StrEnum):
-    """The steps of one node, in their order. From STOP on the node is touched: a failure leaves it drained."""
+    """The steps for one node, in order. From STOP on the node counts as touched, and a failure leaves it drained."""
 
     HAND_OVER = "hand over"
     DRAIN = "drain"
@@ -39,24 +38,24 @@ TAKES_OUT = (Step.HAND_OVER, Step.DRAIN, Step.GATEWAY, Step.STOP)
 BRINGS_BACK = (Step.START, Step.GATE, Step.UNDRAIN, Step.SOAK)
 
 WHAT_HAPPENS: Mapping[Step, str] = {
-    Step.HAND_OVER: "database writer and Redis primaries move to another node; new connections are held meanwhile",
-    Step.DRAIN: "every HAProxy sends nothing new to the node; requests in flight end; shards are flushed",
-    Step.GATEWAY: "its gateway addresses move to the next node without cutting a connection",
-    Step.STOP: "services stop, the volume of shared files last",
-    Step.RESIZE: "the provider stops the machine, gives it its new size and starts it",
-    Step.PATCH: "its packages are upgraded while no service of it runs; the machine is restarted when one needs it",
-    Step.UPGRADE: "its Debian is upgraded in place while no service of it runs; the machine is restarted",
-    Step.REBOOT: "the provider stops the machine and starts it",
-    Step.REPLACE: "the provider removes the machine and makes a new one, which is set up from nothing",
-    Step.START: "services are configured for what the node has, started, and rejoin",
-    Step.GATE: "every service of the node but search is healthy in a fresh verdict, or the rotation halts",
-    Step.UNDRAIN: "the proxies use the node again",
-    Step.SOAK: "its gateway address comes home, its search engine joins, and everything is healthy under load",
+    Step.HAND_OVER: "move the database writer and Redis primaries to another node, holding new connections briefly",
+    Step.DRAIN: "stop sending requests to the node, wait for those in flight, and flush search shards",
+    Step.GATEWAY: "move the node's gateway addresses to the next node without dropping connections",
+    Step.STOP: "stop the services, and the shared volume last",
+    Step.RESIZE: "stop, resize and start the machine through the provider",
+    Step.PATCH: "upgrade packages while the services are stopped, and reboot if required",
+    Step.UPGRADE: "upgrade Debian in place while the services are stopped, then reboot",
+    Step.REBOOT: "stop and start the machine through the provider",
+    Step.REPLACE: "delete the machine, then create and set up a new one",
+    Step.START: "configure the services for the machine's resources, start them and rejoin their clusters",
+    Step.GATE: "wait until all of the node's services except search are healthy; otherwise halt the rollout",
+    Step.UNDRAIN: "send traffic to the node again",
+    Step.SOAK: "move the gateway address back, rejoin the search cluster, and check health under load",
 }
 
 
 class Kind(StrEnum):
-    """What is done to a node while it is out."""
+    """What a rollout does to each node while it is out of service."""
 
     RESIZE = "resize"
     RESTART = "restart"
@@ -66,25 +65,21 @@ class Kind(StrEnum):
 
 
 def is_rolling(change: Mapping[str, Any]) -> bool:
-    """Whether a journal's change is one of these, and not one of web nodes.
-
-    Args:
-        change: as :meth:`Change.to_dict` gives it.
-    """
+    """Return whether a change from a journal is a rollout."""
     return change.get("kind") in [kind.value for kind in Kind]
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One rolling change.
+    """One rollout.
 
     Attributes:
-        nodes: names of the nodes that are changed.
-        size: for a resize, the size that they get.
-        size_before: for a resize, the size that a rollback gives back.
-        reboot: for a restart, restart the machines too and not only the services.
-        release: for an upgrade, name of the Debian that they get.
-        rolls_back: id of the journal of the change that this one takes back.
+        nodes: names of the nodes to change.
+        size: for a resize, the new size.
+        size_before: for a resize, the size that a rollback restores.
+        reboot: for a restart, whether to reboot the machines instead of only restarting the services.
+        release: for an upgrade, the codename of the target Debian release.
+        rolls_back: journal id of the change that this one rolls back.
     """
 
     kind: Kind
@@ -109,30 +104,30 @@ class Change:
 
     @property
     def needs_machines(self) -> tuple[str, ...]:
-        """Nodes whose machines the provider must know. One that is replaced may be gone already."""
+        """Nodes whose machines must exist at the provider. A machine to be replaced may already be gone."""
         services_only = self.kind is Kind.RESTART and not self.reboot
         return () if services_only or self.kind is Kind.REPLACE else self.nodes
 
     @property
     def new_machines(self) -> tuple[str, ...]:
-        """Nodes whose machines are made anew."""
+        """Nodes that get a new machine."""
         return self.nodes if self.kind is Kind.REPLACE else ()
 
     @property
     def needs_packages(self) -> bool:
-        """Whether a node installs packages while it is out."""
+        """Whether the rollout installs packages."""
         return self.kind in (Kind.PATCH, Kind.UPGRADE, Kind.REPLACE)
 
     @property
     def setting(self) -> tuple[str, str] | None:
-        """The variable of the inventory that says what the nodes have, and its value after this change."""
+        """The inventory variable that this change affects, and its new value."""
         if self.kind is Kind.RESIZE:
             return "trivet_size", self.size
         return (DEBIAN_RELEASE.name, self.release) if self.kind is Kind.UPGRADE else None
 
     @property
     def purpose(self) -> str:
-        """What for, in words for another operator."""
+        """A description of the change for operators."""
         if self.rolls_back:
             return f"roll {', '.join(self.nodes)} back to size {self.size}"
         return {
@@ -145,31 +140,31 @@ class Change:
 
     @classmethod
     def resize(cls, environment: Environment, size: str) -> Change:
-        """All nodes of an environment to a size."""
+        """Return the change that resizes all nodes of an environment."""
         names = tuple(node.name for node in environment.nodes)
         return cls(Kind.RESIZE, names, size=size, size_before=environment.size)
 
     def rolled_back(self, journal: str, touched: tuple[str, ...]) -> Change:
-        """The change that takes this one back on the nodes that it has touched.
+        """Return the change that reverts this one on the ``touched`` nodes.
 
         Raises:
-            InputError: when it cannot be taken back, with the reason.
+            InputError: the change is not a resize.
         """
         if self.kind is not Kind.RESIZE:
             reasons = {
-                Kind.RESTART: "a restart leaves nothing to take back",
-                Kind.PATCH: "packages are not downgraded: their data files may have been converted",
-                Kind.UPGRADE: "Debian is not downgraded, and data files have been converted",
-                Kind.REPLACE: "the machine that was replaced is gone",
+                Kind.RESTART: "there is nothing to undo",
+                Kind.PATCH: "the upgraded packages may have converted their data files",
+                Kind.UPGRADE: "Debian does not support downgrades, and data files have been converted",
+                Kind.REPLACE: "the old machine has been deleted",
             }
             raise InputError(
-                f"a {self.kind} cannot be rolled back: {reasons[self.kind]}",
+                f"the {self.kind} cannot be rolled back: {reasons[self.kind]}",
                 "trivet rollout resume ENV, or trivet rollout abort ENV to leave it as it is",
             )
         return Change(Kind.RESIZE, touched, self.size_before, self.size, rolls_back=journal)
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data; :meth:`from_dict` reads it back."""
+        """Return the change as JSON data."""
         return {
             "kind": self.kind.value,
             "nodes": list(self.nodes),
@@ -183,7 +178,7 @@ class Change:
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> Change:
-        """Read what :meth:`to_dict` gave."""
+        """Create a change from the output of :meth:`to_dict`."""
         return cls(
             Kind(data["kind"]),
             tuple(data["nodes"]),
@@ -191,6 +186,6 @@ class Change:
             str(data["size_before"]),
             bool(data["reboot"]),
             str(data["rolls_back"]),
-            # A journal of an earlier Trivet has none.
+            # Missing in journals of earlier versions.
             str(data.get("release", "")),
         )

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the engine asks of a cluster, and the real one behind SSH, Ansible and the provider.
-
-The engine decides and knows nothing of how: tests give it a simulated cluster that dies at any moment.
-"""
+"""The interface between the rollout engine and a cluster, and its implementation. Tests use a simulated cluster."""
 
 from __future__ import annotations
 
@@ -44,75 +41,75 @@ ASKED = (
     "search",
     "undrain",
 )
-"""Commands of the agents that a change uses."""
+"""Agent commands that a rollout uses."""
 
 
 class Steps(Protocol):
     """The steps of one node."""
 
     def apply(self, step: Step) -> None:
-        """Do one step and wait until it is done; harmless when repeated."""
+        """Run one step to completion. Steps are idempotent."""
 
     def undo_drain(self) -> None:
-        """Take back what was done to a node that was not touched yet."""
+        """Undo the drain of a node whose services have not been stopped."""
 
     def power_on(self) -> None:
-        """Have the machine run, whatever state a broken-off step left it in."""
+        """Start the machine, whatever state an interrupted step left it in."""
 
 
 class Cluster(Protocol):
-    """Three nodes that a change is made to."""
+    """The three nodes that a rollout changes."""
 
     @property
     def environment(self) -> Environment:
-        """What the inventory says."""
+        """The environment as the inventory defines it."""
 
     @property
     def journals(self) -> JournalCopies:
         """The nodes' copies of the journals."""
 
     def view(self, recent: bool = False) -> View:
-        """How it stands now, or, where that is enough, how it stood in a look at everything of a moment ago."""
+        """Return the current state. With ``recent``, a health check from the last few seconds may be reused."""
 
     def target(self, size: str) -> Size:
-        """What a node gets at a size of the table."""
+        """Return the resources that a node gets at a named size."""
 
     def check(self, nodes: tuple[str, ...], size: str = "") -> None:
-        """Raise a TrivetError when a secret is missing, or the provider could not act on one of these machines."""
+        """Raise TrivetError if a secret is missing or the provider cannot manage one of the machines."""
 
     def check_new(self, nodes: tuple[str, ...]) -> None:
-        """Raise a TrivetError when the provider could not make one of these machines anew."""
+        """Raise TrivetError if the provider cannot recreate one of the machines at its current address."""
 
     def check_packages(self) -> None:
-        """Raise a TrivetError when apt or a package repository does not work on some node."""
+        """Raise TrivetError if apt or a package repository fails on any node."""
 
     def check_upgrade(self, nodes: tuple[str, ...], release: str) -> None:
-        """Raise a TrivetError when apt could not bring one of these nodes to a release of Debian."""
+        """Raise TrivetError if apt cannot upgrade one of the nodes to a Debian release. Changes nothing."""
 
     def steps(self, node: str, change: Change, owner: str, tell: Tell) -> Steps:
-        """The steps of a node for a change."""
+        """Return the steps of one node for a change."""
 
     def attended(self) -> AbstractContextManager[None]:
-        """While it lasts, the nodes' agents answer at once, and where they share cores the nodes come first."""
+        """Keep agent sessions open, and give the nodes CPU priority if they share cores with the runner."""
 
     def lease(self, owner: str, purpose: str, patience: bool, tell: Tell) -> AbstractContextManager[HeldLease]:
-        """The environment's lease."""
+        """Return the environment's lease."""
 
     def lease_holder(self) -> str | None:
-        """Who holds the lease, since when and what for, in words; None when nobody does."""
+        """Describe the lease holder, or return None if the lease is free."""
 
     def table_warnings(self) -> tuple[str, ...]:
-        """Tables that Galera does not keep alike on all members, in words."""
+        """Return warnings about tables that Galera does not replicate consistently."""
 
     def foreign_agents(self) -> tuple[str, ...]:
-        """Names of the nodes whose agent is not the one that this runner was made with."""
+        """Return the nodes whose agent differs from the controller's."""
 
     def record(self, variable: str, value: str) -> bool:
-        """Have the inventory say what the nodes have now; False where that is the operator's to do."""
+        """Update an inventory variable. Return False if the operator must do so."""
 
 
 class LiveCluster:
-    """The real one; a context that closes its connections at its end."""
+    """Implements :class:`Cluster` with SSH, Ansible and the provider. Closes its connections on exit."""
 
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
@@ -131,61 +128,36 @@ class LiveCluster:
 
     @property
     def environment(self) -> Environment:
-        """What the inventory says."""
         return self._environment
 
     @property
     def journals(self) -> NodeJournals:
-        """The nodes' copies of the journals."""
         return NodeJournals(self._nodes)
 
     def view(self, recent: bool = False) -> View:
-        """How it stands now, or, where that is enough, how it stood in a look at everything of a moment ago."""
         return view_of(self._environment, self._looks.recent() if recent else self._looks.look())
 
     def target(self, size: str) -> Size:
-        """What a node of this provider gets at a size of the table."""
         return provider_for(self._environment).target(size)
 
     def check(self, nodes: tuple[str, ...], size: str = "") -> None:
-        """Check the secrets, and have the provider check that it could act on these machines.
-
-        Raises:
-            TrivetError: naming the secret that is missing, or the first machine that it could not act on.
-        """
         check_secrets(self._environment)
         for name in nodes:
             provider_for(self._environment).check(self._environment.node(name), size)
 
     def check_new(self, nodes: tuple[str, ...]) -> None:
-        """Have the provider check that it could make these machines anew, at the addresses that they have.
-
-        Raises:
-            TrivetError: for the first one that it could not make.
-        """
         for name in nodes:
             address = self._environment.node(name).address
             provider_for(self._environment).check_create(name, self._environment.size, address)
 
     def check_packages(self) -> None:
-        """Ask apt and its repositories on every node, before one is taken out that would wait for them.
-
-        Raises:
-            InputError: naming the node, and what apt says.
-        """
         refuse(examine(self._nodes, rules=(packages,)), self._environment.label)
 
     def check_upgrade(self, nodes: tuple[str, ...], release: str) -> None:
-        """Have apt try on each node whether it could bring it to a release of Debian. Changes nothing.
-
-        Raises:
-            PlaybookError: naming the node, and what apt says.
-        """
         variables = {"rotation_release": release, "rotation_version": RELEASES[release].version}
         run_playbook(self._environment, "rotation/check_upgrade.yml", variables=variables, limit=nodes)
 
     def steps(self, node: str, change: Change, owner: str, tell: Tell) -> NodeSteps:
-        """The steps of a node for a change."""
         return NodeSteps(
             self._environment,
             self._nodes,
@@ -199,11 +171,7 @@ class LiveCluster:
 
     @contextmanager
     def attended(self) -> Iterator[None]:
-        """While it lasts, the nodes' agents answer at once, and where they share cores the nodes come first.
-
-        A node is asked some forty questions while it is rotated, and each start of an agent takes a tenth of a second
-        of its processor and more.
-        """
+        # A rollout sends about forty queries per node, and each agent start costs at least 0.1 s of CPU time.
         with (
             self._priorities.lower_runner_priority(),
             self._nodes.sessions(self._environment.proxies, *ASKED, pause_seconds=APART_SECONDS),
@@ -211,21 +179,16 @@ class LiveCluster:
             yield
 
     def lease(self, owner: str, purpose: str, patience: bool, tell: Tell) -> Lease:
-        """The environment's lease."""
         return Lease(self._nodes, owner, purpose, patience=patience, tell=tell)
 
     def lease_holder(self) -> str | None:
-        """Who holds the lease, since when and what for, in words; None when nobody does."""
         return lease_holder(self._nodes)
 
     def table_warnings(self) -> tuple[str, ...]:
-        """Tables that Galera does not keep alike on all members, in words."""
         return table_warnings(self._nodes)
 
     def foreign_agents(self) -> tuple[str, ...]:
-        """Names of the nodes whose agent is not the one that this runner was made with."""
         return foreign_agents(self._nodes)
 
     def record(self, variable: str, value: str) -> bool:
-        """Have the provider write a variable down where it keeps the inventory; False where it does not."""
         return provider_for(self._environment).record(variable, value)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the engine needs to know of an environment at one moment, drawn from its facts and its verdict. Pure."""
+"""The cluster state that the rollout engine needs, derived from node facts and the health report."""
 
 from __future__ import annotations
 
@@ -34,20 +34,20 @@ DATABASE_IN_SERVICE = ("Synced", "Donor/Desynced")
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """An environment at one moment.
+    """The state of an environment at one point in time.
 
     Attributes:
-        roles: what each node holds, in the order of the inventory.
-        out_of_service: by node, why it does not serve customers; a node that serves is not there.
-        unreachable: nodes that do not answer.
-        session_mib: memory that the sessions take, by node, in MiB.
-        pending: services that wait for a restart, by node.
-        kept: by node, the clients of its database that a change of it would cut, in words.
-        strangers: why the nodes are not those of the inventory, in words.
-        machines: what each machine is and has, as JSON data for the report.
-        releases: the Debian that each node was set up with, by its name.
-        without_search: nodes that answer, and whose search engine is in no cluster.
-        php_packages: those that the releases on the nodes need.
+        verdict: the health report.
+        roles: each node's roles, in inventory order.
+        out_of_service: the reason for each node that does not serve traffic.
+        session_mib: memory used by sessions, by node.
+        pending: services with a pending restart, by node.
+        kept: descriptions of the database clients that changing a node would disconnect, by node.
+        strangers: descriptions of cluster-wide settings that differ between the inventory and the nodes.
+        machines: each machine's resources and versions, as JSON data for the report.
+        releases: codename of each node's Debian release.
+        without_search: reachable nodes whose search engine has not joined a cluster.
+        php_packages: PHP packages that the application releases on the nodes need.
     """
 
     verdict: HealthReport
@@ -65,26 +65,27 @@ class View:
 
     @property
     def state(self) -> State:
-        """The verdict's."""
         return self.verdict.state
 
     def blocking(self, drained: str | None = None) -> list[str]:
-        """Why a rotation may not go on; what is only the drain of ``drained`` does not block."""
+        """Return the problems that block a rollout, ignoring those caused by the drain of node ``drained``."""
         return blocking(self.verdict, drained)
 
     def not_serving(self, but: str) -> list[str]:
-        """Why the nodes other than ``but`` could not carry the shop, in words; empty when all of them can."""
+        """Return why nodes other than ``but`` are out of service."""
         return [f"{name}: {why}" for name, why in self.out_of_service.items() if name != but]
 
     def against_stop(self, name: str) -> list[str]:
-        """Why the services of a node may not be stopped, in words; empty when the others do without them."""
-        # One engine alone is no majority. Where this node's is gone already, its stop takes none away.
+        """Return the reasons why the node's services must not be stopped."""
+        # A single search engine has no quorum. If this node's engine is already down, stopping it loses nothing.
         is_gone = name in self.without_search | self.unreachable
-        missed = () if is_gone else self.without_search - self.out_of_service.keys()
-        return self.not_serving(but=name) + [f"{other}: its search engine is in no cluster" for other in sorted(missed)]
+        missing_search = () if is_gone else self.without_search - self.out_of_service.keys()
+        return self.not_serving(but=name) + [
+            f"{other}: its search engine has not joined the cluster" for other in sorted(missing_search)
+        ]
 
     def to_line(self, when: str) -> dict[str, Any]:
-        """The journal's ``snapshot`` line."""
+        """Return the fields of the journal's ``snapshot`` line."""
         findings = [
             {"service": item.service, "node": item.node, "state": item.state.value, "reason": item.reason}
             for item in self.verdict.findings
@@ -94,7 +95,7 @@ class View:
 
 
 def blocking(verdict: HealthReport, drained: str | None) -> list[str]:
-    """Reasons why a rotation may not go on, in words; what is only the drain of ``drained`` does not block."""
+    """Return the problems that block a rollout, ignoring those caused by the drain of node ``drained``."""
     return [
         f"{finding.node or 'cluster'}: {finding.service}: {finding.reason}"
         for finding in verdict.findings
@@ -103,13 +104,13 @@ def blocking(verdict: HealthReport, drained: str | None) -> list[str]:
 
 
 def apart_from(verdict: HealthReport, services: Collection[str], node: str) -> HealthReport:
-    """The verdict without these services of a node, and without their clusters, which miss it."""
-    kept = (item for item in verdict.findings if item.service not in services or item.node not in (node, None))
-    return replace(verdict, findings=tuple(kept))
+    """Return the health report without these services' findings for the node and for the whole cluster."""
+    findings = (item for item in verdict.findings if item.service not in services or item.node not in (node, None))
+    return replace(verdict, findings=tuple(findings))
 
 
 def own_blocking(verdict: HealthReport, node: str) -> list[str]:
-    """Reasons on one node alone why it may not serve; neither its drain nor other nodes nor the whole cluster count."""
+    """Return the node's own problems, ignoring those caused by its drain."""
     return [
         f"{finding.node}: {finding.service}: {finding.reason}"
         for finding in verdict.findings
@@ -118,46 +119,48 @@ def own_blocking(verdict: HealthReport, node: str) -> list[str]:
 
 
 def others_broken(verdict: HealthReport, node: str) -> list[Finding]:
-    """What is broken on other nodes."""
     return [item for item in verdict.findings if item.node not in (None, node) and item.state is State.BROKEN]
 
 
 def view_of(environment: Environment, observation: Observation) -> View:
-    """Draw the view from what was observed."""
-    known = {name: facts for name, facts in observation.facts.items() if not isinstance(facts, Unreachable)}
-    silent = {name: facts.reason for name, facts in observation.facts.items() if isinstance(facts, Unreachable)}
-    out = {name: f"is not reached ({reason})" for name, reason in silent.items()}
-    for name, facts in known.items():
-        if why := _why_out_of_service(facts):
-            out[name] = why
+    reachable = {name: facts for name, facts in observation.facts.items() if not isinstance(facts, Unreachable)}
+    unreachable = {name: facts.reason for name, facts in observation.facts.items() if isinstance(facts, Unreachable)}
+    out_of_service = {name: f"is unreachable ({reason})" for name, reason in unreachable.items()}
+    for name, facts in reachable.items():
+        if reason := _why_out_of_service(facts):
+            out_of_service[name] = reason
     order = [node.name for node in environment.nodes]
-    consuming = {facts.address for facts in known.values() if facts.of(ApplicationFacts).consumers}
+    consuming = {facts.address for facts in reachable.values() if facts.of(ApplicationFacts).consumers}
     return View(
         verdict=observation.verdict,
         roles=_roles(environment, observation),
-        out_of_service={name: out[name] for name in order if name in out},
-        unreachable=frozenset(silent),
+        out_of_service={name: out_of_service[name] for name in order if name in out_of_service},
+        unreachable=frozenset(unreachable),
         session_mib={
             name: session.used_memory // 2**20
-            for name, facts in known.items()
+            for name, facts in reachable.items()
             if (session := facts.of(RedisFacts).instances.get("session")) is not None
         },
-        pending={name: _waiting(facts) for name, facts in known.items()},
-        kept={name: kept for name, facts in known.items() if (kept := _kept(environment, facts, consuming))},
-        strangers=tuple(word for name, facts in known.items() for word in _strange(environment, name, facts)),
-        machines={name: _machine(facts) for name, facts in known.items()},
+        pending={name: _waiting(facts) for name, facts in reachable.items()},
+        kept={name: clients for name, facts in reachable.items() if (clients := _kept(environment, facts, consuming))},
+        strangers=tuple(
+            difference for name, facts in reachable.items() for difference in _strange(environment, name, facts)
+        ),
+        machines={name: _machine(facts) for name, facts in reachable.items()},
         releases=releases_of(observation),
-        php_packages=frozenset(name for facts in known.values() for name in facts.of(ApplicationFacts).php_packages),
+        php_packages=frozenset(
+            name for facts in reachable.values() for name in facts.of(ApplicationFacts).php_packages
+        ),
         without_search=frozenset(
-            name for name in order if name in known and not known[name].of(SearchFacts).in_cluster
+            name for name in order if name in reachable and not reachable[name].of(SearchFacts).in_cluster
         ),
     )
 
 
 def releases_of(observation: Observation) -> dict[str, str]:
-    """The Debian that each node was set up with, by its name; without those that do not answer.
+    """Return the codename of each reachable node's Debian release.
 
-    One that says nothing of it was set up when there was Debian 12 alone.
+    Nodes that record none were set up when only Debian 12 was supported.
     """
     return {
         name: facts.identity.settings.get(DEBIAN_RELEASE.name, BOOKWORM.name)
@@ -167,15 +170,15 @@ def releases_of(observation: Observation) -> dict[str, str]:
 
 
 def _waiting(facts: NodeFacts) -> tuple[str, ...]:
-    """The services of a node that wait for a restart."""
     return tuple(item.service for item in facts.host.pending if item.kind == RESTART)
 
 
 def _kept(environment: Environment, facts: NodeFacts, consuming: Collection[str]) -> tuple[str, ...]:
-    """The clients of a node's database that a change of the node would cut.
+    """Describe the database clients that changing the node would disconnect.
 
     Args:
-        consuming: addresses of nodes with queue consumers, which hold locks for hours and are ended for a hand-over.
+        consuming: addresses of nodes with queue consumers, which hold locks for hours. They are not counted, since
+            the switchover stops them.
     """
     names = {node.address: node.name for node in environment.proxies}
     lasting = facts.of(DatabaseFacts).lasting
@@ -183,19 +186,17 @@ def _kept(environment: Environment, facts: NodeFacts, consuming: Collection[str]
 
 
 def _why_out_of_service(facts: NodeFacts) -> str:
-    """Why a node does not serve customers: what they meet there, and not every wish that the verdict has."""
+    """Return why a node cannot serve traffic, or an empty string. This is narrower than being unhealthy."""
     if facts.drained("web") is not None:
         return "is drained"
     page, haproxy = facts.of(WebFacts).direct, facts.of(GatewayFacts).haproxy
     if page.status != 200:
-        return f"its own page answers {page.status or page.error or facts.of(WebFacts).error or 'nothing'}"
+        return f"its health page returns {page.status or page.error or facts.of(WebFacts).error or 'no response'}"
     if haproxy not in ("active", "reloading"):
         return f"its HAProxy is {haproxy}"
     database = facts.of(DatabaseFacts)
     if database.cluster_status != "Primary" or not database.ready or database.state not in DATABASE_IN_SERVICE:
-        return (
-            f"its database is {database.state or 'down'} in a component that is {database.cluster_status or 'unknown'}"
-        )
+        return f"its database is {database.state or 'down'} (cluster status: {database.cluster_status or 'unknown'})"
     return ""
 
 
@@ -216,23 +217,23 @@ def _roles(environment: Environment, observation: Observation) -> dict[str, Role
 
 
 def _strange(environment: Environment, name: str, facts: NodeFacts) -> list[str]:
-    """What the inventory says of the whole cluster that the node was not set up with.
+    """Describe the cluster-wide settings that differ between the inventory and the node.
 
-    Such a change strands the first node of a rolling run: it would come back under a name that its peers refuse.
+    A rollout cannot change them: the first node would return with an identity that its peers reject.
     """
-    have, node = facts.identity, environment.node(name)
-    if have.error is not None:
+    identity, node = facts.identity, environment.node(name)
+    if identity.error is not None:
         return []
-    wanted = {
-        "trivet_environment": (environment.name, have.environment),
-        "trivet_address": (node.address, have.address),
-        "trivet_node_id": (str(node.node_id), str(have.node_id)),
-        MODE.name: (environment.terms[MODE], have.settings.get(MODE.name, MODE.default)),
-        "trivet_gateway_addresses": (", ".join(environment.gateways), ", ".join(have.gateways)),
+    settings = {
+        "trivet_environment": (environment.name, identity.environment),
+        "trivet_address": (node.address, identity.address),
+        "trivet_node_id": (str(node.node_id), str(identity.node_id)),
+        MODE.name: (environment.terms[MODE], identity.settings.get(MODE.name, MODE.default)),
+        "trivet_gateway_addresses": (", ".join(environment.gateways), ", ".join(identity.gateways)),
     }
-    wanted |= differences(node.variables, have.settings)
+    settings |= differences(node.variables, identity.settings)
     return [
-        f"{key} is {new!r} in the inventory and {old!r} on {name}" for key, (new, old) in wanted.items() if new != old
+        f"{key} is {new!r} in the inventory and {old!r} on {name}" for key, (new, old) in settings.items() if new != old
     ]
 
 

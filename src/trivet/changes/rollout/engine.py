@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The loop of every rolling change: one node after the other, each step in the journal before it begins.
+"""The rollout planner and main loop.
 
-Never two nodes at a time, never the next node without a verdict of this moment, never a node stopped while another is
-out of service, which is looked at anew before each stop.
+Only one node is changed at a time, and each step is journaled before it starts. The next node starts only after a
+fresh health check, and a node is stopped only after checking again that all others are in service.
 """
 
 from __future__ import annotations
@@ -28,12 +28,12 @@ from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped, InputError, LeaseHeld, TrivetError
-from trivet.model import Environment
+from trivet.model import Environment, labels
 from trivet.model.size import SIZES, SMALLEST_NODE_MIB, is_of_size, session_memory_mib, size_named
 from trivet.node.agent.journal import OPEN_STATES
 from trivet.node.specs.debian import RELEASES
 
-# A busy machine may keep a collector from its answer for a moment.
+# On a busy machine, collecting facts can time out briefly.
 SETTLE_SECONDS = 90.0
 LOOK_SECONDS = 2.0
 TOLD_REASONS = 4
@@ -41,11 +41,7 @@ TOLD_REASONS = 4
 
 @dataclass(slots=True)
 class RotationReport:
-    """What a change did. Seconds are wall clock.
-
-    Attributes:
-        lines: the journal's.
-    """
+    """The result of a rollout. Durations are wall-clock seconds, and ``lines`` are the journal's lines."""
 
     plan: Plan
     journal: Path
@@ -55,36 +51,32 @@ class RotationReport:
 
 
 class Planner:
-    """Says what a change would do to a cluster as it is now. Touches nothing."""
+    """Plans a rollout against the current state of the cluster, without changing anything."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._environment = cluster.environment
 
     def plan(self, change: Change, recent: bool = False) -> Plan:
-        """The plan of a change, with what refuses it.
-
-        Args:
-            recent: whether a look of a moment ago is good enough.
-        """
+        """Return the plan and its failed preconditions. With ``recent``, the last health check may be reused."""
         view = settled(self._cluster, recent=recent)
-        present = self._present_size(view) if change.kind is Kind.RESIZE else None
+        actual_size = self._present_size(view) if change.kind is Kind.RESIZE else None
         warnings = list(self._cluster.table_warnings())
-        if present:
+        if actual_size:
             warnings.append(
-                f"every node has what size {present} gives, and {self._environment.inventory} says trivet_size "
-                f"{self._environment.size}: a rollback gives size {present} back"
+                f"all nodes have size {actual_size}, but {self._environment.inventory} sets trivet_size "
+                f"{self._environment.size}: a rollback would restore size {actual_size}"
             )
-            change = replace(change, size_before=present)
+            change = replace(change, size_before=actual_size)
         history = changes(self._cluster.journals.summaries())
         refusals = self._refusals(change, view, history)
         if change.kind is Kind.UPGRADE:
-            judged = list(judge_upgrade(self._environment, change.release, view.releases, view.php_packages))
-            refusals += [item for item in judged if isinstance(item, Refusal)]
-            warnings += [item for item in judged if isinstance(item, str)]
+            upgrade_issues = list(judge_upgrade(self._environment, change.release, view.releases, view.php_packages))
+            refusals += [item for item in upgrade_issues if isinstance(item, Refusal)]
+            warnings += [item for item in upgrade_issues if isinstance(item, str)]
         if balancer := self._environment.balancer:
-            waits = 2 * balancer.checks.notice_seconds * len(change.nodes)
-            warnings.append(f"the balancer learns of a node by its checks alone: the waits take {waits} s at least")
+            wait_seconds = 2 * balancer.checks.notice_seconds * len(change.nodes)
+            warnings.append(f"waiting for the balancer's health checks adds at least {wait_seconds} s")
         roles = {name: view.roles[name] for name in view.roles if name in change.nodes}
         return Plan(
             self._environment.name,
@@ -97,13 +89,13 @@ class Planner:
         )
 
     def _present_size(self, view: View) -> str | None:
-        """The size that every machine has, when it is another one than the inventory says.
+        """Return the actual size of the machines if they all have one that differs from the inventory.
 
-        Providers ``command`` and ``aws`` leave it to the operator to write a new size down, who may have forgotten it.
+        With the providers ``command`` and ``aws`` the operator must update the inventory, and may have forgotten to.
         """
-        machines = [(int(have["vcpus"]), int(have["memory_mib"])) for have in view.machines.values()]
+        machines = [(int(machine["vcpus"]), int(machine["memory_mib"])) for machine in view.machines.values()]
         for name in (self._environment.size, *SIZES):
-            # Provider aws takes only the sizes that the inventory has instance types for.
+            # The aws provider accepts only sizes that have an instance type in the inventory.
             with suppress(InputError):
                 target = self._cluster.target(name)
                 if machines and all(is_of_size(cpus, memory_mib, target) for cpus, memory_mib in machines):
@@ -113,39 +105,39 @@ class Planner:
     def _refusals(self, change: Change, view: View, history: list[dict[str, Any]]) -> list[Refusal]:
         label = self._environment.label
         refusals = []
-        # Web nodes that are not finished are judged by the verdict: a node must be replaceable beside them.
-        open_ones = [item for item in history if item["state"] in OPEN_STATES and is_rolling(item["change"])]
-        if open_ones:
-            first = open_ones[0]
+        # Unfinished scaling does not block a rollout by itself: replacing a node must remain possible.
+        unfinished = [item for item in history if item["state"] in OPEN_STATES and is_rolling(item["change"])]
+        if unfinished:
+            first = unfinished[0]
             refusals.append(
                 Refusal(
-                    f"a {first['change'].get('summary', 'change')} by {first['owner']} is not over ({first['state']})",
+                    f"the {first['change'].get('summary', 'change')} by {first['owner']} "
+                    f"is unfinished ({first['state']})",
                     f"trivet rollout status {label}; then resume or abort, or roll a resize back",
                 )
             )
         if view.strangers:
             refusals.append(
                 Refusal(
-                    f"the inventory changes a cluster-wide name: {'; '.join(view.strangers[:TOLD_REASONS])}. A rolling "
-                    f"change cannot do that: the first restarted node would no longer be recognised by its peers",
-                    "restore the old value in the inventory, or build a second environment and move to it",
+                    f"the inventory changes a cluster-wide setting: {'; '.join(view.strangers[:TOLD_REASONS])}; a "
+                    "rollout cannot apply this, because the other nodes would reject the first restarted node",
+                    "restore the old value in the inventory, or create a second environment and migrate to it",
                 )
             )
-        # A node that is replaced may be the reason why the environment is not healthy.
-        excused = change.nodes[0] if change.kind is Kind.REPLACE else None
-        if foreign := [name for name in self._cluster.foreign_agents() if name != excused]:
+        # The node being replaced may be what makes the environment unhealthy.
+        replaced_node = change.nodes[0] if change.kind is Kind.REPLACE else None
+        if mismatched := [name for name in self._cluster.foreign_agents() if name != replaced_node]:
             refusals.append(
                 Refusal(
-                    f"the agent of {' and '.join(foreign)} is of another Trivet than this runner, and may not "
-                    f"know what it asks",
+                    f"the agent on {' and '.join(mismatched)} is from a different Trivet version than the controller",
                     f"trivet converge {label}",
                 )
             )
-        reasons = view.not_serving(but=excused) if excused else view.blocking()
+        reasons = view.not_serving(but=replaced_node) if replaced_node else view.blocking()
         if reasons:
             refusals.append(
                 Refusal(
-                    f"{self._environment.name} is not healthy, so no node may be taken out: "
+                    f"{self._environment.name} is not healthy, so no node can be taken out of service: "
                     f"{'; '.join(reasons[:TOLD_REASONS])}",
                     f"trivet status {label}",
                 )
@@ -153,81 +145,77 @@ class Planner:
         return refusals + self._cut(change, view) + self._too_small(change, view)
 
     def _cut(self, change: Change, view: View) -> list[Refusal]:
-        """Whoever keeps something in the database of a node whose turn comes, and has for long."""
+        """Refuse to change nodes whose database has clients with long-running locks or transactions."""
         return [
             Refusal(
-                f"a change of {name} would cut {clients_text(kept)}",
-                f"end them (ssh {self._environment.node(name).address} mariadb-admin kill NUMBER) or wait, then again",
+                f"changing {name} would disconnect {clients_text(clients)}",
+                f"kill them (ssh {self._environment.node(name).address} mariadb-admin kill NUMBER) or wait, then retry",
             )
-            for name, kept in view.kept.items()
+            for name, clients in view.kept.items()
             if name in change.nodes
         ]
 
     def _too_small(self, change: Change, view: View) -> list[Refusal]:
         if change.kind is not Kind.RESIZE:
             return []
-        # Sessions are never evicted: what is there must fit into what the role gives the instance.
-        room = session_memory_mib(self._cluster.target(change.size).memory_mib)
+        # Sessions are never evicted, so the existing ones must fit into the new memory limit.
+        limit_mib = session_memory_mib(self._cluster.target(change.size).memory_mib)
         return [
-            Refusal(f"size {change.size} gives the sessions {room} MiB of memory, but {name} holds {used} MiB of them")
+            Refusal(f"size {change.size} allows {limit_mib} MiB for sessions, but they use {used} MiB on {name}")
             for name, used in view.session_mib.items()
-            if used > room
+            if used > limit_mib
         ]
 
 
 def check_input(cluster: Cluster, change: Change) -> None:
-    """Refuse what could never be done, before any node is asked.
-
-    Raises:
-        InputError: for too few nodes, an unknown node, a web node, one that is named twice, an unknown or too small
-            size, a provider that cannot do it.
-    """
+    """Raise InputError for a change that is invalid regardless of the cluster's state. Contacts no node."""
     environment = cluster.environment
     if change.kind is Kind.REPLACE and environment.provider == "aws":
         raise InputError(
-            "provider aws gives a new machine another address, and the peers of a node know it by the old one",
-            "replace the instance by hand with the same private address, then `trivet converge`",
+            "provider aws cannot replace a node: the new machine would get a different address",
+            "replace the instance manually, keeping its private address, then run `trivet converge`",
         )
     if len(environment.nodes) < 3:
         raise InputError(
-            f"{environment.name} has one node; a rotation needs three, since two must go on serving",
+            f"{environment.name} has one node; a rollout needs three, so that two keep serving",
             f"with downtime: trivet ssh {environment.label} {environment.nodes[0].name} --machine -- reboot"
             if change.kind is Kind.RESTART
             else "stop the machine, resize it, start it, then `trivet converge`: "
-            "one node cannot be resized without downtime",
+            "a single node cannot be resized without downtime",
         )
     _check_names(environment, change.nodes)
     if change.release and change.release not in RELEASES:
-        raise InputError(f"nodes run Debian {' or '.join(RELEASES)}, not {change.release!r}")
+        raise InputError(f"the Debian release must be {' or '.join(RELEASES)}, not {change.release!r}")
     if change.kind is not Kind.RESIZE:
         return
     target = size_named(change.size)
     memory = cluster.target(change.size).memory_mib
     if memory < SMALLEST_NODE_MIB:
         raise InputError(
-            f"size {target.name} gives a node {memory} MiB; "
-            f"every service together needs at least {SMALLEST_NODE_MIB} MiB"
+            f"size {target.name} gives a node {memory} MiB; the services need at least {SMALLEST_NODE_MIB} MiB"
         )
 
 
 def _check_names(environment: Environment, names: tuple[str, ...]) -> None:
-    """Refuse what is no service node, and a node that is named twice: it would be taken out twice."""
+    """Reject unknown nodes, web nodes and duplicates."""
     service_nodes = [node.name for node in environment.nodes]
     for name in names:
         if environment.node(name).name not in service_nodes:
             raise InputError(
-                f"{name} is a web node, which no rolling change takes: a new one takes its place",
-                f"trivet web scale-out {environment.label} --web 1, then trivet web scale-in {environment.label} --web 1",
+                f"{name} is a web node; rollouts do not apply to web nodes, so replace it instead",
+                f"trivet web scale-out {environment.label} --web 1, "
+                f"then trivet web scale-in {environment.label} --web 1",
             )
         if names.count(name) > 1:
-            raise InputError(f"{name} is named twice")
+            raise InputError(f"{name} is listed twice")
 
 
 def settled(cluster: Cluster, enough: Callable[[View], bool] = lambda view: False, recent: bool = False) -> View:
-    """Look until nothing is merely busy, unknown or late, for SETTLE_SECONDS at most; nobody waits for what is broken.
+    """Poll the cluster state while all problems are transient, for at most SETTLE_SECONDS.
 
     Args:
-        recent: whether a look of a moment ago is good enough to begin with.
+        enough: return as soon as this accepts the state.
+        recent: allow a cached health check for the first poll.
     """
     deadline = time.monotonic() + SETTLE_SECONDS
     while True:
@@ -240,12 +228,11 @@ def settled(cluster: Cluster, enough: Callable[[View], bool] = lambda view: Fals
 
 
 class Engine:
-    """Makes a change, from its begin or from wherever its journal ends.
+    """Runs a rollout, from the start or from where its journal ends.
 
     Args:
-        owner: this run, recorded with every flag that it sets.
-        listener: takes what is done.
-        stop: looked at before each step.
+        owner: id of this run, recorded with every flag that it sets.
+        stop: checked before each step.
     """
 
     def __init__(
@@ -269,10 +256,10 @@ class Engine:
         self.report = RotationReport(plan, journal.path, lines=journal.lines)
 
     def run(self, remaining: list[str], current: tuple[str, Step] | None = None) -> None:
-        """Rotate the nodes that remain, the current one first and from its step on.
+        """Update the remaining nodes, starting with the node and step in ``current``.
 
         Raises:
-            TrivetError: when it halts; the journal says where.
+            TrivetError: the rollout halted. The journal records where.
         """
         started = time.monotonic()
         remaining = list(remaining)
@@ -292,24 +279,19 @@ class Engine:
         self._journal.write("done", seconds=round(self.report.seconds, 1))
 
     def _record(self, variable: str, value: str) -> None:
-        """Have the inventory say what the nodes have now, or tell the operator to."""
+        """Update the inventory variable, or ask the operator to."""
         if not self._cluster.record(variable, value):
             self._listener(Noted(f"now set {variable}: {value} in {self._environment.inventory}"))
 
     def halting(self) -> AbstractContextManager[None]:
-        """Have the journal say that the change stopped here, when it ends by an error."""
+        """Record the rollout as halted if the block raises."""
         return self._under_way.halting(lambda: list(Progress.of(self._journal.lines).remaining))
 
     def _next_node(self, remaining: list[str]) -> str:
-        """The next node by the verdict of this moment: roles move with each node, so that the order is decided anew.
-
-        Raises:
-            ChangeHalted: when the environment is not healthy.
-        """
-        # The last look of the node before was at everything, and so was that of the plan. Whether the others serve is
-        # looked at once more before anything of this one stops.
+        """Choose the next node from the current roles, which move as nodes are updated. Halt if unhealthy."""
+        # The plan or the previous node just ran a full health check, and another one runs before the stop step.
         view = settled(self._cluster, recent=True)
-        # A node that is replaced may be the reason why the environment is not healthy.
+        # The node being replaced may be what makes the environment unhealthy.
         replaced = self._change.kind is Kind.REPLACE
         reasons = view.not_serving(but=remaining[0]) if replaced else view.blocking()
         if reasons:
@@ -320,17 +302,13 @@ class Engine:
         order = ordered({name: view.roles[name] for name in view.roles if name in remaining})
         planned = [node.name for node in self.report.plan.nodes if node.name in remaining]
         if order[0].name != planned[0]:
-            reason = f"{order[0].name} goes before {planned[0]}, which now {_reason(order, planned[0])}"
+            reason = f"updating {order[0].name} before {planned[0]}, which now {_reason(order, planned[0])}"
             self._journal.write("replanned", reason=reason)
             self._listener(Replanned(reason))
         return order[0].name
 
     def rotate(self, name: str, first: Step) -> None:
-        """Take one node through its steps, from ``first`` on.
-
-        Raises:
-            TrivetError: when a step fails, or the operator stops it.
-        """
+        """Run one node's steps, starting at ``first``."""
         steps = self._cluster.steps(name, self._change, self._owner, lambda text: self._tell(name, text))
         sequence = self._change.steps
         for step in sequence[sequence.index(first) :]:
@@ -338,19 +316,19 @@ class Engine:
             try:
                 seconds = self._under_way.do(step.value, partial(steps.apply, step), node=name)
             except BaseException as error:
-                # What can be undone is, whatever the error is.
-                left = self._left(steps, name, step)
+                # Undo the drain if possible, whatever the error.
+                outcome = self._left(steps, name, step)
                 if isinstance(error, TrivetError):
-                    raise self._halt_error(error, name, step, left) from error
+                    raise self._halt_error(error, name, step, outcome) from error
                 raise
             self.report.times.append(StepTime(name, step.value, seconds))
 
     def _begin(self, steps: Steps, name: str, step: Step) -> None:
-        """All that must hold before a step; then its line in the journal."""
+        """Check a step's preconditions, then record its start."""
         try:
             self._under_way.check_lease(step.value, node=name)
             self._heed_stop(name)
-            # Also before a machine is removed: on a resumption it may hold the second copy of what a lost node had.
+            # Check before a replacement too: on resume, the machine may hold the last copy of a lost node's data.
             if step is Step.STOP:
                 self._check_others_serve(name, lambda view: view.against_stop(name))
             elif step is Step.REPLACE:
@@ -362,35 +340,30 @@ class Engine:
             raise self._halt_error(error, name, step, self._left(steps, name, step)) from error
 
     def _heed_stop(self, name: str | None) -> None:
-        """Stop where it is safe: between nodes, and before a node's services are stopped; with ``at_once`` anywhere.
+        """Raise ChangeStopped if a stop was requested and this is a safe point.
 
-        Raises:
-            ChangeStopped: saying who asked.
+        Safe points are between nodes and before a node's services stop. With ``at_once``, every step is one.
         """
         safe = name is None or not self._touched(name) or self._stop.at_once
         if safe and (by := self._under_way.stopped_by()):
             raise ChangeStopped(f"stopped by {by}", f"trivet rollout resume {self._environment.label}")
 
     def _check_others_serve(self, name: str, objections: Callable[[View], list[str]]) -> None:
-        """Never go below two serving nodes by an act of one's own.
-
-        Raises:
-            ChangeHalted: when another node does not serve.
-        """
-        reasons = objections(settled(self._cluster, enough=lambda seen: not objections(seen)))
+        """Halt if taking this node out would leave fewer than two nodes in service."""
+        reasons = objections(settled(self._cluster, enough=lambda state: not objections(state)))
         if reasons:
             raise ChangeHalted(
-                f"{name} stays as it is, since another node does not serve: {'; '.join(reasons)}",
+                f"cannot continue with {name} while another node is out of service: {'; '.join(reasons)}",
                 f"trivet status {self._environment.label}",
             )
 
     def _touched(self, name: str) -> bool:
-        """Whether the node's services were stopped since it was taken out."""
+        """Return whether the node's services have been stopped during its update."""
         progress = Progress.of(self._journal.lines)
         return progress.current == name and progress.current_touched
 
     def _left(self, steps: Steps, name: str, step: Step) -> str:
-        """Take the drain of an untouched node back; what state a node is left in, in words."""
+        """Undo the drain if the node is untouched, and describe the state that the node is left in."""
         if self._touched(name):
             return self._left_touched(name, step)
         if Progress.of(self._journal.lines).current != name:
@@ -399,7 +372,7 @@ class Engine:
             self._under_way.check_lease(step.value, node=name)
             steps.undo_drain()
         except TrivetError as error:
-            # The first failure is what the operator must read; that the drain stands is told beside it.
+            # Only log this error, so that it does not mask the original failure.
             self._journal.write("drain stands", node=name, error=error.message)
             self._tell(name, f"the drain could not be undone: {error.message}")
             return "the drain could not be undone"
@@ -409,17 +382,18 @@ class Engine:
     def _left_touched(self, name: str, step: Step) -> str:
         if step in (Step.UNDRAIN, Step.SOAK):
             self._journal.write("left in use", node=name, step=step.value)
-            return "the node is in use again" if step is Step.SOAK else "the node may be in use again"
+            return "the node is back in service" if step is Step.SOAK else "the node may be back in service"
         self._journal.write("left drained", node=name)
         return "the node stays drained"
 
     def _halt_error(self, error: TrivetError, name: str, step: Step, left: str) -> TrivetError:
-        kind = type(error) if isinstance(error, ChangeStopped | LeaseHeld) else ChangeHalted
+        error_type = type(error) if isinstance(error, ChangeStopped | LeaseHeld) else ChangeHalted
         label = self._environment.label
-        back = "rollback" if self._change.kind is Kind.RESIZE else "abort"
-        return kind(
-            f"{name}: {step.value}: {error.message} ({left}; journal: {self._journal.id})",
-            error.next_command or f"trivet rollout status {label}; then trivet rollout resume {label}, or {back}",
+        alternative = "rollback" if self._change.kind is Kind.RESIZE else "abort"
+        return error_type(
+            f"{name}: {labels.label(step)}: {error.message} ({left}; journal: {self._journal.id})",
+            error.next_command
+            or f"trivet rollout status {label}; then trivet rollout resume {label}, or {alternative}",
         )
 
     def _tell(self, name: str, text: str) -> None:
@@ -427,7 +401,7 @@ class Engine:
 
 
 def current_step(progress: Progress, view: View) -> tuple[str, Step] | None:
-    """Where a broken-off change goes on, if it was at a node."""
+    """Return the node and step at which an interrupted rollout resumes, or None if it was between nodes."""
     if progress.current is None:
         return None
     return progress.current, progress.resume_at(serves=progress.current not in view.out_of_service)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a change will do: the nodes in order with reasons, their steps, how long, and what refuses it. Pure."""
+"""The plan of a rollout: node order, steps, expected durations and failed preconditions."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from trivet.model import Balancer
 
 @dataclass(frozen=True, slots=True)
 class Roles:
-    """What a node holds that must be handed over.
+    """The roles that must move off a node before it stops.
 
     Attributes:
-        gateways: gateway addresses it answers.
-        home: the gateway address that is at home on it.
-        balanced: whether customers come to it through a balancer instead.
+        gateways: the gateway addresses that it currently holds.
+        home: the gateway address that it normally holds.
+        balanced: whether traffic arrives through an external load balancer instead.
     """
 
     writer: bool = False
@@ -29,7 +29,7 @@ class Roles:
     balanced: bool = False
 
     def reasons(self) -> list[str]:
-        """Why the node should go late."""
+        """Return the reasons to update this node later than others."""
         reasons = []
         if self.writer:
             reasons.append("holds the database writer")
@@ -37,16 +37,17 @@ class Roles:
             reasons.append("holds the Redis primary of " + " and ".join(self.redis_primaries))
         foreign = [address for address in self.gateways if address != self.home]
         if foreign:
-            reasons.append("holds the foreign gateway address " + ", ".join(foreign))
+            reasons.append("holds another node's gateway address " + ", ".join(foreign))
         return reasons
 
 
 @dataclass(frozen=True, slots=True)
 class PlannedNode:
-    """A node in the order of the rotation, and why it stands there.
+    """A node in a rollout plan.
 
     Attributes:
-        actions: what each service of it will do, in words.
+        reason: why it has this position in the order.
+        actions: what will happen to each of its services.
     """
 
     name: str
@@ -56,29 +57,29 @@ class PlannedNode:
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """Why a change is not made, and what to run next."""
+    """A failed precondition of a change, and the command to run next."""
 
     reason: str
     next_command: str | None = None
 
 
 class Refusing(Protocol):
-    """A plan that may be refused."""
+    """A plan that can have failed preconditions."""
 
     @property
     def refusals(self) -> tuple[Refusal, ...]:
-        """Why it is."""
+        """The failed preconditions."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """A change before it is applied.
+    """The plan of a rollout.
 
     Attributes:
-        expected: seconds of each step as they were in the past; empty without a history.
-        refusals: why it would not be made as things are; an applied plan has none.
-        warnings: what the operator should know, and what refuses nothing.
-        words: for the steps that are not as usual in this environment.
+        expected: seconds per step, from earlier rollouts; empty if there were none.
+        refusals: failed preconditions. A plan can be applied only if there are none.
+        warnings: notices that do not block the rollout.
+        words: step descriptions that override the defaults in this environment.
     """
 
     environment: str
@@ -90,7 +91,7 @@ class Plan:
     words: Mapping[Step, str] = field(default_factory=dict)
 
     def what_happens(self, step: Step) -> str:
-        """A step in words."""
+        """Return the description of a step."""
         return self.words.get(step, WHAT_HAPPENS[step])
 
     @property
@@ -100,32 +101,32 @@ class Plan:
 
     @property
     def node_seconds(self) -> float | None:
-        """Seconds that a node is expected to take; None when a step was never done before."""
+        """Expected seconds per node; None if one of the steps has never run."""
         if any(step.value not in self.expected for step in self.steps):
             return None
         return round(sum(self.expected[step.value] for step in self.steps), 1)
 
     @property
     def seconds(self) -> float | None:
-        """Seconds that the whole change is expected to take."""
+        """Expected seconds for the whole rollout."""
         return None if self.node_seconds is None else round(self.node_seconds * len(self.nodes), 1)
 
     def differences(self, earlier: Plan) -> list[str]:
-        """What has changed in the cluster since an earlier plan of the same change, in words."""
-        words = []
-        mine, theirs = [node.name for node in self.nodes], [node.name for node in earlier.nodes]
-        if mine != theirs:
-            words.append(f"the order is now {', '.join(mine)} and was {', '.join(theirs)}")
-        before = {node.name: node.reason for node in earlier.nodes}
-        words += [
-            f"{node.name} now {node.reason}, and then {before[node.name]}"
+        """Describe how this plan differs from an earlier plan of the same change."""
+        messages = []
+        order, earlier_order = [node.name for node in self.nodes], [node.name for node in earlier.nodes]
+        if order != earlier_order:
+            messages.append(f"the order is now {', '.join(order)} instead of {', '.join(earlier_order)}")
+        earlier_reasons = {node.name: node.reason for node in earlier.nodes}
+        messages += [
+            f"{node.name} now {node.reason} (previously: {earlier_reasons[node.name]})"
             for node in self.nodes
-            if node.name in before and node.reason != before[node.name]
+            if node.name in earlier_reasons and node.reason != earlier_reasons[node.name]
         ]
-        return words
+        return messages
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data."""
+        """Return the plan as JSON data."""
         return {
             "environment": self.environment,
             "change": self.change.to_dict(),
@@ -149,22 +150,21 @@ class Plan:
 
 
 def words_of(balancer: Balancer | None) -> dict[Step, str]:
-    """The steps that wait for a balancer, in words."""
+    """Return the descriptions of the steps that differ behind a load balancer."""
     if balancer is None:
         return {}
     notice, quiet = balancer.checks.notice_seconds, balancer.checks.quiet_seconds
     return {
-        Step.GATEWAY: f"it leaves the balancer: a wait of {notice} s, and until no connection came for {quiet} s",
-        Step.UNDRAIN: f"the proxies use the node again; a wait of {notice} s, and until the balancer does too",
-        Step.SOAK: "its search engine joins, and everything is healthy under load",
+        Step.GATEWAY: f"leave the balancer: wait {notice} s, and until no connection has arrived for {quiet} s",
+        Step.UNDRAIN: f"send traffic to the node again; wait {notice} s, and until the balancer does so too",
+        Step.SOAK: "rejoin the search cluster, and check health under load",
     }
 
 
 def ordered(roles: Mapping[str, Roles]) -> tuple[PlannedNode, ...]:
-    """The nodes, those that hold fewest roles first: each hand-over costs customers some latency.
+    """Order the nodes by how many roles they hold, fewest first, since each switchover adds latency.
 
-    Args:
-        roles: by node name, in the order of the inventory, which decides among equals.
+    Ties keep the order of ``roles``, which is the inventory order.
     """
     positions = {name: position for position, name in enumerate(roles)}
     names: Sequence[str] = sorted(roles, key=lambda name: (len(roles[name].reasons()), positions[name]))
@@ -174,31 +174,27 @@ def ordered(roles: Mapping[str, Roles]) -> tuple[PlannedNode, ...]:
 
 
 def _actions(roles: Roles) -> tuple[str, ...]:
-    """What each service of a node will do."""
-    database = "hands the writer over, then leaves" if roles.writer else "leaves"
+    """Describe what will happen to each service of a node."""
+    database = "switches the writer over, then leaves" if roles.writer else "leaves"
     instances = " and ".join(roles.redis_primaries)
-    redis = f"hands the primary of {instances} over by Sentinel, then stops" if instances else "stops as a replica"
+    redis = f"switches the {instances} primary over through Sentinel, then stops" if instances else "stops as a replica"
     addresses = ", ".join(roles.gateways)
-    gateway = f"{addresses} moves to the next node and comes home" if addresses else "holds no address"
+    gateway = f"{addresses} moves to the next node and back" if addresses else "holds no address"
     return (
-        f"gateway: {'leaves the balancer and comes back' if roles.balanced else gateway}",
-        "web: no new requests; those in flight are answered",
-        f"database: {database} the cluster cleanly and rejoins by IST from a donor's cache (SST if that is too short)",
+        f"gateway: {'leaves and rejoins the balancer' if roles.balanced else gateway}",
+        "web: accepts no new requests and finishes those in flight",
+        f"database: {database} the cluster cleanly and rejoins by IST (or SST if the donor's gcache is too small)",
         f"redis: {redis} and resyncs",
-        "search: shards stay where they are while it is away, and catch up",
+        "search: shards are not reallocated, and catch up afterwards",
         "files: its copy heals before the node serves again",
     )
 
 
 def expected_seconds(history: Iterable[Mapping[str, Any]]) -> dict[str, float]:
-    """Seconds of each step, the median over the changes that are done.
-
-    Args:
-        history: summaries of journals, as ``trivet-agent journal list`` gives them.
-    """
-    seen: dict[str, list[float]] = {}
+    """Return each step's median duration over the completed changes in ``history`` (journal summaries)."""
+    durations: dict[str, list[float]] = {}
     for summary in history:
         if summary.get("state") == "done":
             for step, seconds in summary.get("seconds", {}).items():
-                seen.setdefault(step, []).append(float(seconds))
-    return {step: round(statistics.median(values), 1) for step, values in seen.items()}
+                durations.setdefault(step, []).append(float(seconds))
+    return {step: round(statistics.median(values), 1) for step, values in durations.items()}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who comes first on the cores while a node is changed; it matters where a lab's nodes and the runner share them."""
+"""CPU priorities during a rollout. They matter in a lab, where the nodes and the runner share cores."""
 
 from __future__ import annotations
 
@@ -11,39 +11,34 @@ from trivet.model import Environment
 
 
 class CorePriorities(Protocol):
-    """The priorities of the runner and of the nodes."""
-
     def lower_runner_priority(self) -> AbstractContextManager[None]:
-        """While the runner makes a change, the nodes come first."""
+        """Give the nodes priority over the runner."""
 
     def normal_runner_priority(self) -> AbstractContextManager[None]:
-        """While clients are held for what the runner does, it waits for no node."""
+        """Restore the runner's priority, for use while client connections are held."""
 
     def lower_node_priority(self, node: str) -> None:
-        """The node serves nobody for now: the others come first."""
+        """Give the other nodes priority over a node that is out of service."""
 
     def restore_node_priority(self, node: str) -> None:
-        """The node serves again."""
+        """Restore the priority of a node that returns to service."""
 
 
 class OwnCores:
-    """Every machine has cores of its own: there is nothing to do."""
+    """No-op priorities for machines that have their own cores."""
 
     def lower_runner_priority(self) -> AbstractContextManager[None]:
-        """Nothing."""
         return nullcontext()
 
     def normal_runner_priority(self) -> AbstractContextManager[None]:
-        """Nothing."""
         return nullcontext()
 
     def lower_node_priority(self, node: str) -> None:
-        """Nothing."""
+        pass
 
     def restore_node_priority(self, node: str) -> None:
-        """Nothing."""
+        pass
 
 
 def core_priorities(environment: Environment) -> CorePriorities:
-    """Those of an environment: a lab's, or none."""
     return LabPriorities() if environment.provider == "incus" else OwnCores()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How far a change came, read from its journal, and where it goes on. Pure."""
+"""Read a rollout's progress from its journal and determine where to resume."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from trivet.node.agent.journal import state_of
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """How far a change came.
+    """The progress of a rollout.
 
     Attributes:
-        finished: nodes that went through all of their steps.
-        current: the node that was begun and not finished, if any.
-        step: the last step of it that was begun.
-        touched: nodes whose services were stopped, finished ones included, in the order in which it happened.
-        owner: who ran it last.
+        finished: nodes that completed all steps.
+        current: the node that was started but not finished, if any.
+        step: the last step started on that node.
+        touched: nodes whose services were stopped, in that order, including finished ones.
+        owner: who last ran the rollout.
     """
 
     change: Change
@@ -33,11 +33,7 @@ class Progress:
 
     @classmethod
     def of(cls, lines: Sequence[Mapping[str, Any]]) -> Progress:
-        """Read a journal; its first line is the plan, which may say at which node and step the change begins.
-
-        Raises:
-            ValueError: when it has no plan.
-        """
+        """Read the progress from journal lines. Raise ValueError if they contain no plan."""
         plan = next((line for line in lines if line["kind"] == "plan"), None)
         if plan is None:
             raise ValueError("the journal has no plan")
@@ -45,9 +41,9 @@ class Progress:
         touched: list[str] = []
         current: str | None = None
         step: Step | None = None
-        # A rollback begins in the middle of a node; killed before its first step, it must not look untouched.
-        begun = [{**plan["current"], "kind": "begin"}] if plan.get("current") else []
-        for line in [*begun, *lines]:
+        # A rollback's plan can start partway through a node, which counts as touched even before the first step.
+        started = [{**plan["current"], "kind": "begin"}] if plan.get("current") else []
+        for line in [*started, *lines]:
             kind, node = line["kind"], line.get("node")
             if kind == "begin":
                 current, step = node, Step(line["step"])
@@ -70,7 +66,7 @@ class Progress:
 
     @property
     def remaining(self) -> tuple[str, ...]:
-        """Nodes that are not finished, the current one among them."""
+        """Unfinished nodes, including the current one."""
         return tuple(name for name in self.change.nodes if name not in self.finished)
 
     @property
@@ -79,14 +75,14 @@ class Progress:
         return self.current is not None and self.step not in TAKES_OUT[:-1]
 
     def resume_at(self, serves: bool) -> Step:
-        """The step at which the current node goes on.
+        """Return the step at which to resume the current node.
 
-        A node that was not touched yet, or that serves customers again, is taken out from the beginning: roles may have
-        come to it meanwhile. Any other goes on where it was, since every step is harmless when repeated. A gate
-        that did not pass is preceded by the start, which mends what a stopped service needs.
+        A node that is untouched or back in service starts over, since roles may have moved to it. Otherwise the
+        interrupted step is repeated. A failed readiness check resumes at the start step, which restarts stopped
+        services.
 
         Args:
-            serves: whether customers are sent to the node now.
+            serves: whether the node currently receives traffic.
         """
         assert self.step is not None
         if self.step in (Step.UNDRAIN, Step.SOAK):
@@ -96,16 +92,16 @@ class Progress:
         return Step.START if self.step is Step.GATE else self.step
 
     def abort_at(self, serves: bool) -> Step:
-        """The step at which the current node, touched already, is brought back into use as it is."""
+        """Return the step from which an abort brings the current, touched node back into service."""
         if serves and self.step in (Step.UNDRAIN, Step.SOAK):
             return Step.UNDRAIN
         return Step.START
 
 
 def progress_of(change: Mapping[str, Any], lines: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
-    """How far any change came, as JSON data: finished, current, step, remaining.
+    """Return the progress of any kind of change as JSON data.
 
-    A change of web nodes does each step for all of its nodes: they are finished together.
+    Scaling runs each step for all of its nodes, so they finish together.
     """
     if is_rolling(change):
         progress = Progress.of(lines)
@@ -118,6 +114,6 @@ def progress_of(change: Mapping[str, Any], lines: Sequence[Mapping[str, Any]]) -
     nodes = list(change.get("nodes", ()))
     if state_of(lines) == "done":
         return {"finished": nodes, "current": None, "step": None, "remaining": []}
-    begun = [line for line in lines if line["kind"] == "begin"]
-    last = begun[-1] if begun else {}
+    started = [line for line in lines if line["kind"] == "begin"]
+    last = started[-1] if started else {}
     return {"finished": [], "current": last.get("node"), "step": last.get("step"), "remaining": nodes}

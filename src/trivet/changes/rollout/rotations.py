@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The verbs of rolling changes: plan, apply, resume, abort, roll back, status, history."""
+"""Rollout actions: plan, apply, resume, abort, roll back, status and history."""
 
 from __future__ import annotations
 
@@ -26,21 +26,13 @@ from trivet.node.agent.journal import OPEN_STATES
 
 
 def refuse(plan: Refusing) -> None:
-    """Refuse what a plan refuses.
-
-    Raises:
-        InputError: with every reason, and what to do about the first.
-    """
+    """Raise InputError if the plan has failed preconditions, listing all of them and the fix for the first."""
     if plan.refusals:
         raise InputError("; ".join(item.reason for item in plan.refusals), plan.refusals[0].next_command)
 
 
 def _check_packages(cluster: Cluster, change: Change) -> None:
-    """Refuse before a node is taken out that would wait for packages in vain.
-
-    Raises:
-        TrivetError: apt, or a package repository, does not do what the change needs.
-    """
+    """Check that apt can install what the change needs, before any node is taken out of service."""
     if change.needs_packages:
         cluster.check_packages()
     if change.release:
@@ -48,12 +40,12 @@ def _check_packages(cluster: Cluster, change: Change) -> None:
 
 
 class Rotations:
-    """The rolling changes of an environment.
+    """The rollouts of an environment.
 
     Args:
-        listener: takes what a change tells.
-        stop: where a signal handler leaves the operator's wish to stop.
-        connect: opens the cluster; tests give a simulated one.
+        listener: receives the events of a rollout.
+        stop: set by a signal handler to stop a rollout.
+        connect: opens the cluster. Tests pass a simulated one.
     """
 
     def __init__(
@@ -72,7 +64,7 @@ class Rotations:
         self._open: Cluster | None = None
 
     def __enter__(self) -> Rotations:
-        """Open the cluster once for all verbs until the end of the context; without it each verb opens its own."""
+        """Open one cluster connection for all actions in the context. Otherwise each action opens its own."""
         self._open = self._stack.enter_context(self._connect(self._environment))
         return self
 
@@ -83,7 +75,7 @@ class Rotations:
         self._stack.close()
 
     def bound(self, listener: Listener, stop: StopRequest) -> Rotations:
-        """The same, on the same open cluster, with another listener and wish to stop."""
+        """Return a copy that shares the cluster connection but has another listener and stop request."""
         other = Rotations(self._environment, listener, stop, self._connect)
         other._open = self._open
         return other
@@ -97,10 +89,10 @@ class Rotations:
             yield cluster
 
     def plan(self, change: Change) -> Plan:
-        """What a change would do now, and what refuses it. Touches nothing.
+        """Return the plan of a change, including any failed preconditions. Changes nothing.
 
         Raises:
-            TrivetError: for bad input.
+            TrivetError: the change is invalid.
         """
         with self._opened() as cluster:
             check_input(cluster, change)
@@ -108,13 +100,13 @@ class Rotations:
             return Planner(cluster).plan(change)
 
     def apply(self, change: Change, shown: Plan | None = None) -> RotationReport:
-        """Make a change.
+        """Run a rollout.
 
         Args:
-            shown: the plan that the operator agreed to; what differs from it by now is said before anything is done.
+            shown: the plan that the operator confirmed. Any differences from it are reported before the first step.
 
         Raises:
-            TrivetError: when it is refused or halts; the journal says where.
+            TrivetError: a precondition failed, or the rollout halted. The journal records where.
         """
         with self._opened() as cluster:
             check_input(cluster, change)
@@ -126,15 +118,15 @@ class Rotations:
                 plan = shown or self._agreed(cluster, change, None)
                 refuse(plan)
                 with self._lease(cluster, change.purpose) as lease:
-                    # Somebody may have finished a change between the plan and the lease.
+                    # Another change may have completed between planning and acquiring the lease.
                     plan = self._agreed(cluster, change, plan)
                     return self._begin(cluster, lease, plan)
 
     def resume(self) -> RotationReport:
-        """Continue the change that was broken off, from where its journal ends.
+        """Resume the interrupted rollout from where its journal ends.
 
         Raises:
-            TrivetError: when there is none, its runner is alive, or it halts again.
+            TrivetError: there is none, its runner is still alive, or it halts again.
         """
         with self._continued("resume") as (cluster, lease, journal):
             progress = Progress.of(journal.lines)
@@ -147,12 +139,12 @@ class Rotations:
             return engine.report
 
     def abort(self) -> RotationReport:
-        """End the change that was broken off, where it is: the node in hand is brought back into use as it is.
+        """End the interrupted rollout, and bring its current node back into service as it is.
 
-        A rollback is ended together with the change that it was to take back.
+        Aborting a rollback also ends the rollout that it was reverting.
 
         Raises:
-            TrivetError: when there is none, its runner is alive, or the node does not come back.
+            TrivetError: there is none, its runner is still alive, or the node does not recover.
         """
         with self._continued("abort") as (cluster, lease, journal):
             progress = Progress.of(journal.lines)
@@ -166,10 +158,10 @@ class Rotations:
             return engine.report
 
     def rollback(self) -> RotationReport:
-        """Take the change that was broken off back, on every node that it has touched.
+        """Revert the interrupted rollout on every node that it has changed.
 
         Raises:
-            TrivetError: when there is none, it cannot be taken back, or the way back halts.
+            TrivetError: there is none, it is not a resize, or the rollback halts.
         """
         with self._continued("roll back") as (cluster, lease, journal):
             progress = Progress.of(journal.lines)
@@ -180,24 +172,24 @@ class Rotations:
                 journal.write("rolled back", by=self._owner)
                 return RotationReport(self._plan_of(journal), journal.path, lines=journal.lines)
             current = self._way_back(progress, cluster.view())
-            nodes = tuple(PlannedNode(name, "was touched") for name in change.nodes)
+            nodes = tuple(PlannedNode(name, "was changed") for name in change.nodes)
             plan = Plan(self._environment.name, change, nodes, words=words_of(self._environment.balancer))
             report = self._begin(cluster, lease, plan, current)
             journal.write("rolled back", by=self._owner, journal=report.journal.stem)
             return report
 
     def status(self) -> dict[str, Any]:
-        """The change that is not over, else the last one; ``{}`` when there was none.
+        """Return the unfinished change, or else the latest one, or ``{}`` if there is none.
 
-        Keys: those of ``trivet-agent journal list``, and finished, current, step, remaining, held_by, lines.
+        The keys are those of ``trivet-agent journal list``, plus finished, current, step, remaining, held_by and lines.
         """
         with self._opened() as cluster:
-            listed = changes(cluster.journals.summaries())
-            if not listed:
+            summaries = changes(cluster.journals.summaries())
+            if not summaries:
                 return {}
-            # A change of web nodes is told too, but never hides a rolling one that waits for a verb.
-            open_ones = [item for item in listed if item["state"] in OPEN_STATES]
-            chosen = min(open_ones or listed[:1], key=lambda item: not is_rolling(item["change"]))
+            # Other kinds of change are reported too, but an unfinished rollout takes precedence.
+            unfinished = [item for item in summaries if item["state"] in OPEN_STATES]
+            chosen = min(unfinished or summaries[:1], key=lambda item: not is_rolling(item["change"]))
             journal = Journal.reopened(self._environment.label, chosen["id"], cluster.journals)
             return {
                 **chosen,
@@ -207,39 +199,35 @@ class Rotations:
             }
 
     def check_open(self) -> None:
-        """Refuse when there is nothing to resume, abort or roll back.
-
-        Raises:
-            InputError: no rolling change is broken off.
-        """
+        """Raise InputError if there is no rollout to resume, abort or roll back."""
         with self._opened() as cluster:
             self._open_journal(cluster)
 
     def history(self) -> list[dict[str, Any]]:
-        """Summaries of all changes that the nodes remember, the newest first."""
+        """Return summaries of all changes recorded on the nodes, newest first."""
         with self._opened() as cluster:
             return changes(cluster.journals.summaries())
 
     def behind(self, release: str) -> tuple[str, ...]:
-        """Names of the nodes that do not run a release of Debian yet."""
+        """Return the names of the nodes that do not run this Debian release yet."""
         with self._opened() as cluster:
             releases = cluster.view().releases
             return tuple(node.name for node in self._environment.nodes if releases.get(node.name) != release)
 
     def pending_restart(self) -> tuple[str, ...]:
-        """Names of the nodes whose changed configuration waits for a restart."""
+        """Return the names of the nodes that need a restart to apply changed configuration."""
         with self._opened() as cluster:
             pending = cluster.view().pending
             return tuple(node.name for node in self._environment.nodes if pending.get(node.name))
 
     def report(self, journal: str = "") -> ReportFiles:
-        """Write the report of a change from the nodes' copies of its journal: also of one that another machine made.
+        """Write a change's report from the nodes' journals, even if another controller ran the change.
 
         Args:
-            journal: its id; the newest when empty.
+            journal: the journal id. Defaults to the latest change.
 
         Raises:
-            TrivetError: when there is no such journal, or the files cannot be written.
+            TrivetError: there is no such journal, or the files cannot be written.
         """
         with self._opened() as cluster:
             known = [item["id"] for item in changes(cluster.journals.summaries())]
@@ -248,17 +236,17 @@ class Rotations:
                     f"{self._environment.name} has no journal {journal}".rstrip(),
                     f"trivet rollout history {self._environment.label}",
                 )
-            found = Journal.reopened(self._environment.label, journal or known[0], cluster.journals)
-            return write_report_of(self._environment.label, found.id)
+            reopened = Journal.reopened(self._environment.label, journal or known[0], cluster.journals)
+            return write_report_of(self._environment.label, reopened.id)
 
     def request_stop(self) -> str:
-        """Ask the runner of the change that runs to stop at its next safe point; the journal's id.
+        """Ask the running change to stop at its next safe point, and return its journal id.
 
         Raises:
-            TrivetError: when there is none, or no node could keep the request.
+            TrivetError: there is no unfinished change, or no node stored the request.
         """
         with self._opened() as cluster:
-            # The one that runs is written to: a scale-out, too, stops between two of its steps.
+            # The running change has the latest journal line. It may be a scale-out, which also stops between steps.
             chosen = max(self._open_journals(cluster), key=lambda item: item["last"] or 0.0)
             cluster.journals.request_stop(chosen["id"], self._owner)
             return str(chosen["id"])
@@ -266,8 +254,8 @@ class Rotations:
     def _agreed(self, cluster: Cluster, change: Change, shown: Plan | None) -> Plan:
         plan = Planner(cluster).plan(change, recent=True)
         refuse(plan)
-        for words in plan.differences(shown) if shown else ():
-            self._listener(Replanned(words))
+        for difference in plan.differences(shown) if shown else ():
+            self._listener(Replanned(difference))
         return plan
 
     def _begin(
@@ -278,13 +266,13 @@ class Rotations:
         current: tuple[str, Step] | None = None,
     ) -> RotationReport:
         if self._stop.by:
-            raise ChangeStopped(f"stopped by {self._stop.by} before anything was touched")
+            raise ChangeStopped(f"stopped by {self._stop.by} before anything was changed")
         bring_together(self._environment.label, cluster.journals)
-        for taken_back in rolled_back(cluster.journals.summaries()):
-            self._close(cluster, taken_back, "rolled back")
+        for journal_id in rolled_back(cluster.journals.summaries()):
+            self._close(cluster, journal_id, "rolled back")
         journal = Journal.begin(self._environment.label, self._owner, cluster.journals)
-        begins_at = {"current": {"node": current[0], "step": current[1].value}} if current else {}
-        journal.write("plan", majority=True, owner=self._owner, plan=plan.to_dict(), **begins_at)
+        start_point = {"current": {"node": current[0], "step": current[1].value}} if current else {}
+        journal.write("plan", majority=True, owner=self._owner, plan=plan.to_dict(), **start_point)
         journal.write("snapshot", **cluster.view(recent=True).to_line("before"))
         self._listener(RunStarted(journal.id, plan.change.purpose, plan.to_dict()))
         engine = Engine(cluster, lease, journal, plan, self._owner, self._listener, self._stop)
@@ -298,7 +286,6 @@ class Rotations:
         return Engine(cluster, lease, journal, plan, self._owner, self._listener, self._stop)
 
     def _plan_of(self, journal: Journal) -> Plan:
-        """The plan as its journal has it."""
         plan = next(line for line in journal.lines if line["kind"] == "plan")["plan"]
         return Plan(
             plan["environment"],
@@ -310,56 +297,43 @@ class Rotations:
 
     @contextmanager
     def _continued(self, verb: str) -> Iterator[tuple[Cluster, HeldLease, Journal]]:
-        """The broken-off change, its lease taken over once nobody renews it any more.
-
-        Raises:
-            InputError: when no change is broken off.
-        """
+        """Take over the lease of the interrupted rollout and reopen its journal."""
         with self._opened() as cluster, cluster.attended():
             chosen = self._open_journal(cluster)
             with self._lease(cluster, f"{verb}: {chosen['change'].get('summary', 'change')}", patience=True) as lease:
-                # Only under the lease is it certain that nobody else goes on with it.
+                # Read again under the lease, in case another operator resumed it in the meantime.
                 chosen = self._open_journal(cluster)
                 cluster.check(Change.from_dict(chosen["change"]).needs_machines)
                 yield cluster, lease, Journal.reopened(self._environment.label, chosen["id"], cluster.journals)
 
     def _open_journal(self, cluster: Cluster) -> dict[str, Any]:
-        """The rolling change that is not over.
-
-        Raises:
-            InputError: when there is none; a change of web nodes has another way on.
-        """
-        found = self._open_journals(cluster)
-        for item in found:
+        """Return the summary of the unfinished rollout, or raise InputError."""
+        unfinished = self._open_journals(cluster)
+        for item in unfinished:
             if is_rolling(item["change"]):
                 return item
-        change = found[0]["change"]
+        change = unfinished[0]["change"]
         raise InputError(
-            f"the {change.get('summary', 'change')} is not over, and is no rolling change: "
-            f"the same command goes on with it",
+            f"the unfinished {change.get('summary', 'change')} is not a rollout: run its command again to resume it",
             change.get("command"),
         )
 
     def _open_journals(self, cluster: Cluster) -> list[dict[str, Any]]:
-        """The changes that are not over, the newest first.
-
-        Raises:
-            InputError: when there is none.
-        """
-        found = [item for item in changes(cluster.journals.summaries()) if item["state"] in OPEN_STATES]
-        if not found:
+        """Return the unfinished changes, newest first. Raise InputError if there are none."""
+        unfinished = [item for item in changes(cluster.journals.summaries()) if item["state"] in OPEN_STATES]
+        if not unfinished:
             raise InputError(
-                f"{self._environment.name} has no change that was broken off",
+                f"{self._environment.name} has no interrupted change",
                 f"trivet rollout history {self._environment.label}",
             )
-        return found
+        return unfinished
 
     def _close(self, cluster: Cluster, journal: str, kind: str) -> None:
-        """Write the last line of another journal."""
+        """Append the final line to another journal."""
         Journal.reopened(self._environment.label, journal, cluster.journals).write(kind, by=self._owner)
 
     def _way_back(self, progress: Progress, view: View) -> tuple[str, Step] | None:
-        """Where the node in hand begins its way back: it is stopped and resized at once unless it serves again."""
+        """Return where the current node's rollback starts. Switchover and drain are skipped if it is out of service."""
         if not progress.current_touched or progress.current is None:
             return None
         if progress.current not in view.out_of_service:
@@ -373,10 +347,10 @@ class Rotations:
         if not progress.current_touched:
             steps.undo_drain()
             return
-        half_done = {Step.REPLACE: "has no machine of its own yet", Step.UPGRADE: "is between two releases of Debian"}
+        half_done = {Step.REPLACE: "is only partly replaced", Step.UPGRADE: "is only partly upgraded"}
         if progress.step in half_done:
             raise ChangeHalted(
-                f"{name} {half_done[progress.step]}, so it cannot be brought back as it is",
+                f"{name} {half_done[progress.step]}, so it cannot return to service as it is",
                 f"trivet rollout resume {self._environment.label}",
             )
         if name in view.unreachable:

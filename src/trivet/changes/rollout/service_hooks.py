@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node's turn in a rotation, as the services of the node take part in it.
+"""The hooks through which services take part in a node update, and the order in which they run.
 
-What each service does is in :mod:`trivet.changes.rollout.services`, as a :class:`ServiceHooks`. In which order the
-services come is written here, by name: a rotation is the sum of these lines.
+Each service defines its :class:`ServiceHooks` in :mod:`trivet.changes.rollout.services`.
 """
 
 from __future__ import annotations
@@ -20,38 +19,37 @@ from trivet.model import Environment, Node
 from trivet.node.specs.debian import Release
 
 HAND_OVER = ("database", "redis")
-"""Roles leave the node: the writer first, then the primaries."""
+"""Services whose roles move off the node, in order."""
 DRAIN = ("backup", "search", "rabbitmq")
-"""After the drain flags are set, and before what is in flight has ended."""
+"""Run after the drain flags are set and before waiting for requests in flight."""
 LET_GO = ("database", "redis")
-"""When something still is in flight that does not end by itself."""
+"""Run if connections to the drained node do not close by themselves."""
 BEFORE_STOP = ("redis", "search")
-"""When nothing comes by way of the node any more, right before its services are stopped."""
+"""Run after the node stops forwarding traffic, just before its services stop."""
 BEHIND = ("search",)
-"""Slow to start, and served by the other nodes meanwhile: still drained when the node is used again. The soak waits for
-them, makes them warm and has them used."""
+"""Services that start slowly and stay drained when the node returns. Stabilization warms up and undrains them."""
 CATCH_UP = ("files", "rabbitmq")
-"""Asked again and again at the gate to catch up now with what was missed."""
+"""Run repeatedly during the readiness check."""
 USED = ("database", "rabbitmq")
-"""Once every proxy uses the node again."""
+"""Run once every proxy uses the node again."""
 LOOK_AHEAD = ("database",)
-"""For the turns of the other nodes, once the programs of this one run again."""
+"""Run after the node's services start, to prepare the updates of the other nodes."""
 UNDO = ("search", "rabbitmq")
-"""Taken back on a node that was drained and not touched."""
+"""Run when the drain of an untouched node is undone."""
 
-# Together below the limit at which the agents release a hold by themselves, which is below a client's patience.
+# A whole hold must be shorter than the agents' automatic release, which in turn is shorter than client timeouts.
 IN_FLIGHT_SECONDS = 4.0
-# Renewed at the gate; the drain of a killed runner ends by itself after that.
+# Renewed during the readiness check. A killed runner's drain expires after this time.
 DRAIN_EXPIRES_SECONDS = 3600
-# Nobody is held while clients are watched: as long as a cron's statement may take that nobody need wait for.
+# Long enough for a typical cron statement. Connections are not held while clients are watched.
 WATCH_SECONDS = 30.0
-# While they are held; the rest of IN_FLIGHT_SECONDS is for requests.
+# The part of IN_FLIGHT_SECONDS spent closing idle connections. The rest is for requests in flight.
 CLOSE_SECONDS = 3.0
 LEAST_IN_FLIGHT_SECONDS = 1.0
 TRIES = 3
-"""How often a hand-over is tried that found connections in flight, each time with a new watch before it."""
+"""Attempts at a switchover that finds connections in flight. Clients are watched again before each one."""
 LET_GO_SECONDS = 20.0
-"""How long connections to a node that gets nothing new may be busy before it is waited for in vain."""
+"""How long to wait for busy connections to a drained node to become idle."""
 TOLD_CLIENTS = 5
 
 Tell = Callable[[str], None]
@@ -59,34 +57,29 @@ Result = TypeVar("Result")
 
 
 class ConnectionsInFlight(ChangeHalted):
-    """Connections did not end while new ones were held: everything is as before."""
+    """Connections did not finish during a hold. Nothing was changed."""
 
 
 @dataclass(frozen=True)
 class ClientCommands:
-    """Commands of the agent about the clients of a service on its node."""
+    """Builds the agent commands that inspect and close a service's client connections."""
 
     service: str
-    """Its command, such as ``galera``."""
+    """The agent command, such as ``database``."""
     arguments: tuple[str, ...] = ()
-    """What follows the second word, such as an instance."""
+    """Arguments after the subcommand, such as an instance name."""
 
     def watch(self, seconds: float) -> tuple[str, ...]:
-        """Who stays connected, and whom a hand-over would cut."""
+        """Return the command that lists persistent clients and those that a switchover would disrupt."""
         return (self.service, "clients", *self.arguments, "--watch", str(seconds))
 
     def close(self, newest: int, seconds: float) -> tuple[str, ...]:
-        """Close the idle ones up to a connection's number."""
+        """Return the command that closes idle connections with an id up to ``newest``."""
         return (self.service, "close", *self.arguments, "--up-to", str(newest), "--wait", str(seconds))
 
 
 class NodeContext:
-    """The node whose turn it is, and what its services may ask of the environment.
-
-    Args:
-        owner: the run, recorded with every flag that is set.
-        tell: takes a line of progress.
-    """
+    """The node being updated, with the helpers that service hooks use. ``owner`` is recorded with every flag."""
 
     def __init__(
         self, environment: Environment, nodes: Nodes, node: Node, owner: str, tell: Tell, priorities: CorePriorities
@@ -101,25 +94,20 @@ class NodeContext:
 
     @property
     def status_command(self) -> str:
-        """What an operator runs next."""
         return f"trivet status {self.environment.label}"
 
     def agent(self, *arguments: str, timeout: float = 30.0) -> dict[str, Any]:
-        """The answer of this node's agent."""
+        """Run an agent command on this node and return its response."""
         return self.nodes.agent(self.node, *arguments, timeout=timeout)
 
     def every_agent(self, *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:
-        """The answers of every node with an HAProxy, web nodes among them: each sends requests on its own."""
+        """Run an agent command on every node that has an HAProxy, including web nodes."""
         return self.nodes.agents(self.environment.proxies, *arguments, timeout=timeout)
 
     def answering_agents(self, *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:
-        """The answers of the nodes that can be asked; this node's own must be among them.
+        """Like :meth:`every_agent`, but skip other nodes that fail. Raise RemoteError if this node fails."""
 
-        Raises:
-            RemoteError: when this node does not answer.
-        """
-
-        def ask(node: Node) -> tuple[str, dict[str, Any] | None]:
+        def query(node: Node) -> tuple[str, dict[str, Any] | None]:
             try:
                 return node.name, self.nodes.agent(node, *arguments, timeout=timeout)
             except RemoteError:
@@ -127,152 +115,143 @@ class NodeContext:
                     raise
                 return node.name, None
 
-        answers = self.nodes.at_once(ask, self.environment.proxies)
-        return {name: answer for name, answer in answers if answer is not None}
+        responses = self.nodes.at_once(query, self.environment.proxies)
+        return {name: response for name, response in responses if response is not None}
 
     def uncut(self, clients: ClientCommands, hand_over: Callable[[int], Result]) -> Result:
-        """Hand over what nobody keeps, and refuse before anything is touched when somebody would be cut.
+        """Run a switchover unless it would disrupt a client, retrying if connections are still in flight.
 
-        Clients that stay connected, such as crons and queue consumers, are given time to be idle once outside of a
-        transaction; then they may be closed while new connections are held. A request in flight that takes longer than
-        the hold has ended by the next try.
+        Persistent clients, such as crons and queue consumers, must first be seen idle outside a transaction. They can
+        then be closed while new connections are held. A request that outlasts the hold ends before the next attempt.
 
         Args:
-            hand_over: takes the number of the newest connection that may be closed, 0 for none.
+            switch_over: called with the highest connection id that may be closed, or 0 for none.
 
         Raises:
-            ChangeHalted: with whom it would cut; or with who is in flight at every try.
+            ChangeHalted: a client would be disrupted, or every attempt found connections in flight.
         """
-        for left in reversed(range(TRIES)):
+        for attempts_left in reversed(range(TRIES)):
             newest = self.watched(clients)
             try:
                 return hand_over(newest)
             except ConnectionsInFlight as halted:
-                if not left:
+                if not attempts_left:
                     raise
-                self.tell(f"{halted.message}; nothing is changed, and it is tried again")
+                self.tell(f"{halted.message}; nothing was changed, retrying")
         raise AssertionError("the last try returns or raises")
 
     def watched(self, clients: ClientCommands) -> int:
-        """Wait until each client of the node has ended or was idle once outside of a transaction.
+        """Wait until every client has disconnected or been idle outside a transaction.
 
-        Queue consumers that hold a lock are ended right before the hand-over, as they are before each deploy.
+        Queue consumers that hold a lock are stopped, as they are before a deploy.
 
         Returns:
-            the number of the newest connection that stays, 0 when none does.
+            The highest id of the remaining connections, or 0 if there are none.
 
         Raises:
-            ChangeHalted: with those that would be cut.
+            ChangeHalted: some clients never became idle.
         """
-        answer = self.agent(*clients.watch(WATCH_SECONDS), timeout=WATCH_SECONDS + 30)
-        kept, singletons = answer["kept"], answer["singletons"]
-        if singletons and not kept and not self._end_consumers():
-            kept = singletons
-        if kept:
+        response = self.agent(*clients.watch(WATCH_SECONDS), timeout=WATCH_SECONDS + 30)
+        blocking, singletons = response["kept"], response["singletons"]
+        if singletons and not blocking and not self._end_consumers():
+            blocking = singletons
+        if blocking:
             raise ChangeHalted(
-                f"a change of {self.node.name} would cut {clients_text(kept)} (watched for {WATCH_SECONDS:.0f} s); "
-                f"nothing of the node was touched: end them, or wait until they end",
+                f"changing {self.node.name} would disconnect {clients_text(blocking)} "
+                f"(watched for {WATCH_SECONDS:.0f} s); "
+                "the node is unchanged: stop these clients, or wait until they finish",
                 self.status_command,
             )
-        if answer["staying"]:
-            self.tell(f"{answer['staying']} idle connections stay until the server closes them")
-        return int(answer["newest"])
+        if response["staying"]:
+            self.tell(f"{response['staying']} idle connections remain open until the server closes them")
+        return int(response["newest"])
 
     def _end_consumers(self) -> int:
-        """End the queue consumers of every node, which are begun again by themselves; how many there were."""
-        answers = self.every_agent("release", "end-consumers")
-        if ended := sum(int(answer["ended"]) for answer in answers.values()):
-            self.tell(f"queue consumers hold locks in the database; ended, to begin again: {ended}")
+        """Stop the queue consumers on all nodes and return their number. They restart automatically."""
+        responses = self.every_agent("release", "end-consumers")
+        if ended := sum(int(response["ended"]) for response in responses.values()):
+            self.tell(f"restarting {ended} queue consumers to release their database locks")
         return ended
 
     def let_go(self, clients: ClientCommands) -> None:
-        """Close idle connections that keep the node, which gets nothing new, from being idle.
-
-        Who keeps something goes on, and is waited for.
-        """
-        answer = self.agent(*clients.watch(LET_GO_SECONDS), timeout=LET_GO_SECONDS + 30)
-        if kept := answer["kept"]:
-            self.tell(f"waiting for {clients_text(kept)}")
-        if answer["singletons"]:
+        """Close idle connections to the drained node. Clients with a lock or transaction are left to finish."""
+        response = self.agent(*clients.watch(LET_GO_SECONDS), timeout=LET_GO_SECONDS + 30)
+        if blocking := response["kept"]:
+            self.tell(f"waiting for {clients_text(blocking)}")
+        if response["singletons"]:
             self._end_consumers()
-        if answer["staying"]:
-            self.agent(*clients.close(answer["newest"], CLOSE_SECONDS))
+        if response["staying"]:
+            self.agent(*clients.close(response["newest"], CLOSE_SECONDS))
 
     def held(self, backend: str, swap: Callable[[], str], clients: ClientCommands, newest: int) -> str:
-        """Hold the backend on every proxy, let what is in flight end, swap, and release, whatever happens.
+        """Hold new connections on every proxy, wait for those in flight, call ``swap``, and always release the hold.
 
         Args:
-            swap: hands over; returns the servers to use from then on, separated by commas.
-            clients: of the server that is left.
-            newest: the number of the newest of its connections that may be closed, 0 for none.
-
-        Returns:
-            what ``swap`` returned.
+            swap: performs the switchover and returns the comma-separated servers to use, which this method returns.
+            clients: commands for the clients of the old server.
+            newest: the highest connection id that may be closed, or 0 for none.
 
         Raises:
-            ConnectionsInFlight: when some did not end in time; it is not swapped then.
+            ConnectionsInFlight: connections did not finish in time, so ``swap`` was not called.
         """
         started = time.monotonic()
         ready = ",".join(node.name for node in self.environment.nodes)
         with self._priorities.normal_runner_priority():
             try:
-                left = self._hold(backend, clients, newest)
-                if not left:
+                in_flight = self._hold(backend, clients, newest)
+                if not in_flight:
                     ready = swap()
             finally:
-                answers = self.every_agent("proxy", "release", backend, "--ready", ready)
-        if left:
+                responses = self.every_agent("proxy", "release", backend, "--ready", ready)
+        if in_flight:
             raise ConnectionsInFlight(
-                f"{left} connections of {backend} did not end within {IN_FLIGHT_SECONDS:.0f} s{self._who(clients)}",
+                f"{in_flight} connections to {backend} did not finish within {IN_FLIGHT_SECONDS:.0f} s"
+                f"{self._who(clients)}",
                 self.status_command,
             )
-        unsettled = [name for name, answer in answers.items() if not answer["settled"]]
+        unsettled = [name for name, response in responses.items() if not response["settled"]]
         if unsettled:
-            raise ChangeHalted(f"HAProxy of {', '.join(unsettled)} does not see {ready} as the server of {backend}")
+            raise ChangeHalted(f"HAProxy on {', '.join(unsettled)} does not use {ready} as the server for {backend}")
         self.tell(f"{backend} held for {(time.monotonic() - started) * 1000:.0f} ms")
         return ready
 
     def _hold(self, backend: str, clients: ClientCommands, newest: int) -> int:
-        """Hold a backend on every proxy and wait until nothing of it is in flight.
-
-        Returns:
-            how many connections still are after IN_FLIGHT_SECONDS.
-        """
+        """Hold a backend on every proxy and return how many connections are still in flight after the wait."""
         seconds = IN_FLIGHT_SECONDS
         if newest:
-            # Held first: who is closed connects again, and must wait then.
+            # Hold first, so that closed clients wait when they reconnect.
             self.every_agent("proxy", "hold", backend)
-            began = time.monotonic()
+            started = time.monotonic()
             self.agent(*clients.close(newest, CLOSE_SECONDS))
-            seconds = max(LEAST_IN_FLIGHT_SECONDS, IN_FLIGHT_SECONDS - (time.monotonic() - began))
+            seconds = max(LEAST_IN_FLIGHT_SECONDS, IN_FLIGHT_SECONDS - (time.monotonic() - started))
         arguments = ("proxy", "hold", backend, "--wait", str(round(seconds, 3)))
-        answers = self.every_agent(*arguments, timeout=seconds + 15)
-        return sum(int(answer["in_flight"]) for answer in answers.values())
+        responses = self.every_agent(*arguments, timeout=seconds + 15)
+        return sum(int(response["in_flight"]) for response in responses.values())
 
     def _who(self, clients: ClientCommands) -> str:
-        """Whose connections there are, as the end of a sentence; empty when the agent does not say."""
+        """Return a message suffix that lists the connected clients, or an empty string."""
         try:
-            here = self.agent(*clients.watch(0))["present"]
+            connected = self.agent(*clients.watch(0))["present"]
         except RemoteError:
             return ""
-        return f": {clients_text(here)}" if here else ""
+        return f": {clients_text(connected)}" if connected else ""
 
 
 def clients_text(words: Sequence[str]) -> str:
-    """Clients in words, the first few of them."""
+    """Join the first few client descriptions for use in a message."""
     more = f" and {len(words) - TOLD_CLIENTS} more" if len(words) > TOLD_CLIENTS else ""
     return "; ".join(words[:TOLD_CLIENTS]) + more
 
 
 @dataclass(frozen=True)
 class Upgrade:
-    """An environment whose nodes go from one release of Debian to another, and have both of them meanwhile."""
+    """A Debian upgrade of an environment, during which its nodes run a mix of both releases."""
 
     environment: Environment
     before: Release
     after: Release
     php_packages: frozenset[str] = frozenset()
-    """Those that the kept releases need, such as ``php8.2-gmp``."""
+    """Packages that the retained application releases need, such as ``php8.2-gmp``."""
 
 
 def _nothing(_on: NodeContext) -> None:
@@ -289,23 +268,23 @@ Judge = Callable[[Upgrade], Iterable[Refusal | str]]
 
 @dataclass(frozen=True, kw_only=True)
 class ServiceHooks:
-    """A service's part in the turn of a node. Each act raises TrivetError when it cannot be done; the rotation halts.
+    """A service's hooks in a node update. A hook that raises TrivetError halts the rollout.
 
     Attributes:
-        sessions: commands of the agent that are needed while clients are held.
-        hand_over: moves roles to another node, while new connections are held.
-        drain: what a drain needs beyond the flag.
+        sessions: agent commands that need an open session while connections are held.
+        hand_over: moves the service's roles to another node.
+        drain: does whatever the drain needs besides the flag.
         drained_in: backends in which the node must become idle.
-        let_go: closes idle connections that would keep it from becoming so.
-        before_stop: what must not be on the node when its services stop.
-        warm: makes it ready; the verdict, not this, says whether it is.
-        catch_up: has it catch up now with what it missed.
+        let_go: closes idle connections that keep the node from becoming idle.
+        before_stop: moves away whatever must not be on the node when it stops.
+        warm: warms up the service. The health check decides whether it is ready.
+        catch_up: triggers replication of what the node missed.
         used_in: backends in which every proxy must use the node again.
-        used: what follows once they do.
-        look_ahead: shortens the turn of the next node. It changes nothing, and never fails.
-        undo: takes ``drain`` back on a node that was not touched.
-        judge_upgrade: why its versions of two releases cannot serve beside each other, or in words what an operator
-            should know of it. Pure.
+        used: runs once they do.
+        look_ahead: speeds up the next node's update. Must not change anything or fail.
+        undo: reverts ``drain`` on an untouched node.
+        judge_upgrade: yields a refusal if the service's old and new versions cannot run together, or a warning
+            string. Has no side effects.
     """
 
     sessions: tuple[str, ...] = ()

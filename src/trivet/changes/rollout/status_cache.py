@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks at all nodes of a change, none of them twice within a moment: each costs every node a part of a core."""
+"""Health checks during a rollout, cached briefly because each one costs CPU time on every node."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from trivet.machines.remote import Nodes, Observation, observe
 from trivet.model import Node
 
 APART_SECONDS = 0.3
-"""Between the questions to one node and to the next, so that customers wait for one of them at most."""
+"""Delay between querying one node and the next, so that a request is slowed on at most one node."""
 RECENT_SECONDS = 5.0
-"""How long ago a look may have begun that counts as recent. Before anything of a node stops, it is looked at anew."""
+"""Maximum age of a cached health check. A fresh one always runs before a node is stopped."""
 
 
 class StatusCache:
-    """Looks, and keeps the last one that asked every node everything."""
+    """Runs health checks and caches the last full one."""
 
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
@@ -23,19 +23,15 @@ class StatusCache:
         self._began = 0.0
 
     def look(self, heal_from: Node | None = None) -> Observation:
-        """How every node stands now.
-
-        Args:
-            heal_from: see :func:`trivet.machines.remote.observe`.
-        """
-        began = time.monotonic()
+        """Run a health check. For ``heal_from``, see :func:`trivet.machines.remote.observe`."""
+        started = time.monotonic()
         observation = observe(self._nodes, pause_seconds=APART_SECONDS, heal_from=heal_from)
         if heal_from is None:
-            self._last, self._began = observation, began
+            self._last, self._began = observation, started
         return observation
 
     def recent(self) -> Observation:
-        """The last look at everything when it began a moment ago, else a new one."""
+        """Return the cached health check if it is recent enough, or run a new one."""
         if self._last is not None and time.monotonic() - self._began < RECENT_SECONDS:
             return self._last
         return self.look()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How each step of a node is done: by the agents (drain, hand-over), by playbooks (stop, start) and by the provider."""
+"""The steps of a node update, carried out through the agents, playbooks and the provider."""
 
 from __future__ import annotations
 
@@ -46,29 +46,25 @@ from trivet.node.specs.registry import SERVICES, drainable, present
 from trivet.node.status.assess import HealthReport
 
 SETTLE_SECONDS = 60.0
-# Requests end within it; what does not is looked at.
+# Normal requests finish within this time. After it, idle connections are closed.
 QUICK_SECONDS = 3.0
-# What is busy may stay so: a state transfer of a large database. What is broken is given the time of a slow start.
 BOOT_SECONDS = 180.0
-"""A machine that is still starting its services can accept one SSH connection and let the next time out."""
+"""A booting machine can accept one SSH connection and let the next time out."""
+# A busy service, such as a large database in state transfer, gets a long timeout. A broken one gets time to start.
 GATE_SECONDS = 3600.0
 BROKEN_SECONDS = 120.0
 CATCH_UP_SECONDS = 20.0
 SOAK_SECONDS = 6.0
-# Customers are served meanwhile, and a look costs every node some CPU.
+# Each health check costs CPU time on nodes that are serving traffic.
 LOOK_SECONDS = 2.0
-# After its stop a node may get another machine, and another agent.
+# These steps may replace the machine or its agent, so no agent session is kept open.
 AGENT_EXCHANGED = (Step.RESIZE, Step.PATCH, Step.UPGRADE, Step.REBOOT, Step.REPLACE, Step.START)
 
 SERVICE_HOOKS = parts("hooks", ServiceHooks, "trivet.changes.rollout.services.{folder}")
 
 
 class Timeouts:
-    """How long something may be wrong: long when it is busy, short when it is broken.
-
-    Args:
-        tell: takes each new reason to wait.
-    """
+    """Timeouts for a health wait: long while services are busy, short while they are broken."""
 
     def __init__(self, tell: Tell) -> None:
         self._tell = tell
@@ -77,31 +73,24 @@ class Timeouts:
         self._last = ""
 
     def spend(self, reason: str, broken: bool, what: str, next_command: str) -> None:
-        """Told each time that it is still wrong.
-
-        Raises:
-            ChangeHalted: when it has been for too long.
-        """
+        """Record a failed health check, log its reason if it is new, and raise ChangeHalted after the timeout."""
         now = time.monotonic()
         if reason != self._last:
             self._last = reason
             self._tell(f"waiting: {reason}")
         self._broken_since = (self._broken_since or now) if broken else None
         if self._broken_since is not None and now - self._broken_since > BROKEN_SECONDS:
-            raise ChangeHalted(f"{what}, and has been broken for {BROKEN_SECONDS:.0f} s: {reason}", next_command)
+            raise ChangeHalted(f"{what} and has been broken for {BROKEN_SECONDS:.0f} s: {reason}", next_command)
         if now - self._since > GATE_SECONDS:
             raise ChangeHalted(f"{what} after {GATE_SECONDS:.0f} s: {reason}", next_command)
 
 
 class NodeSteps:
-    """The steps of one node of a rotation.
+    """The rollout steps for one node.
 
     Args:
-        looks: at all nodes, shared with whoever asks for a recent one.
-        change: what is done to the node while it is out.
-        owner: the run, recorded with every flag that is set.
-        tell: takes a line of progress.
-        priorities: where nodes share cores; without, each has its own.
+        owner: id of the run, recorded with every flag that it sets.
+        priorities: needed only if the nodes share cores.
     """
 
     def __init__(
@@ -125,29 +114,25 @@ class NodeSteps:
         self._tell = tell
         self._on = NodeContext(environment, nodes, node, owner, tell, self._priorities)
         absent = {*SERVICES} - {*present(environment.terms)}
-        self._turns = {service: turn for service, turn in SERVICE_HOOKS.items() if service not in absent}
+        self._turns = {service: hooks for service, hooks in SERVICE_HOOKS.items() if service not in absent}
         balancer = environment.balancer
         self._has_configured = False
         self._gateway = BalancerTurn(nodes, balancer, tell) if balancer else GatewayMove(nodes, owner, tell)
 
     @cached_property
     def _provider(self) -> Provider:
-        """Only when a step needs it: a restart of the services works without any."""
+        """Created lazily, since restarting services needs no provider."""
         return provider_for(self._environment, self._tell)
 
     def _of(self, services: Sequence[str]) -> list[ServiceHooks]:
-        """The turns of services, in their order, without those that the environment does not have."""
+        """Return the hooks of these services in order, skipping services that the environment does not have."""
         return [self._turns[service] for service in services if service in self._turns]
 
     def apply(self, step: Step) -> None:
-        """Do one step and wait until it is done.
-
-        Raises:
-            TrivetError: when it cannot be done; the rotation then halts.
-        """
+        """Run one step to completion. A TrivetError halts the rollout."""
         self._nodes.want_session(self._node, step not in AGENT_EXCHANGED)
         if step in TAKES_OUT and self._change.kind is Kind.REPLACE and self._is_gone():
-            self._tell("the machine does not answer: there is nothing to take out of use")
+            self._tell("skipping: the machine is unreachable")
             return
         {
             Step.HAND_OVER: self.hand_over,
@@ -171,61 +156,57 @@ class NodeSteps:
     def hand_over(self) -> None:
         """Move the database writer and the Redis primaries to another node, while new connections are held."""
         self._gateway.check_others(self._node)
-        # A newer server takes over from an older one, and not the other way round: the older ones come first.
+        # Prefer nodes on the older release: roles can move from an older server to a newer one, but not back.
         releases = releases_of(self._looks.recent())
         self._on.others.sort(key=lambda other: [*RELEASES, None].index(releases.get(other.name)))
-        turns = self._of(HAND_OVER)
-        sessions = [command for turn in turns for command in turn.sessions]
+        service_hooks = self._of(HAND_OVER)
+        sessions = [command for hooks in service_hooks for command in hooks.sessions]
         with self._nodes.sessions(self._environment.proxies, "proxy", *sessions):
-            for turn in turns:
-                turn.hand_over(self._on)
+            for hooks in service_hooks:
+                hooks.hand_over(self._on)
 
     def drain(self) -> None:
-        """Have every proxy send nothing new to the node, wait for what is in flight, keep shards where they are."""
+        """Stop new traffic to the node on every proxy, run the drain hooks, and wait for requests in flight."""
         self._keep_drained()
-        for turn in self._of(DRAIN):
-            turn.drain(self._on)
-        backends = [backend for turn in self._turns.values() for backend in turn.drained_in]
-        answers = self._on.every_agent(*self._until("--idle-in", backends, QUICK_SECONDS))
-        if not all(answer["done"] for answer in answers.values()):
-            for turn in self._of(LET_GO):
-                turn.let_go(self._on)
-            answers = self._on.every_agent(*self._until("--idle-in", backends), timeout=SETTLE_SECONDS + 15)
-        self._all_done(answers, f"every proxy to drain {self._node.name}")
+        for hooks in self._of(DRAIN):
+            hooks.drain(self._on)
+        backends = [backend for hooks in self._turns.values() for backend in hooks.drained_in]
+        responses = self._on.every_agent(*self._until("--idle-in", backends, QUICK_SECONDS))
+        if not all(response["done"] for response in responses.values()):
+            for hooks in self._of(LET_GO):
+                hooks.let_go(self._on)
+            responses = self._on.every_agent(*self._until("--idle-in", backends), timeout=SETTLE_SECONDS + 15)
+        self._all_done(responses, f"every proxy to drain {self._node.name}")
         self._priorities.lower_node_priority(self._node.name)
 
     def _until(self, aim: str, backends: Sequence[str], seconds: float = SETTLE_SECONDS) -> tuple[str, ...]:
-        """The question to an agent that is answered when its proxy uses the node, or has nothing to do with it."""
+        """Return the agent command that waits until its proxy uses the node, or until the node is idle."""
         return ("proxy", "wait", self._node.name, aim, ",".join(backends), "--timeout", str(seconds))
 
     def _all_done(self, answers: Mapping[str, Mapping[str, Any]], what: str) -> None:
-        """Halt when a proxy gave up waiting.
-
-        Raises:
-            ChangeHalted: with each one's reason.
-        """
-        if late := [f"{name}: {answer['why']}" for name, answer in answers.items() if not answer["done"]]:
+        """Raise ChangeHalted if the wait timed out on any proxy."""
+        if timed_out := [f"{name}: {response['why']}" for name, response in answers.items() if not response["done"]]:
             raise ChangeHalted(
-                f"waited {SETTLE_SECONDS:.0f} s in vain for {what}: {'; '.join(late)}", self._on.status_command
+                f"timed out after {SETTLE_SECONDS:.0f} s waiting for {what}: {'; '.join(timed_out)}",
+                self._on.status_command,
             )
 
     def _keep_drained(self) -> None:
-        """Set or renew the drain, so that a slow step does not outlive it."""
+        """Set or renew the drain flag, so that it does not expire during a slow step."""
         self._nodes.agent(self._node, "drain", "all", "--owner", self._owner, "--expires", str(DRAIN_EXPIRES_SECONDS))
 
     def move_gateways_away(self) -> None:
-        """Lead customers away from the node, losslessly: its gateway addresses move, or it leaves the balancer."""
+        """Move the node's gateway addresses away, or wait for it to leave the load balancer."""
         self._gateway.leave(self._node)
 
     def stop(self) -> None:
-        """Stop the services of the node, once nothing comes by way of it any more."""
+        """Stop the node's services once it no longer forwards traffic."""
         self._gateway.settle(self._node)
-        for turn in self._of(BEFORE_STOP):
-            turn.before_stop(self._on)
+        for hooks in self._of(BEFORE_STOP):
+            hooks.before_stop(self._on)
         self._playbook("rotation/stop.yml", rotation_owner=self._owner)
 
     def resize(self) -> None:
-        """Stop the machine, make it larger, start it."""
         self._power_off()
         self._tell(f"resizing to size {self._change.size}")
         self._provider.resize(self._node, self._change.size)
@@ -234,7 +215,6 @@ class NodeSteps:
         self._check_size()
 
     def reboot(self) -> None:
-        """Stop the machine and start it."""
         self._power_off()
         self.power_on()
 
@@ -244,78 +224,67 @@ class NodeSteps:
         self._nodes.hang_up(self._node)
 
     def power_on(self) -> None:
-        """Have the machine run, whatever state a broken-off step left it in."""
         self._tell("starting the machine")
         self._provider.start(self._node)
 
     def patch(self) -> None:
-        """Upgrade the node's packages while none of its services runs; restart the machine when one asks for it."""
+        """Upgrade the node's packages, and reboot if one of them requires it."""
         self._playbook("rotation/patch.yml")
-        seen = look_at(self._nodes, self._node)
-        if isinstance(seen, Machine) and seen.waits_for_reboot:
-            self._tell(f"what was upgraded needs the machine to be restarted: it runs kernel {seen.kernel}")
+        machine = look_at(self._nodes, self._node)
+        if isinstance(machine, Machine) and machine.waits_for_reboot:
+            self._tell(f"the upgraded packages require a reboot (running kernel: {machine.kernel})")
             self.reboot()
 
     def upgrade(self) -> None:
-        """Bring the node to its next Debian while none of its services runs, and restart the machine."""
+        """Upgrade the node's Debian release and reboot."""
         self._playbook("rotation/upgrade.yml", rotation_release=self._change.release)
         self.reboot()
 
     def replace(self) -> None:
-        """Remove the machine, make a new one of the same name and address, and set it up from nothing.
-
-        Raises:
-            TrivetError: when the provider could not make one, before anything is removed; when it gives it another
-                address; when SSH does not reach it, with what SSH said.
-        """
+        """Delete the machine, create a new one with the same name and address, and set it up."""
         if self._is_bare():
-            self._tell("the machine has nothing of Trivet: it is the new one already, and is kept")
+            self._tell("keeping the machine: it is already the new one and has not been set up yet")
         else:
             self._make_anew()
         self._priorities.lower_node_priority(self._node.name)
-        # Its address had another hardware address before: for some seconds neighbours still send to that one.
+        # The MAC address has changed, and peers keep the old one in their ARP caches for a few seconds.
         wait_for_ssh(self._environment, self._node)
         self._playbook("rotation/replace.yml", rotation_owner=self._owner)
         self._provider.admit(self._node)
 
     def _is_bare(self) -> bool:
-        """Whether the machine answers and was never set up as a node.
+        """Return whether the machine is reachable and was never set up, so that an earlier attempt created it.
 
-        An earlier attempt has made it then. Made once more it would have yet another host key, and an operator who has
-        just accepted this one would never get past it.
+        Recreating it would change its host key again, and an operator who must accept each key could never continue.
         """
         return self._nodes.run(self._node, ["test", "-e", "/etc/trivet"]).code == 1
 
     def _make_anew(self) -> None:
-        wanted = (self._node.name, self._environment.size, self._node.address)
-        # Asked once more: a resumption may come long after the change was begun.
-        self._provider.check_create(*wanted)
-        self._tell("removing the machine")
+        machine_spec = (self._node.name, self._environment.size, self._node.address)
+        # Check again: the rollout may have been resumed long after it started.
+        self._provider.check_create(*machine_spec)
+        self._tell("deleting the machine")
         self._provider.delete(self._node)
         self._nodes.hang_up(self._node)
-        self._tell("making a new machine")
-        address = self._provider.create(*wanted)
+        self._tell("creating a new machine")
+        address = self._provider.create(*machine_spec)
         if address != self._node.address:
             raise ChangeHalted(
-                f"the new machine of {self._node.name} has the address {address}; its peers know it as "
-                f"{self._node.address}, so the provider must give it that one"
+                f"the new machine for {self._node.name} has the address {address}, but its peers expect "
+                f"{self._node.address}; the provider must assign that address"
             )
 
     def _check_size(self) -> None:
-        """Refuse to go on with a machine that did not become what was asked for.
-
-        Raises:
-            ChangeHalted: when its CPUs differ, or its memory by more than the kernel keeps for itself.
-        """
+        """Halt unless the machine has the requested CPUs and memory, allowing for what the kernel reserves."""
         target = self._provider.target(self._change.size)
         query = ["sh", "-c", "nproc; awk '/MemTotal/ {print int($2 / 1024)}' /proc/meminfo"]
         deadline = time.monotonic() + BOOT_SECONDS
         while not (result := self._nodes.run(self._node, query)).reached and time.monotonic() < deadline:
             time.sleep(LOOK_SECONDS)
-        words = result.output.split()
-        if result.code != 0 or len(words) != 2:
+        fields = result.output.split()
+        if result.code != 0 or len(fields) != 2:
             raise ChangeHalted(f"{self._node.name} did not report its CPUs and memory: {result.error or result.output}")
-        cpus, memory_mib = int(words[0]), int(words[1])
+        cpus, memory_mib = int(fields[0]), int(fields[1])
         if not is_of_size(cpus, memory_mib, target):
             raise ChangeHalted(
                 f"{self._node.name} has {cpus} CPU and {memory_mib} MiB after the resize; "
@@ -323,149 +292,142 @@ class NodeSteps:
             )
 
     def start(self) -> None:
-        """Configure the services for what the node now has, and start them."""
+        """Configure the services for the machine's current resources, and start them."""
         self._playbook("rotation/start.yml", rotation_behind=list(BEHIND))
         self._has_configured = True
-        for turn in self._of(LOOK_AHEAD):
-            turn.look_ahead(self._on)
+        for hooks in self._of(LOOK_AHEAD):
+            hooks.look_ahead(self._on)
 
     def gate(self) -> None:
-        """Wait until nothing of the node is broken or busy, but for its own drain and for what joins behind.
+        """Wait until the environment is healthy, apart from this node's drain and its late-starting services.
 
-        When another node was lost meanwhile, this one is needed: then only what is wrong on itself counts, so that it
-        is back before the change halts.
-
-        Raises:
-            ChangeHalted: when something stays broken, or busy beyond all patience.
+        If another node has failed, this one is needed. Only its own problems count then, so that it returns to service
+        before the rollout halts.
         """
-        # Of a run that was broken off; the verdict would wait for it.
+        # Remove forwarding rules left by an interrupted run, which the health check would report.
         self._gateway.settle(self._node)
-        patience = Timeouts(self._tell)
+        timeouts = Timeouts(self._tell)
         caught_up_at = 0.0
-        whole = True
+        full_check = True
         while True:
             if time.monotonic() - caught_up_at > CATCH_UP_SECONDS:
                 self._keep_drained()
-                for turn in self._of(CATCH_UP):
-                    turn.catch_up(self._on)
+                for hooks in self._of(CATCH_UP):
+                    hooks.catch_up(self._on)
                 caught_up_at = time.monotonic()
-            # Every node is asked everything in the first look, where often nothing is wrong any more, and in the last:
-            # what lets the node in was seen from all sides.
-            verdict = apart_from(self._look(None if whole else self._node), BEHIND, self._node.name)
-            words = self._kept_out(verdict)
-            if not words and whole:
-                if lost := others_broken(verdict, self._node.name):
-                    self._tell(f"{lost[0].node} is broken: this node is brought back at once")
+            # The first check is a full one because it often passes, and only a full check may admit the node.
+            report = apart_from(self._look(None if full_check else self._node), BEHIND, self._node.name)
+            problems = self._kept_out(report)
+            if not problems and full_check:
+                if lost := others_broken(report, self._node.name):
+                    self._tell(f"{lost[0].node} is broken: returning this node to service immediately")
                 return
-            whole = not words
-            if words:
-                # What is broken on the drained node itself is told as busy.
-                broken = any(item.state is State.BROKEN or item.softened for item in verdict.findings)
-                patience.spend(words[0], broken, f"{self._node.name} is not healthy", self._on.status_command)
+            full_check = not problems
+            if problems:
+                # Failures on the drained node itself are reported as busy ("softened").
+                broken = any(item.state is State.BROKEN or item.softened for item in report.findings)
+                timeouts.spend(problems[0], broken, f"{self._node.name} is not healthy", self._on.status_command)
                 time.sleep(LOOK_SECONDS)
 
     def _look(self, heal_from: Node | None = None) -> HealthReport:
         return self._looks.look(heal_from).verdict
 
     def _kept_out(self, verdict: HealthReport) -> list[str]:
-        """What keeps the node from being used; when another was lost, only what is wrong on itself."""
+        """Return the problems that keep the node out of service. If another node is broken, only its own count."""
         if others_broken(verdict, self._node.name):
             return own_blocking(verdict, self._node.name)
         return blocking(verdict, drained=self._node.name)
 
     def bring_back(self) -> None:
-        """Use the node again, but for what joins behind, and wait until customers come to it."""
+        """Undrain all but the late-starting services, and wait until the node receives traffic."""
         self._undrain([name for name in drainable(self._environment.terms) if name not in BEHIND])
         self._use([service for service in self._turns if service not in BEHIND])
         self._gateway.wait_back(self._node)
 
     def undrain(self) -> None:
-        """Use all of the node again, and bring its gateway address home."""
+        """Undrain all services and move the node's gateway address back."""
         self._undrain(["all"])
         try:
-            # The proxies learn of it at their next checks, and the node's own HAProxy serves already.
+            # The node's own HAProxy already serves, so there is no need to wait for the other proxies' checks.
             self._come_home()
         finally:
             self._use([*self._turns])
 
     def _undrain(self, services: Sequence[str]) -> None:
-        # First: what is used must not be the last that gets a core, however this step ends.
+        # Restore the priority first, so that a node in service never keeps a low one if this step fails.
         self._priorities.restore_node_priority(self._node.name)
         for service in services:
             self._nodes.agent(self._node, "undrain", service)
 
     def _come_home(self) -> None:
-        """Bring the node's gateway address home, while every node answers."""
+        """Move the node's gateway address back, unless a node is unreachable."""
         try:
             self._gateway.come_home(self._node)
         except RemoteError as error:
-            # keepalived has given the addresses of a lost node to others; they are sorted out when it is back.
-            self._tell(f"the gateway addresses are left as they are: {error.message}")
+            # keepalived has reassigned the lost node's addresses. They are corrected when it returns.
+            self._tell(f"not moving the gateway addresses: {error.message}")
 
     def _use(self, services: Sequence[str]) -> None:
-        """Wait until every proxy uses these services of the node, and have them take part in everything."""
-        backends = [backend for turn in self._of(services) for backend in turn.used_in]
-        answers = self._on.answering_agents(*self._until("--used-in", backends), timeout=SETTLE_SECONDS + 15)
-        self._all_done(answers, f"every proxy to use {self._node.name} again")
-        for turn in self._of([service for service in USED if service in services]):
-            turn.used(self._on)
+        """Wait until every proxy uses these services of the node, then run their ``used`` hooks."""
+        backends = [backend for hooks in self._of(services) for backend in hooks.used_in]
+        responses = self._on.answering_agents(*self._until("--used-in", backends), timeout=SETTLE_SECONDS + 15)
+        self._all_done(responses, f"every proxy to use {self._node.name} again")
+        for hooks in self._of([service for service in USED if service in services]):
+            hooks.used(self._on)
 
     def _join(self) -> None:
-        """Wait for the services that start behind the others, make them warm, and have every proxy use them."""
+        """Wait for the late-starting services, warm them up and undrain them."""
         self._playbook("rotation/join.yml", rotation_configured=self._has_configured)
-        for turn in self._of(BEHIND):
-            turn.warm(self._on)
+        for hooks in self._of(BEHIND):
+            hooks.warm(self._on)
         self._nodes.agent(self._node, "undrain", "all")
         self._use(BEHIND)
 
     def _make_whole(self) -> None:
-        """Bring the gateway address home while the rest joins: both mostly wait. Neither is left half-way."""
-        coming = meanwhile(self._come_home)
+        """Move the gateway address back while the late services join. Both finish even if one fails."""
+        gateway_move = meanwhile(self._come_home)
         try:
             self._join()
         except Exception:
-            wait([coming])
+            wait([gateway_move])
             raise
-        coming.result()
+        gateway_move.result()
 
     def soak(self) -> None:
-        """Have the whole environment healthy for a while. What starts behind joins meanwhile, and counts at the end.
-
-        Raises:
-            TrivetError: when that does not start, or the gateway address does not come home; when something stays
-                broken, or busy beyond all patience.
-        """
-        asked = time.monotonic()
-        # Whatever this look finds, the node is made whole first: when another one was lost, it is needed.
+        """Finish the node's return, and wait until the whole environment stays healthy for STABILIZATION_SECONDS."""
+        checked_at = time.monotonic()
+        # Finish the node's return whatever this check finds: if another node has failed, this one is needed.
         is_healthy = not blocking(apart_from(self._look(self._node), BEHIND, self._node.name), self._node.name)
-        since = asked if is_healthy else None
+        healthy_since = checked_at if is_healthy else None
         self._make_whole()
-        patience = Timeouts(self._tell)
+        timeouts = Timeouts(self._tell)
         while True:
-            asked = time.monotonic()
-            # The last look asks every node everything.
-            last = since is not None and asked - since >= SOAK_SECONDS
-            verdict = self._look(None if last else self._node)
-            words = blocking(verdict, drained=None)
-            if words:
-                since = None
-                broken = verdict.state is State.BROKEN
-                what = f"{self._environment.name} does not stay healthy"
-                patience.spend(words[0], broken, what, self._on.status_command)
-            elif last:
+            checked_at = time.monotonic()
+            # The last health check is a full one.
+            is_last = healthy_since is not None and checked_at - healthy_since >= SOAK_SECONDS
+            report = self._look(None if is_last else self._node)
+            problems = blocking(report, drained=None)
+            if problems:
+                healthy_since = None
+                broken = report.state is State.BROKEN
+                what = f"{self._environment.name} is still unhealthy"
+                timeouts.spend(problems[0], broken, what, self._on.status_command)
+            elif is_last:
                 return
             else:
-                since = since or asked
-            left = SOAK_SECONDS if since is None else max(0.0, since + SOAK_SECONDS - time.monotonic())
-            # No look just before the last one.
-            time.sleep(left if left < 2 * LOOK_SECONDS else LOOK_SECONDS)
+                healthy_since = healthy_since or checked_at
+            seconds_left = (
+                SOAK_SECONDS if healthy_since is None else max(0.0, healthy_since + SOAK_SECONDS - time.monotonic())
+            )
+            # Skip a health check that would run just before the last one.
+            time.sleep(seconds_left if seconds_left < 2 * LOOK_SECONDS else LOOK_SECONDS)
 
     def undo_drain(self) -> None:
-        """Take back what was done to a node that was not touched yet."""
-        # A forward to a node that has died since would be of no use to anybody.
+        """Undo the drain of a node whose services have not been stopped."""
+        # Remove forwarding rules first: their target may have died in the meantime.
         self._gateway.settle(self._node)
-        for turn in self._of(UNDO):
-            turn.undo(self._on)
+        for hooks in self._of(UNDO):
+            hooks.undo(self._on)
         self.undrain()
 
     def _playbook(self, playbook: str, **variables: object) -> None:

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tables of the shop that Galera does not keep alike on all members, which a change of nodes would lay bare.
+"""Warn about tables that Galera does not replicate consistently, which a switchover would expose.
 
-Galera replicates InnoDB by primary key: a table of another engine is not replicated, and without a primary key rows may
-stand in another order on each member, and cannot be deleted (Galera Cluster, "Differences from a Standalone MySQL
-Server"). An imported shop may have both: Magento's index tables were of engine MEMORY until 2.4.1.
+Galera replicates only InnoDB. Without a primary key, row order can differ between members and DELETE is unsupported
+(Galera Cluster, "Differences from a Standalone MySQL Server"). Imported shops may have both problems: Magento's index
+tables used the MEMORY engine until 2.4.1.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ QUERY = (
 
 
 def table_warnings(nodes: Nodes) -> tuple[str, ...]:
-    """What the first node that answers says of such tables, in words; nothing when none answers."""
+    """Return the warnings from the first node that responds, or none if no node does."""
     for node in nodes.environment.nodes:
         rows = _rows(nodes, node)
         if rows is not None:
@@ -33,27 +33,25 @@ def table_warnings(nodes: Nodes) -> tuple[str, ...]:
 
 
 def warnings_of(rows: list[tuple[str, str, str, int]]) -> tuple[str, ...]:
-    """A sentence for each kind of such tables.
-
-    Args:
-        rows: schema, table, engine, number of primary keys.
-    """
-    others = [f"{schema}.{table} ({engine})" for schema, table, engine, _ in rows if engine != "InnoDB"]
+    """Return one warning per kind of problem. Each row has the schema, table, engine and number of primary keys."""
+    non_innodb = [f"{schema}.{table} ({engine})" for schema, table, engine, _ in rows if engine != "InnoDB"]
     keyless = [f"{schema}.{table}" for schema, table, engine, keys in rows if engine == "InnoDB" and not keys]
-    found = []
-    if others:
-        found.append(f"tables that Galera does not replicate, of another engine than InnoDB: {_some(others)}")
+    warnings = []
+    if non_innodb:
+        warnings.append(f"Galera does not replicate these non-InnoDB tables: {_some(non_innodb)}")
     if keyless:
-        found.append(f"tables without a primary key, which Galera does not keep alike: {_some(keyless)}")
-    return tuple(found)
+        warnings.append(
+            f"Galera cannot keep these tables consistent because they have no primary key: {_some(keyless)}"
+        )
+    return tuple(warnings)
 
 
 def _rows(nodes: Nodes, node: Node) -> list[tuple[str, str, str, int]] | None:
-    answer = nodes.run(node, ["mariadb", "--no-defaults", "--batch", "--skip-column-names", "-e", QUERY], timeout=20)
-    if answer.code != 0:
+    result = nodes.run(node, ["mariadb", "--no-defaults", "--batch", "--skip-column-names", "-e", QUERY], timeout=20)
+    if result.code != 0:
         return None
-    words = [line.split("\t") for line in answer.output.splitlines()]
-    return [(row[0], row[1], row[2], int(row[3])) for row in words if len(row) == 4]
+    rows = [line.split("\t") for line in result.output.splitlines()]
+    return [(row[0], row[1], row[2], int(row[3])) for row in rows if len(row) == 4]
 
 
 def _some(names: list[str]) -> str:

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What stands against an upgrade to another release of Debian, and what an operator should know of it. Pure.
-
-What the versions of a service allow beside each other is in its module of ``turns``.
-"""
+"""Preconditions and warnings for a Debian upgrade. The checks for each service are in ``services``."""
 
 from __future__ import annotations
 
@@ -19,25 +16,26 @@ from trivet.node.specs.registry import SERVICES, present
 def judge_upgrade(
     environment: Environment, release: str, releases: Mapping[str, str], php_packages: frozenset[str] = frozenset()
 ) -> Iterator[Refusal | str]:
-    """Why the nodes cannot go to a release one after the other; and notes, in words.
+    """Yield the failed preconditions of a rolling upgrade as refusals, and warnings as strings.
 
     Args:
-        releases: the Debian that each node has, by its name.
-        php_packages: those that the kept releases need.
+        releases: codename of each node's Debian release.
+        php_packages: packages that the retained application releases need.
     """
     order = list(RELEASES)
-    if newer := [name for name, has in releases.items() if order.index(has) > order.index(release)]:
+    if newer := [name for name, current in releases.items() if order.index(current) > order.index(release)]:
         yield Refusal(f"{' and '.join(newer)} {'have' if len(newer) > 1 else 'has'} a newer Debian than {release}")
         return
     if environment.web_nodes:
         yield Refusal(
-            f"web nodes are made anew instead: {' and '.join(node.name for node in environment.web_nodes)} would keep "
-            f"the old Debian",
-            f"trivet web scale-in {environment.label} --web {len(environment.web_nodes)}, and trivet web scale-out afterwards",
+            f"web nodes cannot be upgraded in place: {' and '.join(node.name for node in environment.web_nodes)} "
+            "would keep the old Debian release",
+            f"trivet web scale-in {environment.label} --web {len(environment.web_nodes)}, "
+            "and trivet web scale-out afterwards",
         )
     before = RELEASES[min(releases.values(), key=order.index, default=release)]
     absent = {*SERVICES} - {*present(environment.terms)}
-    for service, turn in SERVICE_HOOKS.items():
+    for service, hooks in SERVICE_HOOKS.items():
         if service not in absent:
-            yield from turn.judge_upgrade(Upgrade(environment, before, RELEASES[release], php_packages))
-    yield "a node that is upgraded stays so: have a backup that is proven"
+            yield from hooks.judge_upgrade(Upgrade(environment, before, RELEASES[release], php_packages))
+    yield "an upgrade cannot be rolled back: make sure that you have a verified backup"

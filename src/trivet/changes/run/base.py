@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What every room of changes begins with: an environment, who changes it, and connections that its verbs share."""
+"""Base class for operations that share SSH connections."""
 
 from __future__ import annotations
 
@@ -17,12 +17,7 @@ from trivet.model import Environment
 
 
 class Operation:
-    """The verbs of one kind of change. As a context, all of them go over the same connections.
-
-    Args:
-        listener: takes what the change tells.
-        stop: the operator's wish to stop.
-    """
+    """The actions of one kind of change. When used as a context manager, they share SSH connections."""
 
     def __init__(self, environment: Environment, listener: Listener = unheard, stop: StopRequest | None = None) -> None:
         self._environment = environment
@@ -32,19 +27,18 @@ class Operation:
         self._open: Nodes | None = None
 
     def __enter__(self) -> Self:
-        """Open the environment once for all verbs until the end of the context."""
         self._open = Nodes(self._environment)
         return self
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        opened, self._open = self._open, None
-        if opened is not None:
-            opened.__exit__(kind, error, trace)
+        nodes, self._open = self._open, None
+        if nodes is not None:
+            nodes.__exit__(kind, error, trace)
 
     def bound(self, listener: Listener, stop: StopRequest) -> Self:
-        """The same, over the same connections, with another listener and wish to stop."""
+        """Return a copy that shares the connections but has another listener and stop request."""
         other = copy(self)
         other._listener, other._stop = listener, stop
         return other

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where this machine keeps what the runs of an environment left: copies of journals, reports, events of probes."""
+"""Paths of an environment's journals, reports and probe events on the controller."""
 
 from __future__ import annotations
 
@@ -9,40 +9,34 @@ from trivet.paths import state_directory
 
 
 def environment_directory(label: str) -> Path:
-    """What this machine keeps of an environment.
-
-    Args:
-        label: what an operator types for it.
-    """
+    """Return the local state directory of the environment that the command line calls ``label``."""
     return state_directory() / label.replace("/", "-")
 
 
 def journals_directory(label: str) -> Path:
-    """The journals of an environment on this machine."""
     return environment_directory(label) / "journals"
 
 
 def journal_file(label: str, id: str) -> Path:
-    """This machine's copy of a journal: where it is, else where it is to be."""
-    places = [folder / f"{id}.jsonl" for folder in _journal_folders(label)]
-    return next((path for path in places if path.exists()), places[0])
+    """Return the path of a journal's local copy, or the path at which to create it."""
+    candidates = [directory / f"{id}.jsonl" for directory in _journal_folders(label)]
+    return next((path for path in candidates if path.exists()), candidates[0])
 
 
 def journal_ids(label: str) -> set[str]:
-    """The journals that this machine has a copy of."""
-    return {path.stem for folder in _journal_folders(label) for path in folder.glob("*.jsonl")}
+    """Return the ids of the journals that have a local copy."""
+    return {path.stem for directory in _journal_folders(label) for path in directory.glob("*.jsonl")}
 
 
 def _journal_folders(label: str) -> tuple[Path, Path]:
-    """That of today, and that of an earlier Trivet."""
+    """Return the current journal directory and the one that earlier versions used."""
     return journals_directory(label), environment_directory(label) / "rotations"
 
 
 def reports_directory(label: str) -> Path:
-    """The reports of an environment's changes on this machine."""
     return environment_directory(label) / "reports"
 
 
 def probes_directory(label: str) -> Path:
-    """The events of the probes that ran beside an environment's changes."""
+    """Return the directory for the events of probes that ran during changes."""
     return environment_directory(label) / "probes"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a change tells while it goes on: one class for each kind of event, and its form as JSON data."""
+"""Events that a running change sends to its listener."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from typing import Any, ClassVar
 
 @dataclass(frozen=True, slots=True)
 class Event(Mapping[str, Any]):
-    """Something happened. It can also be read as its JSON data: ``event["event"]``, ``event.get("node")``."""
+    """Base class of events. Also a mapping of its JSON data: ``event["event"]``, ``event.get("node")``."""
 
     kind: ClassVar[str]
-    """Its name in JSON."""
+    """The value of the ``event`` key in JSON."""
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data: ``event`` is the kind; a field that is None does not apply and is left out."""
+        """Return the event as JSON data, omitting fields that are None."""
         values = {item.name: getattr(self, item.name) for item in fields(self)}
         return {"event": self.kind, **{name: value for name, value in values.items() if value is not None}}
 
@@ -32,12 +32,12 @@ class Event(Mapping[str, Any]):
 
 @dataclass(frozen=True, slots=True)
 class RunStarted(Event):
-    """A change begins, or is gone on with.
+    """A change has started or resumed.
 
     Attributes:
-        journal: id of the journal that it is written to.
-        summary: what it is, in words.
-        plan: what it will do, as JSON data.
+        journal: id of its journal.
+        summary: a one-line description.
+        plan: the plan, as JSON data.
     """
 
     kind: ClassVar[str] = "plan"
@@ -46,13 +46,13 @@ class RunStarted(Event):
     plan: Mapping[str, Any] = field(default_factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data: the plan's own keys, and the journal."""
+        """Return the plan's keys and the journal id as JSON data."""
         return {"event": self.kind, **self.plan, "journal": self.journal}
 
 
 @dataclass(frozen=True, slots=True)
 class Replanned(Event):
-    """Something will be done otherwise than the plan that was shown says."""
+    """The change deviates from the plan that was shown."""
 
     kind: ClassVar[str] = "replanned"
     reason: str
@@ -60,11 +60,7 @@ class Replanned(Event):
 
 @dataclass(frozen=True, slots=True)
 class StepStarted(Event):
-    """A step begins.
-
-    Attributes:
-        node: None where it is done for all nodes of the change at once.
-    """
+    """A step has started. ``node`` is None if the step applies to all nodes of the change at once."""
 
     kind: ClassVar[str] = "step begins"
     step: str
@@ -73,7 +69,7 @@ class StepStarted(Event):
 
 @dataclass(frozen=True, slots=True)
 class StepEnded(Event):
-    """A step was done, in seconds of wall clock."""
+    """A step has finished, after ``seconds`` of wall-clock time."""
 
     kind: ClassVar[str] = "step ends"
     step: str
@@ -83,7 +79,7 @@ class StepEnded(Event):
 
 @dataclass(frozen=True, slots=True)
 class Progressed(Event):
-    """Within a step something was done, or is waited for."""
+    """A progress message from within a step."""
 
     kind: ClassVar[str] = "progress"
     node: str
@@ -92,7 +88,7 @@ class Progressed(Event):
 
 @dataclass(frozen=True, slots=True)
 class LeaseEvent(Event):
-    """The lease of a dead runner is waited for, or was taken over."""
+    """The run is waiting for another run's lease to expire, or has taken it over."""
 
     kind: ClassVar[str] = "lease"
     text: str
@@ -100,7 +96,7 @@ class LeaseEvent(Event):
 
 @dataclass(frozen=True, slots=True)
 class Noted(Event):
-    """Something that an operator should know, and that stops nothing."""
+    """A notice for the operator that does not stop the change."""
 
     kind: ClassVar[str] = "note"
     text: str
@@ -108,7 +104,7 @@ class Noted(Event):
 
 @dataclass(frozen=True, slots=True)
 class Logged(Event):
-    """A line of a log, such as that of a build."""
+    """One line of log output, for example from a build."""
 
     kind: ClassVar[str] = "log"
     text: str
@@ -125,7 +121,7 @@ class Transferred(Event):
 
 @dataclass(frozen=True, slots=True)
 class Reported(Event):
-    """The report was written; paths of its two files."""
+    """The report has been written to these two files."""
 
     kind: ClassVar[str] = "report"
     html: str
@@ -134,12 +130,12 @@ class Reported(Event):
 
 @dataclass(frozen=True, slots=True)
 class ProbeStarted(Event):
-    """The probe begins to ask.
+    """The probe has started sending requests.
 
     Attributes:
         rate: requests per second.
-        contract: what kind of application is asked.
-        events: the file that its own events go to.
+        contract: name of the workload.
+        events: path of the probe's event file.
     """
 
     kind: ClassVar[str] = "probe"
@@ -151,7 +147,7 @@ class ProbeStarted(Event):
 
 @dataclass(frozen=True, slots=True)
 class ProbeProgress(Event):
-    """What the probe saw up to here, after a step."""
+    """The probe's running totals, sent after each step."""
 
     kind: ClassVar[str] = "live"
     requests: int
@@ -163,9 +159,9 @@ Listener = Callable[[Event], None]
 
 
 def unheard(event: Event) -> None:
-    """A listener that hears nothing."""
+    """Discard the event. This is the default listener."""
 
 
 def log_to(listener: Listener) -> Callable[[str], None]:
-    """A function that sends each line to a listener."""
+    """Return a function that sends each line to the listener as a :class:`Logged` event."""
     return lambda text: listener(Logged(text))

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The journal of a run: of a change every step of every node, written before and after it, one JSON line each.
+"""The journal of a run: one JSON line before and after each step on each node.
 
-It lives with the environment: each line goes to every node (``trivet-agent journal``) and to a copy on this machine. A
-step that takes something away from the cluster begins only when a majority of the nodes has its line on disk, so that
-whoever asks a majority later finds it. A step that gives something back does not wait for a majority: to repeat it does
-no harm, and a node must come back even when another is lost.
+Each line is written to every node (``trivet-agent journal``) and to a local copy. A step that reduces the cluster's
+capacity starts only after a majority of nodes has stored its line, so any later majority read includes it. A step that
+restores capacity needs no majority: it is idempotent, and a node must be able to return while another is down.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ from trivet.node.agent.journal import KEPT_JOURNALS, OPEN_STATES, check_format, 
 
 @dataclass(frozen=True, slots=True)
 class StepTime:
-    """How long a step of a node took, in seconds."""
+    """Duration of one step on one node."""
 
     node: str
     step: str
@@ -33,11 +32,7 @@ class StepTime:
 
 
 class Journal:
-    """One journal that is being written.
-
-    Args:
-        id: its name, which begins with the time of its begin.
-    """
+    """A journal that is open for writing. Its id starts with its creation time."""
 
     def __init__(self, id: str, copies: JournalCopies, path: Path, lines: list[Line]) -> None:
         self.id = id
@@ -51,66 +46,59 @@ class Journal:
 
     @classmethod
     def begin(cls, label: str, owner: str, copies: JournalCopies) -> Journal:
-        """A new journal without lines."""
+        """Create an empty journal."""
         stamp = time.strftime("%Y%m%d-%H%M%S", time.gmtime())
         name = f"{stamp}-{owner.replace('/', '-')}"
-        folder = journals_directory(label)
-        # This process may have begun another run within this second.
+        directory = journals_directory(label)
+        # This process may have started another run within the same second.
         names = [name, *(f"{name}-{number}" for number in range(2, 100))]
-        free = next(name for name in names if not (folder / f"{name}.jsonl").exists())
-        return cls(free, copies, folder / f"{free}.jsonl", [])
+        unused = next(name for name in names if not (directory / f"{name}.jsonl").exists())
+        return cls(unused, copies, directory / f"{unused}.jsonl", [])
 
     @classmethod
     def reopened(cls, label: str, id: str, copies: JournalCopies) -> Journal:
-        """A journal that is there already, to be continued.
+        """Open an existing journal to continue it.
 
-        Lines that only this machine has (its network was lost while it halted) are added to the nodes' copies.
+        Lines that exist only locally, for example after a network failure, are sent to the nodes with the next write.
 
         Raises:
-            ChangeHalted: when no majority of the nodes answers, or a later Trivet wrote it.
+            ChangeHalted: no majority of nodes is reachable, or the journal has a newer format.
         """
         journal = cls.gathered(label, id, copies)
         try:
             check_format(journal.lines)
         except ValueError as error:
-            raise ChangeHalted(f"the journal {id} cannot be read: {error}") from error
+            raise ChangeHalted(f"cannot read journal {id}: {error}") from error
         return journal
 
     @classmethod
     def gathered(cls, label: str, id: str, copies: JournalCopies) -> Journal:
-        """The lines of all copies, whatever they say.
-
-        Raises:
-            ChangeHalted: when no majority of the nodes answers.
-        """
+        """Merge all copies of a journal without checking its format. Requires a majority of nodes."""
         path = journal_file(label, id)
         local = read(path)
-        found = copies.read(id)
-        _need_majority(len(found), copies, "read")
-        lines = merge([*found.values(), local])
+        node_copies = copies.read(id)
+        _need_majority(len(node_copies), copies, "read")
+        lines = merge([*node_copies.values(), local])
         journal = cls(id, copies, path, lines)
         path.write_text("".join(json.dumps(line) + "\n" for line in lines), encoding="utf-8")
         for name in copies.nodes:
-            present = {line["seq"] for line in found.get(name, [])}
+            present = {line["seq"] for line in node_copies.get(name, [])}
             journal._unsent[name] = [line for line in lines if line["seq"] not in present]
         return journal
 
     def leave_nodes_alone(self) -> None:
-        """Write to this machine's copy only from now on: without the lease, another runner may write the next line."""
+        """Write only to the local copy from now on: once the lease is lost, another runner may append to the nodes."""
         self._nodes_alone = True
 
     def spread(self) -> None:
-        """Give the nodes that answer the lines that their copies lack."""
+        """Send each reachable node the lines that its copy lacks."""
         self._send({name: lines for name, lines in self._unsent.items() if lines})
 
     def write(self, kind: str, *, majority: bool = False, **values: Any) -> None:
-        """Append one line and wait until it is on disk, here and on the nodes that answer.
-
-        Args:
-            majority: refuse to go on when fewer than a majority of the nodes have it.
+        """Append one line and wait until it is on disk locally and on the reachable nodes.
 
         Raises:
-            ChangeHalted: when they have not.
+            ChangeHalted: ``majority`` is set and no majority of nodes stored the line.
         """
         line: Line = {"seq": self.lines[-1]["seq"] + 1 if self.lines else 1, "at": round(time.time(), 3), "kind": kind}
         line.update(json.loads(json.dumps(values, default=str)))
@@ -128,7 +116,7 @@ class Journal:
             _need_majority(acknowledged, self._copies, "written")
 
     def _send(self, unsent: Mapping[str, list[Line]]) -> int:
-        """Append to the nodes' copies; how many nodes have it all on disk."""
+        """Append to the nodes' copies and return how many nodes stored all lines."""
         acknowledged = self._copies.append(self.id, {name: list(lines) for name, lines in unsent.items()})
         for name, stop in acknowledged.items():
             self._unsent[name] = []
@@ -137,71 +125,65 @@ class Journal:
 
 
 def bring_together(label: str, copies: JournalCopies) -> None:
-    """Complete the nodes' copies of the journals of earlier changes where they differ.
+    """Complete the nodes' copies of earlier journals where they differ. Requires a majority of nodes.
 
-    A runner that was killed may have left its last line on one node only, and a machine that replaced another has the
-    end of a journal only: such a line would be gone with the next node that gets a new machine, and a change that was
-    done would count as broken off again.
-
-    Raises:
-        ChangeHalted: when no majority of the nodes answers.
+    A killed runner may have written its last line to only one node, and a replacement machine has only the end of a
+    journal. Replacing the next node could lose such a line, and a finished change would then appear interrupted.
     """
     for name in _differing(copies.summaries()):
         Journal.gathered(label, name, copies).spread()
 
 
 def _differing(listed: Mapping[str, list[dict[str, Any]]]) -> list[str]:
-    """Of the changes' journals that no node may have forgotten yet, those that not every node has up to one line."""
-    stands: dict[str, list[tuple[str, float | None]]] = {}
-    others = {item["id"] for summaries in listed.values() for item in summaries if not is_change(item["change"])}
+    """Return the ids of change journals whose copies differ, ignoring those old enough to have been pruned."""
+    positions: dict[str, list[tuple[str, float | None]]] = {}
+    non_changes = {item["id"] for summaries in listed.values() for item in summaries if not is_change(item["change"])}
     for summaries in listed.values():
         for summary in summaries:
-            if summary["id"] not in others:
-                stands.setdefault(summary["id"], []).append((summary["state"], summary["last"]))
-    kept = sorted(stands)[-KEPT_JOURNALS:]
-    return [name for name in kept if len(stands[name]) < len(listed) or len(set(stands[name])) > 1]
+            if summary["id"] not in non_changes:
+                positions.setdefault(summary["id"], []).append((summary["state"], summary["last"]))
+    retained = sorted(positions)[-KEPT_JOURNALS:]
+    return [name for name in retained if len(positions[name]) < len(listed) or len(set(positions[name])) > 1]
 
 
 def _need_majority(answers: int, copies: JournalCopies, what: str) -> None:
     if answers <= len(copies.nodes) // 2:
         raise ChangeHalted(
-            f"the journal could be {what} on {answers} of {len(copies.nodes)} nodes only; a majority is needed"
+            f"the journal could be {what} on only {answers} of {len(copies.nodes)} nodes; a majority is required"
         )
 
 
 def changes(listed: Mapping[str, list[dict[str, Any]]]) -> list[dict[str, Any]]:
-    """Of the runs that any node knows the changes, the newest first: what others wait for until it is over."""
+    """Return the runs that are changes, newest first. An unfinished change blocks other changes."""
     return [item for item in newest_first(listed) if is_change(item["change"])]
 
 
 def newest_first(listed: Mapping[str, list[dict[str, Any]]]) -> list[dict[str, Any]]:
-    """The journals that any node knows, each as the node with the most recent line has it.
+    """Merge the nodes' journal summaries, newest journal first.
 
-    A machine that was replaced has the end of a journal only: what it was about is taken from the others.
+    The copy with the latest line wins. A replacement machine lacks the plan, which is taken from another copy.
     """
     copies: dict[str, list[dict[str, Any]]] = {}
     for summaries in listed.values():
         for summary in summaries:
             copies.setdefault(summary["id"], []).append(summary)
-    whole = [_whole(copies[name]) for name in sorted(copies, reverse=True)]
-    taken_back = _taken_back(whole)
-    return [{**item, "state": "rolled back"} if item["id"] in taken_back else item for item in whole]
+    merged = [_whole(copies[name]) for name in sorted(copies, reverse=True)]
+    rolled_back_ids = _taken_back(merged)
+    return [{**item, "state": "rolled back"} if item["id"] in rolled_back_ids else item for item in merged]
 
 
 def rolled_back(listed: Mapping[str, list[dict[str, Any]]]) -> list[str]:
-    """The journals that say that they are open, though another, done, took them back: its runner died too early.
-
-    Args:
-        listed: the nodes' summaries.
-    """
-    said = {summary["id"] for summaries in listed.values() for summary in summaries if summary["state"] in OPEN_STATES}
-    return [item["id"] for item in newest_first(listed) if item["state"] == "rolled back" and item["id"] in said]
+    """Return the ids of journals that were rolled back but are still open because the runner died too early."""
+    open_ids = {
+        summary["id"] for summaries in listed.values() for summary in summaries if summary["state"] in OPEN_STATES
+    }
+    return [item["id"] for item in newest_first(listed) if item["state"] == "rolled back" and item["id"] in open_ids]
 
 
 def _taken_back(journals: list[dict[str, Any]]) -> set[str]:
-    """Ids of the open ones among these that another of them, which is done, took back."""
-    by_others = {item["change"].get("rolls_back") for item in journals if item["state"] == "done"}
-    return {item["id"] for item in journals if item["id"] in by_others and item["state"] in OPEN_STATES}
+    """Return the ids of open journals that a completed rollback refers to."""
+    rollback_targets = {item["change"].get("rolls_back") for item in journals if item["state"] == "done"}
+    return {item["id"] for item in journals if item["id"] in rollback_targets and item["state"] in OPEN_STATES}
 
 
 def _whole(copies: list[dict[str, Any]]) -> dict[str, Any]:

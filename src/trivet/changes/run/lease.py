@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lease of an environment: held on a majority of its nodes, renewed while the work goes on."""
+"""The environment's lease, which is held on a majority of nodes and renewed in the background."""
 
 from __future__ import annotations
 
@@ -19,37 +19,35 @@ from trivet.errors import LeaseHeld, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.node.health.facts import LeaseMode
 
-# A runner that loses its network for a minute keeps its lease; one that was killed holds others up no longer than this.
+# Long enough to survive a one-minute network outage. A killed runner blocks others for at most this long.
 LEASE_SECONDS = 90
 RENEW_SECONDS = 12
 POLL_SECONDS = 2.0
 
 
 def _now() -> float:
-    """Seconds that also pass while this machine sleeps: a lease expires on the nodes meanwhile."""
+    """Return a monotonic time that includes system suspend, during which the lease still expires on the nodes."""
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
 def run_owner() -> str:
-    """Who this run is: user, machine and process, unique while it lives."""
+    """Return this run's identity: ``user@host:pid``."""
     return f"{getpass.getuser()}@{socket.gethostname()}:{os.getpid()}"
 
 
 class HeldLease(Protocol):
-    """A lease that is held."""
-
     def check(self) -> None:
-        """Raise LeaseHeld when it could not be renewed."""
+        """Raise LeaseHeld if the lease could not be renewed."""
 
 
 @dataclass(frozen=True, slots=True)
 class Holder:
-    """One node's vote as it stands.
+    """One node's vote for a lease owner.
 
     Attributes:
-        since: moment in UTC, in words.
-        expires: epoch seconds by the clock of the node.
-        mode: what others are kept from; an older agent's vote has none, and keeps everybody off.
+        since: formatted UTC time.
+        expires: epoch seconds on the node's clock.
+        mode: what the lease blocks. Votes from older agents have no mode and block everything.
     """
 
     owner: str
@@ -60,31 +58,29 @@ class Holder:
 
     @property
     def summary(self) -> str:
-        """Who has it, since when and what for, in words."""
         return f"{self.owner} since {_moment(self.since)} ({self.purpose})"
 
 
 def _moment(since: str) -> str:
-    """A moment without its day when that is today, and without its seconds."""
+    """Shorten a timestamp: drop the seconds, and the date if it is today."""
     day, _, clock = since.removesuffix(" UTC").rpartition(" ")
     hour = clock[:5]
     return f"{hour} UTC" if day in ("", time.strftime("%Y-%m-%d", time.gmtime())) else f"{day} {hour} UTC"
 
 
 class Lease:
-    """A context that holds the lease and renews it in the background.
+    """Context manager that holds the lease and renews it in the background.
 
     Args:
-        owner: unique for this run.
-        purpose: what for, in words for another operator.
-        mode: what others are kept from meanwhile; a healer goes on beside :attr:`LeaseMode.NO_CHANGE`.
-        patience: wait for a lease that nobody renews any more (its owner died) until it expires, and take it over.
-        at_once: with patience: do not wait for the lease of a run of this machine that is dead. What it began on nodes
-            may still go on there: only for work that can be done beside itself.
-        tell: takes a line of progress.
+        owner: unique id of this run.
+        purpose: shown to other operators.
+        mode: what the lease blocks. Self-healing continues under :attr:`LeaseMode.NO_CHANGE`.
+        take_over: wait for a lease that is no longer renewed to expire, then acquire it.
+        at_once: with ``take_over``, do not wait if the owner is a dead local process. Its commands may still be
+            running on the nodes, so use this only for work that is safe to run twice concurrently.
 
     Raises:
-        LeaseHeld: when no majority of the nodes gives its vote; says who has it, since when and what for.
+        LeaseHeld: no majority of nodes granted the lease.
     """
 
     def __init__(
@@ -112,14 +108,14 @@ class Lease:
         self._thread = threading.Thread(target=self._renew, name="lease", daemon=True)
 
     def __enter__(self) -> Lease:
-        asked = _now()
+        requested_at = _now()
         refusals = self._vote()
         if refusals is not None:
             self._give_back()
             if not self._patience:
                 raise self._held(votes(self._nodes, but=self._owner), refusals)
-            asked = self._take_over(refusals)
-        self._good_until = asked + LEASE_SECONDS - RENEW_SECONDS
+            requested_at = self._take_over(refusals)
+        self._good_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
         self._life.enter_context(alive(self._owner))
         self._thread.start()
         return self
@@ -133,63 +129,56 @@ class Lease:
         self._life.close()
 
     def check(self) -> None:
-        """Raise when the lease could not be renewed: another runner may act by now.
-
-        Raises:
-            LeaseHeld: naming the reason.
-        """
+        """Raise LeaseHeld if the lease could not be renewed, since another runner may have acquired it."""
         if _now() > self._good_until:
-            raise LeaseHeld("the lease could not be renewed: " + (self._refusal or "no answer"))
+            raise LeaseHeld("the lease could not be renewed: " + (self._refusal or "no response"))
 
     def _take_over(self, refusals: str) -> float:
-        """Wait until the votes of an owner who no longer renews them have expired; the moment at which ours were asked.
+        """Acquire the lease once the previous owner's votes expire, and return the time of the request.
 
         Raises:
-            LeaseHeld: when the owner renews them: it is alive.
+            LeaseHeld: the owner is still renewing its votes.
         """
-        before = votes(self._nodes, but=self._owner)
-        if not before:
-            raise self._held(before, refusals)
-        if self._at_once and all(died_here(owner, since) for owner, since in _owners(before)):
-            for owner, _since in _owners(before):
+        initial_votes = votes(self._nodes, but=self._owner)
+        if not initial_votes:
+            raise self._held(initial_votes, refusals)
+        if self._at_once and all(died_here(owner, since) for owner, since in _owners(initial_votes)):
+            for owner, _since in _owners(initial_votes):
                 self._give_back(owner)
-            asked = _now()
+            requested_at = _now()
             if (refusal := self._vote()) is None:
-                self._tell(
-                    f"took the lease over from {next(iter(before.values())).owner}, whose run on this machine is dead"
-                )
-                return asked
+                self._tell(f"took over the lease from dead local process {next(iter(initial_votes.values())).owner}")
+                return requested_at
             refusals = refusal
-        left = max(vote.expires for vote in before.values()) - time.time()
-        holder = next(iter(before.values()))
+        seconds_left = max(vote.expires for vote in initial_votes.values()) - time.time()
+        holder = next(iter(initial_votes.values()))
         self._tell(
             f"{self._label} is locked by {holder.summary}; "
-            f"unless the lease is renewed it expires in {max(left, 0):.0f} s, and is taken over then"
+            f"taking over the lease in {max(seconds_left, 0):.0f} s unless it is renewed"
         )
         deadline = _now() + LEASE_SECONDS + 2 * RENEW_SECONDS
         while _now() < deadline:
             time.sleep(POLL_SECONDS)
-            now = votes(self._nodes, but=self._owner)
-            if any(name in before and vote.expires > before[name].expires for name, vote in now.items()):
-                raise self._held(now, refusals, "; it renews its lease")
-            asked = _now()
-            refusal = self._vote() if len(now) <= len(self._nodes.environment.nodes) // 2 else refusals
+            current_votes = votes(self._nodes, but=self._owner)
+            if any(
+                name in initial_votes and vote.expires > initial_votes[name].expires
+                for name, vote in current_votes.items()
+            ):
+                raise self._held(current_votes, refusals, "; the lease is still being renewed")
+            requested_at = _now()
+            refusal = self._vote() if len(current_votes) <= len(self._nodes.environment.nodes) // 2 else refusals
             if refusal is None:
-                self._tell(f"took the lease over from {holder.owner}, whose run is gone")
-                return asked
+                self._tell(f"took over the expired lease from {holder.owner}")
+                return requested_at
             refusals = refusal
         raise self._held(votes(self._nodes, but=self._owner), refusals)
 
     def _held(self, given: Mapping[str, Holder], refusals: str, more: str = "") -> LeaseHeld:
-        """The refusal in words: who has the lease, or why no majority gave its vote.
-
-        Args:
-            given: votes of others.
-        """
+        """Build the error that names the lease holder, or the reasons why no majority granted the lease."""
         holder = _majority_owner(given, self._nodes) or next(iter(given.values()), None)
         next_command = f"wait, or see: trivet activity runs {self._label}"
         if holder is None:
-            return LeaseHeld(f"no majority of the nodes of {self._label} gave its vote: {refusals}", next_command)
+            return LeaseHeld(f"no majority of the nodes of {self._label} granted the lease: {refusals}", next_command)
         return LeaseHeld(f"{self._label} is locked by {holder.summary}{more}", next_command)
 
     @property
@@ -207,64 +196,60 @@ class Lease:
             self._purpose,
             "--seconds",
             str(LEASE_SECONDS),
-            # An agent from before the modes takes a vote without one, which keeps everybody off.
+            # Older agents do not accept --mode; their votes always block everything.
             *(("--mode", self._mode.value) if self._mode is not LeaseMode.HANDS_OFF else ()),
         )
-        granted, words = 0, []
+        granted, errors = 0, []
         for node in environment.nodes:
             try:
                 self._nodes.agent(node, *arguments, timeout=15)
                 granted += 1
             except RemoteError as error:
-                words.append(error.message)
-        return None if granted > len(environment.nodes) // 2 else "; ".join(words)
+                errors.append(error.message)
+        return None if granted > len(environment.nodes) // 2 else "; ".join(errors)
 
     def _renew(self) -> None:
         while not self._ended.wait(RENEW_SECONDS):
-            asked = _now()
+            requested_at = _now()
             try:
                 self._refusal = self._vote()
-            except Exception as error:  # the thread must live on: check() judges by the time of the last success
+            except Exception as error:  # keep the thread alive: check() relies on the time of the last success
                 self._refusal = str(error)
             if self._refusal is None:
-                self._good_until = asked + LEASE_SECONDS - RENEW_SECONDS
+                self._good_until = requested_at + LEASE_SECONDS - RENEW_SECONDS
             elif (other := _majority_owner(votes(self._nodes), self._nodes)) and other.owner != self._owner:
-                # Not an outage: somebody took it over, and acts by now.
+                # Not an outage: another run has taken over the lease and may already be acting.
                 self._good_until = 0.0
 
     def _give_back(self, owner: str = "") -> None:
-        words = ["trivet-agent", "lease", "release", "--owner", owner or self._owner]
+        argv = ["trivet-agent", "lease", "release", "--owner", owner or self._owner]
         for node in self._nodes.environment.nodes:
-            self._nodes.run(node, words, timeout=10)
+            self._nodes.run(node, argv, timeout=10)
 
 
 def _owners(given: Mapping[str, Holder]) -> list[tuple[str, str]]:
-    """Who has votes, each with the moment of its first one."""
-    found: dict[str, str] = {}
+    """Return each owner with the time of its earliest vote."""
+    earliest: dict[str, str] = {}
     for vote in given.values():
-        found[vote.owner] = min(vote.since, found.get(vote.owner, vote.since))
-    return list(found.items())
+        earliest[vote.owner] = min(vote.since, earliest.get(vote.owner, vote.since))
+    return list(earliest.items())
 
 
 def votes(nodes: Nodes, but: str = "") -> dict[str, Holder]:
-    """The votes that are given, by node that answers.
-
-    Args:
-        but: an owner whose votes are left out.
-    """
+    """Return the current vote of each reachable node, excluding those for the owner ``but``."""
     return {name: vote for name, vote in asked_votes(nodes).items() if vote is not None and vote.owner != but}
 
 
 def asked_votes(nodes: Nodes) -> dict[str, Holder | None]:
-    """What each node that answers says of its vote; None where nobody has it."""
-    found: dict[str, Holder | None] = {}
+    """Return the vote of each reachable node, or None for a node that has not voted."""
+    node_votes: dict[str, Holder | None] = {}
     for node in nodes.environment.nodes:
         try:
             lease = nodes.agent(node, "lease", "show", timeout=15)["lease"]
         except RemoteError:
             continue
-        found[node.name] = _vote_of(lease) if lease else None
-    return found
+        node_votes[node.name] = _vote_of(lease) if lease else None
+    return node_votes
 
 
 def _vote_of(lease: Mapping[str, Any]) -> Holder:
@@ -273,13 +258,13 @@ def _vote_of(lease: Mapping[str, Any]) -> Holder:
 
 
 def lease_holder(nodes: Nodes) -> str | None:
-    """Who holds the lease, since when and what for, in words; None when no owner has a majority of the votes."""
+    """Describe the lease holder, or return None if no owner has a majority of the votes."""
     vote = _majority_owner(votes(nodes), nodes)
     return vote.summary if vote else None
 
 
 def _majority_owner(given: Mapping[str, Holder], nodes: Nodes) -> Holder | None:
-    """A vote of the owner who has a majority of them."""
+    """Return one vote of the owner that has a majority, if any."""
     for vote in given.values():
         if sum(other.owner == vote.owner for other in given.values()) > len(nodes.environment.nodes) // 2:
             return vote

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A file that is locked while its run lives: whether a run of this machine has died is known at once."""
+"""A lock file held for the lifetime of a run, so that a dead local run is detected immediately."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from trivet.paths import state_directory
 
 MOMENT = "%Y-%m-%d %H:%M:%S UTC"
 CLOCKS_APART_SECONDS = 600.0
-"""An owner is named by user, machine and process: another machine of the same name may have had the same one once."""
+"""Maximum gap between the lock file's mtime and the lease's start. Another host may have had the same name and pid."""
 
 
 @contextmanager
 def alive(owner: str) -> Iterator[None]:
-    """Have the file, and its lock, which ends with this process however that ends."""
+    """Hold the run's lock file. The kernel releases the lock however the process exits."""
     path = _file(owner)
     handle = taken(path)
     os.utime(path)
@@ -33,11 +33,7 @@ def alive(owner: str) -> Iterator[None]:
 
 
 def died_here(owner: str, since: str) -> bool:
-    """Whether a run was one of this machine, and is dead.
-
-    Args:
-        since: when it took its lease, as a vote has it.
-    """
+    """Return whether the run that acquired the lease at ``since`` was a local process that has died."""
     path = _file(owner)
     if not path.exists() or abs(path.stat().st_mtime - calendar.timegm(time.strptime(since, MOMENT))) > (
         CLOCKS_APART_SECONDS

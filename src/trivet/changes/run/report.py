@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The report that every change leaves beside its journal. One writer writes it once, however the change ends."""
+"""Write the report of a change once, however the change ends."""
 
 from __future__ import annotations
 
@@ -14,15 +14,10 @@ from trivet.probe.report import ProbeReport
 
 
 def write_report_of(label: str, journal: str, probe: ProbeReport | None = None) -> ReportFiles:
-    """Write the report of a change from this machine's copy of its journal; again, it replaces the earlier one.
+    """Write or overwrite a change's report from the local copy of its journal.
 
     Args:
-        label: what an operator types for the environment.
-        journal: the journal's id.
-        probe: what the load beside the change found; None when availability was not measured.
-
-    Raises:
-        TrivetError: when the files cannot be written.
+        probe: results of the probe that ran during the change, if any.
     """
     path = journal_file(label, journal)
     return write_report(
@@ -31,26 +26,22 @@ def write_report_of(label: str, journal: str, probe: ProbeReport | None = None) 
 
 
 class ReportWriter:
-    """A context around a change, and the listener of its events: it passes them on, and writes the report at the end.
+    """Listener and context manager that forwards a change's events and writes its report on exit.
 
-    Nothing is written for a change that was refused before its journal began, nor when this process is killed.
-
-    Args:
-        listener: takes the change's events, and at the end where the report is, or why there is none.
+    No report is written if the change was refused before its journal was created, or if the process is killed.
     """
 
     def __init__(self, label: str, listener: Listener) -> None:
         self.figures: ProbeReport | None = None
-        """What the load beside the change found; set before the end."""
+        """The probe's results. Set this before the context exits."""
         self._label = label
         self._listener = listener
         self._journal: str | None = None
 
     def __call__(self, event: Event) -> None:
-        """Take an event of the change."""
         if isinstance(event, RunStarted):
             if self._journal not in (None, event.journal):
-                # A second change within one measurement: what the probe finds belongs to the last one.
+                # A second change under the same probe: the probe's results go into the last report only.
                 self._write(None)
             self._journal = event.journal
         self._listener(event)
@@ -65,12 +56,12 @@ class ReportWriter:
             self._write(self.figures)
 
     def _write(self, figures: ProbeReport | None) -> None:
-        """No failure to do so may hide what the change did, or the error that is on its way to the operator."""
+        """Write the report. A failure is only a notice, so that it cannot mask the change's own result or error."""
         if self._journal is None:
             return
         try:
             files = write_report_of(self._label, self._journal, figures)
         except (TrivetError, OSError) as problem:
-            self._listener(Noted(f"no report was written: {problem}"))
+            self._listener(Noted(f"could not write the report: {problem}"))
         else:
             self._listener(Reported(str(files.html), str(files.json)))

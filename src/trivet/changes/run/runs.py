@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The runs of an environment: changes, converges, recoveries, cleanings, programs of the operator's. Read, not written.
+"""List and read an environment's runs: changes, converges, recoveries, cleanups and operators' commands.
 
-What the nodes remember and what only this machine knows: a run that began before a majority had an agent, or that lost
-its network before its end.
+Local journals are merged with the nodes' copies. Only the controller knows of a run that started before a majority of
+nodes had an agent, or of the end of a run that lost its network connection.
 """
 
 from __future__ import annotations
@@ -26,23 +26,23 @@ BROKEN_OFF = "broken off"
 UNKNOWN = "unknown"
 OVER_STATES = ("done", "failed", "aborted", "rolled back", "refused")
 THIS_MACHINE = ""
-"""Stands for a node where this machine's own copies are among the nodes'."""
+"""Pseudo node name for the local copies of the journals."""
 
 
 @dataclass(frozen=True, slots=True)
 class RunSummary:
-    """A run in a few words.
+    """Summary of a run.
 
     Attributes:
-        kind: what it is, in one word.
-        what: what for, in words.
-        owner: who ran it last.
-        began: epoch seconds; None where no copy has its first line.
-        seconds: from its begin to its end, or until now while it runs.
-        state: ``running``, ``halted`` (it waits to be gone on with), ``broken off`` (its runner is gone without a
-            word), ``unknown`` (no end, and not enough nodes say who has the lease), or how it ended.
+        kind: the type of run, in one word.
+        what: its description.
+        owner: who last ran it.
+        began: start time in epoch seconds; None if no copy has the first line.
+        seconds: its duration, or the time elapsed if it is still running.
+        state: ``running``, ``halted`` (waiting to be resumed), ``broken off`` (interrupted: its runner died),
+            ``unknown`` (unfinished, and too few nodes respond to identify the lease holder), or its final state.
         error: why it failed or halted.
-        result: what it did, as its kind has it.
+        result: data specific to its kind.
     """
 
     id: str
@@ -57,11 +57,11 @@ class RunSummary:
 
     @property
     def over(self) -> bool:
-        """Whether it ended by itself."""
+        """Whether the run has reached a final state."""
         return self.state in OVER_STATES
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return the summary as JSON data."""
         return asdict(self)
 
 
@@ -73,29 +73,21 @@ class RunDetails:
     lines: tuple[Line, ...]
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return the summary and the journal lines as JSON data."""
         return {**self.summary.to_dict(), "lines": list(self.lines)}
 
 
 def list_runs(nodes: Nodes, limit: int) -> tuple[RunSummary, ...]:
-    """The newest runs, the newest first.
-
-    Args:
-        limit: how many at most.
-    """
+    """Return at most ``limit`` runs, newest first."""
     label = nodes.environment.label
-    listed = NodeJournals(nodes).summaries()
-    found = newest_first({**listed, THIS_MACHINE: _own_summaries(label, limit)})[:limit]
-    lives = _Lives(nodes, found)
-    return tuple(_summary(item, lives.state(item)) for item in found)
+    summaries_by_node = NodeJournals(nodes).summaries()
+    runs = newest_first({**summaries_by_node, THIS_MACHINE: _own_summaries(label, limit)})[:limit]
+    liveness = _Lives(nodes, runs)
+    return tuple(_summary(item, liveness.state(item)) for item in runs)
 
 
 def read_run(nodes: Nodes, id: str) -> RunDetails:
-    """One run with the lines of its journal.
-
-    Raises:
-        InputError: when neither a node that answers nor this machine knows it.
-    """
+    """Return one run with its journal. Raise InputError if no reachable node and no local copy has it."""
     label = nodes.environment.label
     copies = [*NodeJournals(nodes).read(id).values(), _own_lines(label, id)]
     lines = merge(copies)
@@ -106,19 +98,19 @@ def read_run(nodes: Nodes, id: str) -> RunDetails:
 
 
 class _Lives:
-    """Whether the runners of runs without an end live: their lease says so, or for a run without one its process."""
+    """Determines whether unfinished runs are still alive, from the lease or, without one, from the process."""
 
     def __init__(self, nodes: Nodes, found: list[dict[str, Any]]) -> None:
         self._label = nodes.environment.label
         self._owners: set[str] = set()
         self._known = False
         if any(item["state"] == "running" for item in found):
-            answers = asked_votes(nodes)
-            self._owners = {vote.owner for vote in answers.values() if vote is not None}
-            self._known = len(answers) > len(nodes.environment.nodes) // 2
+            node_votes = asked_votes(nodes)
+            self._owners = {vote.owner for vote in node_votes.values() if vote is not None}
+            self._known = len(node_votes) > len(nodes.environment.nodes) // 2
 
     def state(self, item: Mapping[str, Any]) -> str:
-        """The state of a run, told apart where its journal has no end."""
+        """Return a run's state, distinguishing running from interrupted if its journal is unfinished."""
         if item["state"] != "running" or item["owner"] in self._owners:
             return str(item["state"])
         lines = _own_lines(self._label, item["id"])
@@ -130,14 +122,14 @@ class _Lives:
 
 def _summary(item: Mapping[str, Any], state: str) -> RunSummary:
     change = item["change"]
-    ends = time.time() if state == "running" else item["last"]
+    end_time = time.time() if state == "running" else item["last"]
     return RunSummary(
         id=item["id"],
         kind=str(change.get("kind", UNKNOWN)),
         what=str(change.get("summary", UNKNOWN)),
         owner=item["owner"],
         began=item["began"],
-        seconds=round(ends - item["began"], 1) if item["began"] and ends else None,
+        seconds=round(end_time - item["began"], 1) if item["began"] and end_time else None,
         state=state,
         error=item.get("error"),
         result=item.get("result"),
@@ -145,7 +137,7 @@ def _summary(item: Mapping[str, Any], state: str) -> RunSummary:
 
 
 def _own_summaries(label: str, limit: int) -> list[dict[str, Any]]:
-    """Summaries of the newest journals that this machine has a copy of. Their names begin with the time."""
+    """Return summaries of the newest local journals. Ids sort by start time."""
     names = sorted(journal_ids(label), reverse=True)
     return [summary(name, _own_lines(label, name)) for name in names[:limit]]
 
@@ -155,7 +147,7 @@ def _own_lines(label: str, id: str) -> list[Line]:
 
 
 def _runs_here(process: Mapping[str, Any]) -> bool:
-    """Whether a process of this machine lives; of another machine nothing is known, and its copy would lie there."""
+    """Return whether the recorded process is running on this host."""
     if process["host"] != socket.gethostname():
         return False
     try:

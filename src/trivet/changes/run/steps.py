@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A change under way, step by step: what holds before each one, and what is written and told of it.
-
-What the steps are, and what a failed one means for the nodes, is the change's own.
-"""
+"""Step bookkeeping shared by all changes: lease and stop checks, journal lines and events."""
 
 from __future__ import annotations
 
@@ -21,10 +18,9 @@ from trivet.errors import LeaseHeld
 
 @dataclass(frozen=True, slots=True)
 class StepContext:
-    """What every step of a change is made with.
+    """The lease, journal, listener and stop request of a running change.
 
-    Attributes:
-        stop: the operator's wish to stop; another one's comes by the journal.
+    ``stop`` is set by the local operator. Stop requests from other operators arrive through the journal.
     """
 
     lease: HeldLease
@@ -33,14 +29,11 @@ class StepContext:
     stop: StopRequest
 
     def check_lease(self, before: str, **subject: Any) -> None:
-        """Stop without another act when the lease is lost: whoever has it by now may be at the same node.
+        """Raise LeaseHeld if the lease is lost, since its new holder may be working on the same node.
 
         Args:
-            before: the step that would be next.
-            subject: what else the line in the journal says of it.
-
-        Raises:
-            LeaseHeld: naming the reason.
+            before: the step that would run next.
+            fields: additional fields for the journal line.
         """
         try:
             self.lease.check()
@@ -50,45 +43,38 @@ class StepContext:
             raise
 
     def stopped_by(self) -> str:
-        """Who asked to stop, which is written down; empty when nobody did."""
+        """Return who requested a stop and record it in the journal. Return an empty string if there is no request."""
         by = self.stop.by or self.journal.stop_requested_by or ""
         if by:
             self.journal.write("stop requested", by=by)
         return by
 
     def begin(self, step: str, *, node: str | None = None, majority: bool = False, **subject: Any) -> None:
-        """Write down that a step begins, before anything of it is done.
+        """Record the start of a step, before any of it runs.
 
         Args:
-            node: the node that it is done for; None when for all nodes of the change at once.
-            majority: refuse to go on when fewer than a majority of the nodes have it on disk.
-
-        Raises:
-            ChangeHalted: when they have not.
+            node: None if the step applies to all nodes of the change at once.
+            majority: raise ChangeHalted unless a majority of nodes stores the line.
         """
         self.journal.write("begin", majority=majority, **_said(step, node, subject))
         self.listener(StepStarted(step, node))
 
     def do(self, step: str, work: Callable[[], None], *, node: str | None = None, **subject: Any) -> float:
-        """Do a step that was begun; seconds of wall clock. That it failed is written down before its error goes on."""
-        began = time.monotonic()
+        """Run a step, record its end or failure, and return its duration in seconds."""
+        started = time.monotonic()
         try:
             work()
         except BaseException as error:
             self.journal.write("failed", **_said(step, node, subject), error=words(error))
             raise
-        seconds = round(time.monotonic() - began, 2)
+        seconds = round(time.monotonic() - started, 2)
         self.journal.write("end", **_said(step, node, subject), seconds=seconds)
         self.listener(StepEnded(step, seconds, node))
         return seconds
 
     @contextmanager
     def halting(self, remaining: Callable[[], list[str]]) -> Iterator[None]:
-        """Have the journal say that the change ended before its end.
-
-        Args:
-            remaining: names of the nodes that are not finished.
-        """
+        """Record the change as halted if the block raises. ``remaining`` returns the unfinished nodes."""
         try:
             yield
         except BaseException as error:
@@ -97,9 +83,9 @@ class StepContext:
 
 
 def words(error: BaseException) -> str:
-    """An error in words; its kind where it has none."""
+    """Return an error's message, or its type if the message is empty."""
     if isinstance(error, KeyboardInterrupt):
-        return "its operator stopped it at once"
+        return "interrupted by the operator"
     return str(error) or type(error).__name__
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The operator's wish to stop."""
+"""The operator's request to stop a change."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from dataclasses import dataclass
 
 @dataclass(slots=True)
 class StopRequest:
-    """The operator's wish to stop, set by a signal handler.
+    """A request to stop a change, usually set by a signal handler.
 
     Attributes:
-        by: who or what asked; empty when nobody did.
-        at_once: stop after the step that runs, and leave the node as it is; else where it is safe.
+        by: who or what requested the stop; empty if there is no request.
+        at_once: stop after the current step and leave the node as it is, instead of at the next safe point.
     """
 
     by: str = ""

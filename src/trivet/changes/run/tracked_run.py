@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run that is begun anew when it was broken off, such as a converge: under the lease, and in a journal of its own.
+"""Lease and journal for runs that cannot be resumed, such as a converge.
 
-Its journal has two lines, what was begun and how it ended. Nobody waits for one that has no end: its runner was killed,
-and when its lease is gone it counts as broken off.
+The journal has two lines: the plan and the outcome. An unfinished run blocks nothing, and counts as interrupted once
+its lease has expired.
 """
 
 from __future__ import annotations
@@ -26,12 +26,12 @@ from trivet.node.health.facts import LeaseMode
 
 @dataclass(slots=True)
 class Recorded:
-    """A run under way.
+    """A run in progress.
 
     Attributes:
-        journal: the id of its journal.
-        result: what it did, for its journal.
-        failure: why it counts as failed though nothing was raised; empty when it does not.
+        journal: id of its journal.
+        result: data to store in the journal's last line.
+        failure: set this to record the run as failed without raising an exception.
     """
 
     lease: HeldLease
@@ -45,19 +45,16 @@ class Recorded:
 def recorded(
     nodes: Nodes, kind: str, purpose: str, *, mode: LeaseMode = LeaseMode.HANDS_OFF, leased: bool = True
 ) -> Iterator[Recorded]:
-    """Hold the lease of an environment for a run, and write down that it began and how it ended.
-
-    A node that does not answer, or has no agent yet, keeps no line until it does: no run waits for a majority here.
+    """Hold the environment's lease and record the run's start and outcome. Journal writes need no majority.
 
     Args:
-        kind: what it is, in one word.
-        purpose: what for, in words for another operator.
-        mode: what others are kept from meanwhile.
-        leased: whether the nodes have agents that can give their votes; without, only this machine knows of the run
-            until it ends.
+        kind: the type of run, in one word.
+        purpose: shown to other operators.
+        mode: what the lease blocks.
+        leased: False if the nodes have no agents yet. The run is then known only locally until it ends.
 
     Raises:
-        LeaseHeld: when another run has the environment: then nothing is written.
+        LeaseHeld: another run holds the lease. Nothing is recorded.
     """
     owner = run_owner()
     if not leased:
@@ -69,10 +66,10 @@ def recorded(
 
 
 class _Unleased:
-    """In the place of a lease where no majority has an agent: nobody else can have it either."""
+    """Placeholder lease for an environment without a majority of agents, where no run can acquire one."""
 
     def check(self) -> None:
-        """Always held."""
+        """Never fail."""
 
 
 @contextmanager
@@ -84,18 +81,18 @@ def _written(nodes: Nodes, kind: str, purpose: str, lease: HeldLease, owner: str
     process = _process() if isinstance(lease, _Unleased) else None
     journal.write("plan", owner=owner, plan={"environment": environment.name, "change": change}, process=process)
     run = Recorded(lease, owner, journal.id)
-    began = time.monotonic()
+    started = time.monotonic()
     try:
         yield run
     except BaseException as error:
         if isinstance(error, LeaseHeld):
             journal.leave_nodes_alone()
-        journal.write("run failed", error=words(error), **_end(run, began))
+        journal.write("run failed", error=words(error), **_end(run, started))
         raise
     if run.failure:
-        journal.write("run failed", error=run.failure, **_end(run, began))
+        journal.write("run failed", error=run.failure, **_end(run, started))
     else:
-        journal.write("done", **_end(run, began))
+        journal.write("done", **_end(run, started))
 
 
 def _end(run: Recorded, began: float) -> dict[str, Any]:

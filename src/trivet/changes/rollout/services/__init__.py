@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each service's part in a node's turn: the value ``TURN`` of the module that has its name."""
+"""Rollout hooks: one module per service, each defining ``HOOKS``."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups in a node's turn: one that is being made there ends, and another node makes it."""
+"""Rollout hooks for backups."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ SECONDS = 150.0
 
 
 def step_aside(on: NodeContext) -> None:
-    """End the backup of this node: what the store has of it need not be sent again."""
+    """Stop a backup running on this node. Another node repeats it and reuses what was already uploaded."""
     try:
         stopped = on.agent("backup", "stop", timeout=SECONDS)["stopped"]
     except RemoteError as error:
         on.tell(f"backup: {error.message}")
         return
     if stopped:
-        on.tell("the backup that was made here ends; another node makes it")
+        on.tell("stopped the running backup; another node will take it over")
 
 
 HOOKS = ServiceHooks(drain=step_aside)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The database in a node's turn: the writer moves while new connections are held."""
+"""Rollout hooks for the database: the writer switchover."""
 
 from __future__ import annotations
 
@@ -13,73 +13,73 @@ from trivet.model.package_sources import DATABASE_SOURCE, missing_series
 from trivet.node.services.proxy.facts import WRITER_BACKEND
 from trivet.node.specs.database import SERIES
 
-# With the time that the proxies wait for what is in flight below the limit of a hold.
+# This plus IN_FLIGHT_SECONDS must stay below the time limit of a hold.
 APPLIED_SECONDS = 3.0
 CLIENTS = ClientCommands("database")
 NOTE_SECONDS = 8.0
 MOVES = 3
 LOOKS, LOOK_SECONDS = 6, 0.2
-"""How often and for how long the proxies are looked at after a move."""
+"""Number and interval of the proxy checks after a switchover."""
 
 
 def hand_over(on: NodeContext) -> None:
-    """Have another node be the writer, where this one is; refuse to cut whoever reads from it, too."""
+    """Switch the writer over if it is on this node. Otherwise check that no reader would be disrupted."""
     if on.every_agent("proxy", "states")[on.node.name]["writer"] == on.node.name:
-        on.tell("handing over the database writer")
+        on.tell("switching over the database writer")
         _move(on)
     else:
         on.watched(CLIENTS)
 
 
 def note_clients(on: NodeContext) -> None:
-    """Have the other nodes note who is connected: in their own turn they need not watch them age."""
+    """Have the other nodes record their clients now, which shortens the watch when they are updated."""
     on.nodes.at_once(lambda node: on.nodes.asked(node, CLIENTS.watch(0), NOTE_SECONDS), on.others)
 
 
 def _move(on: NodeContext) -> None:
-    """Move the writer until the proxies keep the new one.
+    """Repeat the switchover until the proxies keep the new writer.
 
-    They tell one another whom connections stick to. What one of them said right before the move may reach another
-    right after it, which tells it on: then all of them are back (seen with HAProxy 2.6, nearly without load).
+    The proxies share a stick table. An update sent just before the switchover can arrive just after it and revert all
+    of them to the old writer. This happens with HAProxy 2.6 under very low load.
     """
     for _ in range(MOVES):
         on.uncut(CLIENTS, lambda newest: on.held(WRITER_BACKEND, lambda: _applied(on), CLIENTS, newest))
-        if not (back := _gone_back(on)):
+        if not (reverted := _gone_back(on)):
             return
-        on.tell(f"{back} went back to {on.node.name} as the writer; it is handed over again")
+        on.tell(f"{reverted} reverted to {on.node.name} as the writer; repeating the switchover")
     raise ChangeHalted(
-        f"the proxies went back to {on.node.name} as the writer {MOVES} times; nothing of it was touched",
+        f"the proxies reverted to {on.node.name} as the writer {MOVES} times; the node is unchanged",
         on.status_command,
     )
 
 
 def _gone_back(on: NodeContext) -> str:
-    """The nodes whose proxies write to this node again, in words; empty when none does for a while."""
+    """Poll briefly and return the names of the nodes whose proxy writes to this node again, if any."""
     for _ in range(LOOKS):
         states = on.every_agent("proxy", "states")
-        if back := [name for name, state in states.items() if state["writer"] == on.node.name]:
-            return " and ".join(back)
+        if reverted := [name for name, state in states.items() if state["writer"] == on.node.name]:
+            return " and ".join(reverted)
         time.sleep(LOOK_SECONDS)
     return ""
 
 
 def _applied(on: NodeContext) -> str:
-    """Wait until every other node has applied all commits; the nodes that may be the writer then."""
-    wanted = on.agent("database", "status")["last_committed"]
-    arguments = ("database", "applied", str(wanted), "--wait", str(APPLIED_SECONDS))
-    answers = on.nodes.agents(on.others, *arguments, timeout=APPLIED_SECONDS + 15)
-    if late := [name for name, answer in answers.items() if not answer["applied"]]:
+    """Wait until all other nodes have applied this node's commits, and return them as writer candidates."""
+    last_commit = on.agent("database", "status")["last_committed"]
+    arguments = ("database", "applied", str(last_commit), "--wait", str(APPLIED_SECONDS))
+    responses = on.nodes.agents(on.others, *arguments, timeout=APPLIED_SECONDS + 15)
+    if lagging := [name for name, response in responses.items() if not response["applied"]]:
         raise ChangeHalted(
-            f"{' and '.join(late)} did not apply what {on.node.name} committed within {APPLIED_SECONDS:.0f} s",
+            f"{' and '.join(lagging)} did not apply the commits of {on.node.name} within {APPLIED_SECONDS:.0f} s",
             on.status_command,
         )
-    return ",".join(answers)
+    return ",".join(responses)
 
 
 def use_everywhere(on: NodeContext) -> None:
-    """Have every proxy take any node as the writer again."""
-    everyone = ",".join(node.name for node in on.environment.nodes)
-    on.answering_agents("proxy", "release", WRITER_BACKEND, "--ready", everyone)
+    """Make every node eligible as the writer again on all proxies."""
+    all_nodes = ",".join(node.name for node in on.environment.nodes)
+    on.answering_agents("proxy", "release", WRITER_BACKEND, "--ready", all_nodes)
 
 
 def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
@@ -96,8 +96,8 @@ def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
         yield Refusal(missing.problem, remedy)
     elif old != new:
         yield (
-            f"MariaDB {new} joins a cluster of {old} by the changes that it has missed, and not by a whole copy: what "
-            f"is written while a node is away has to fit into database_gcache_mib"
+            f"MariaDB {new} can join a {old} cluster only by incremental state transfer: all writes made while a "
+            "node is down must fit into database_gcache_mib"
         )
 
 
@@ -105,7 +105,7 @@ HOOKS = ServiceHooks(
     sessions=("database",),
     hand_over=hand_over,
     drained_in=(WRITER_BACKEND, "db_reader"),
-    let_go=lambda on: on.let_go(CLIENTS),
+    let_go=lambda context: context.let_go(CLIENTS),
     used_in=("db_reader",),
     used=use_everywhere,
     look_ahead=note_clients,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The shared files in a node's turn: what it missed is healed before it is used."""
+"""Rollout hooks for the shared volume."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from trivet.errors import RemoteError
 
 
 def heal(on: NodeContext) -> None:
-    """Heal the volume now instead of at its next crawl; the verdict says when nothing is left."""
+    """Start healing the volume without waiting for the next crawl. The health check reports when it is done."""
     try:
         on.agent("files", "heal", "--timeout", "0", timeout=90)
     except RemoteError as error:

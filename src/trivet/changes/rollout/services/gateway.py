@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The gateway addresses in a node's turn: moves one from a node to another without cutting a connection off.
+"""Move gateway addresses between nodes without dropping connections.
 
-The steps and their reasons are in :mod:`trivet.node.services.gateway.command`, which does the node's part of each.
+:mod:`trivet.node.services.gateway.command` explains the procedure and implements the node's side.
 """
 
 from __future__ import annotations
@@ -18,31 +18,23 @@ from trivet.errors import ChangeHalted, RemoteError
 from trivet.machines.remote import Nodes
 from trivet.model import Node
 
-# Longer than HAProxy keeps an idle connection of a client open (a test).
+# Must exceed HAProxy's idle timeout for clients; a test checks this.
 CONNECTIONS_SECONDS = 50
-# The repeated gratuitous ARP of the new holder is out by then: vrrp_garp_master_delay of role gateway is 1 s.
+# Covers the new holder's repeated gratuitous ARP: the gateway role sets vrrp_garp_master_delay to 1 s.
 ANNOUNCED_SECONDS = 1.5
-# Longer than a move takes. What a killed runner has left is not to send customers to a node that has died since.
+# Longer than a move, but limited so that a killed runner's rule does not keep forwarding to a dead node.
 FORWARD_SECONDS = 120
 
 
 def reload_proxy(nodes: Nodes, node: Node) -> None:
-    """Have the HAProxy of a node end each connection that it keeps with its next response.
-
-    Raises:
-        RemoteError: it could not be reloaded.
-    """
+    """Reload a node's HAProxy, which then closes each keep-alive connection after its next response."""
     result = nodes.run(node, ["systemctl", "reload", "haproxy"], timeout=60)
     if result.code != 0:
         raise RemoteError(f"{node.name}: HAProxy could not be reloaded: {result.error}")
 
 
 class GatewayMove:
-    """Moves gateway addresses of an environment.
-
-    Args:
-        owner: recorded with every rule and release.
-    """
+    """Moves an environment's gateway addresses. ``owner`` is recorded with every forwarding rule and release."""
 
     def __init__(self, nodes: Nodes, owner: str, tell: Callable[[str], None]) -> None:
         self._nodes = nodes
@@ -51,40 +43,32 @@ class GatewayMove:
         self._ending: dict[str, list[Future[None]]] = {}
 
     def next_holder(self, node: Node) -> Node:
-        """The node that takes the addresses of ``node``: the next one in ring order."""
+        """Return the next node in ring order, which takes over this node's addresses."""
         ring = self._nodes.environment.nodes
         return ring[node.node_id % len(ring)]
 
     def check_others(self, node: Node) -> None:
-        """Nothing to know beforehand: the next holder is asked when an address moves."""
+        """Do nothing: the next holder is checked when an address moves."""
 
     def leave(self, node: Node) -> None:
-        """Move every gateway address that a node holds to the next node.
-
-        Raises:
-            TrivetError: when one did not move, or a node does not answer.
-        """
+        """Move every gateway address that a node holds to the next node."""
         for address in self._nodes.agent(node, "gateway", "held")["held"]:
             self.move(address, node, self.next_holder(node))
 
     def wait_back(self, node: Node) -> None:
-        """Nothing to wait for: an address that is at home is answered there."""
+        """Do nothing: a node receives traffic as soon as it holds its address."""
 
     def bring_home(self) -> None:
-        """Move every address that another node holds to the node at which it is at home.
-
-        Raises:
-            TrivetError: when one did not move, or a node does not answer.
-        """
+        """Move every gateway address back to the node that normally holds it."""
         for home in self._nodes.environment.nodes:
             self.come_home(home)
 
     def come_home(self, home: Node) -> None:
-        """Move the address of ``home`` there, unless it is there already, and have nobody forward it any more.
+        """Move the address of ``home`` back to that node if necessary, and remove all forwarding rules for it.
 
         Raises:
-            ChangeHalted: when it did not move.
-            RemoteError: when a node does not answer; where one does not from the begin on, nothing was moved.
+            ChangeHalted: the address did not move.
+            RemoteError: a node is unreachable. If it was so from the start, nothing was moved.
         """
         environment = self._nodes.environment
         address = environment.gateways[home.node_id - 1]
@@ -93,7 +77,7 @@ class GatewayMove:
         if len(holders) != 1:
             names = ", ".join(node.name for node in holders) or "no node"
             raise ChangeHalted(f"gateway address {address} is held by {names}; exactly one node must hold it")
-        # What a run that was broken off has left.
+        # Clean up after an interrupted run.
         self._allow(address, [node for node in environment.nodes if address in states[node.name]["releases"]])
         forwarding = {node.name: node for node in environment.nodes if address in states[node.name]["forwards"]}
         if holders[0].name != home.name:
@@ -103,16 +87,16 @@ class GatewayMove:
             self.settle(node)
 
     def move(self, address: str, old: Node, new: Node) -> None:
-        """Move an address; on a failure before the address moved, new connections stay with the old holder.
+        """Move an address. If this fails before the address has moved, the old holder keeps the new connections.
 
-        The old holder goes on forwarding it for ANNOUNCED_SECONDS, for those who have not learnt of it yet; whoever
-        needs to know that it does no more calls :meth:`settle`.
+        The old holder forwards for another ANNOUNCED_SECONDS, for peers with stale ARP entries. Call :meth:`settle`
+        to wait for that to end.
 
         Raises:
-            ChangeHalted: when it did not move.
+            ChangeHalted: the address did not move.
         """
         self._tell(f"moving {address} from {old.name} to {new.name}")
-        # A dozen questions, for each of which an agent would be started anew.
+        # Use sessions to avoid starting an agent for each of about a dozen commands.
         with self._nodes.sessions(self._nodes.environment.nodes, "gateway"):
             self._move(address, old, new)
 
@@ -133,29 +117,25 @@ class GatewayMove:
             agent(old, "gateway", "release", address, "--owner", self._owner)
             agent(new, "gateway", "take", address)
         except RemoteError as error:
-            raise ChangeHalted(f"gateway address {address} did not come to {new.name}: {error.message}") from error
+            raise ChangeHalted(f"gateway address {address} did not move to {new.name}: {error.message}") from error
         finally:
-            # Whatever happened, everybody must be able to take the address at the next failure.
+            # Whatever happened, every node must be eligible for the address at the next failover.
             moved = time.monotonic()
             self._allow(address, [old, *others])
-        # A forward must not outlast its use, whatever its runner waits for meanwhile.
-        ending = meanwhile(partial(self._end, old, address, moved + ANNOUNCED_SECONDS))
-        self._ending.setdefault(old.name, []).append(ending)
+        # Remove the forwarding rule on time, even if the runner is waiting for something else.
+        cleanup = meanwhile(partial(self._end, old, address, moved + ANNOUNCED_SECONDS))
+        self._ending.setdefault(old.name, []).append(cleanup)
 
     def settle(self, node: Node) -> None:
-        """Wait until a node forwards nothing any more, also nothing that an earlier run has left there.
-
-        Raises:
-            RemoteError: when the node does not do it.
-        """
-        for ending in self._ending.pop(node.name, []):
-            ending.result()
+        """Wait until a node has no forwarding rules, including any left by an earlier run."""
+        for cleanup in self._ending.pop(node.name, []):
+            cleanup.result()
         self._end(node, "all", time.monotonic())
 
     def _end(self, node: Node, address: str, due: float) -> None:
-        """End a forward of a node when it is time; where the node still holds the address, what is forwarded goes on.
+        """Remove a forwarding rule at time ``due``. If the node still holds the address, forwarded connections go on.
 
-        One address at a time: another one of the node may be on its way just then.
+        Addresses are handled separately, since another address of the node may be moving at the same time.
         """
         time.sleep(max(0.0, due - time.monotonic()))
         self._nodes.agent(node, "gateway", "end", address)
@@ -164,24 +144,24 @@ class GatewayMove:
         return ("--owner", self._owner, "--expires", str(FORWARD_SECONDS))
 
     def _allow(self, address: str, nodes: list[Node]) -> None:
-        """Make nodes eligible again. Where it fails, the release ends by its own expiry on the node."""
+        """Make nodes eligible for the address again. If this fails, the release flag expires by itself."""
         for node in nodes:
             with suppress(RemoteError):
                 self._nodes.agent(node, "gateway", "allow", address)
 
     def _wait_ended(self, address: str, node: Node) -> None:
-        """Wait until no connection to the address ends on the node any more: moving it would cut them off."""
+        """Wait until the node has no connections to the address, since moving it would drop them."""
         seconds = CONNECTIONS_SECONDS
-        answer = self._nodes.agent(
+        response = self._nodes.agent(
             node, "gateway", "connections", address, "--wait", str(seconds), timeout=seconds + 15
         )
-        if answer["connections"]:
+        if response["connections"]:
             raise RemoteError(
-                f"{node.name}: {answer['connections']} connections to {address} did not end within {seconds} s"
+                f"{node.name}: {response['connections']} connections to {address} did not close within {seconds} s"
             )
 
     def _take_back(self, address: str, old: Node, new: Node, others: list[Node]) -> None:
-        """Leave the address with its old holder. What cannot be undone now ends by its own expiry on the node."""
+        """Undo a failed move. Rules that cannot be removed now expire by themselves."""
         self._allow(address, others)
         try:
             self._nodes.agent(old, "gateway", "retain", address)
@@ -189,8 +169,8 @@ class GatewayMove:
             self._wait_ended(address, new)
             self._nodes.agent(old, "gateway", "clear", address)
         except RemoteError as error:
-            self._tell(f"the hand-over rules of {address} stay until they expire: {error.message}")
+            self._tell(f"the forwarding rules for {address} remain until they expire: {error.message}")
 
 
 HOOKS = ServiceHooks()
-"""What it has to do is a step of its own."""
+"""Empty, because moving the gateway is a separate rollout step."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""RabbitMQ in a node's turn: it hands its leaders over and sends its clients on before anything stops."""
+"""Rollout hooks for RabbitMQ."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ WAIT_SECONDS = 60.0
 
 
 def step_aside(on: NodeContext) -> None:
-    """Hand the queues' leaders to other nodes, and close the clients' connections in AMQP's own words.
+    """Move queue leaders to other nodes and close client connections with an AMQP close.
 
-    Connections live for hours, so no proxy would ever find the node idle by itself.
+    Connections last for hours, so the node would otherwise never become idle.
     """
-    answer = on.agent("rabbitmq", "hand-over", "--wait", str(WAIT_SECONDS), timeout=WAIT_SECONDS + 60)
-    on.tell(f"RabbitMQ: {answer['leaders']} queues handed over, {answer['connections']} connections sent on")
+    response = on.agent("rabbitmq", "hand-over", "--wait", str(WAIT_SECONDS), timeout=WAIT_SECONDS + 60)
+    on.tell(f"RabbitMQ: moved {response['leaders']} queue leaders, closed {response['connections']} connections")
 
 
 def copy_queues(on: NodeContext) -> None:
-    """Take copies of the queues that were declared while the node was away; the verdict says whether any is missing."""
+    """Add replicas of queues that were declared while the node was down. The health check reports missing ones."""
     try:
         on.agent("rabbitmq", "grow", timeout=120)
     except RemoteError as error:
@@ -30,20 +30,20 @@ def copy_queues(on: NodeContext) -> None:
 
 
 def take_part(on: NodeContext) -> None:
-    """Take clients again, and a share of the leaders."""
+    """Accept clients again and rebalance the queue leaders."""
     on.agent("rabbitmq", "take-part", timeout=120)
 
 
 def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal]:
-    """Refuse a broker that its cluster would not take, and that could not read what is on its disk.
+    """Refuse an upgrade to a version that could neither join the cluster nor read its data.
 
-    Source: RabbitMQ's documentation, "Upgrading RabbitMQ": to 4.0 from 3.13 alone, with every stable feature flag.
+    RabbitMQ 4.0 upgrades only from 3.13 with all stable feature flags enabled (see "Upgrading RabbitMQ" in its docs).
     """
     old, new = upgrade.before.rabbitmq, upgrade.after.rabbitmq
     if old != new:
         yield Refusal(
-            f"RabbitMQ {new} joins no cluster of {old}, and does not read its data",
-            "docs/how-to/upgrade-debian.md says how to go without RabbitMQ meanwhile",
+            f"RabbitMQ {new} cannot join a {old} cluster or read its data",
+            "see docs/how-to/upgrade-debian.md for how to upgrade with RabbitMQ disabled",
         )
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Redis in a node's turn: its primaries move while new connections are held, and none is stopped."""
+"""Rollout hooks for Redis: primaries are switched over before their node stops."""
 
 from __future__ import annotations
 
@@ -9,20 +9,20 @@ from trivet.node.services.redis.roles import SESSIONS_FIRST
 
 
 def hand_over(on: NodeContext) -> None:
-    """Have another node be the primary of each instance, where this one is."""
+    """Switch over each instance whose primary is on this node."""
     for instance in SESSIONS_FIRST:
-        seen = on.agent("redis", "status")["instances"][instance]
-        if seen["role"] == "master":
+        status = on.agent("redis", "status")["instances"][instance]
+        if status["role"] == "master":
             _move(on, instance)
-        elif primary := next((other for other in on.others if other.address == seen["primary_address"]), None):
-            # A hand-over that was broken off may not have come to its end; at once where it has.
+        elif primary := next((other for other in on.others if other.address == status["primary_address"]), None):
+            # Complete an interrupted switchover. Returns immediately if there is none.
             _settle(on, instance, primary.name)
 
 
 def hand_over_late(on: NodeContext) -> None:
-    """Hand over the primaries that Sentinel gave the node while it was drained, since another one died.
+    """Switch over primaries that Sentinel promoted on the drained node after another node failed.
 
-    A node that says nothing of its Redis is left to the playbook, which refuses to stop a primary.
+    If Redis cannot be queried, rely on the playbook, which refuses to stop a primary.
     """
     try:
         instances = on.agent("redis", "status")["instances"]
@@ -34,15 +34,15 @@ def hand_over_late(on: NodeContext) -> None:
 
 
 def _move(on: NodeContext, instance: str) -> None:
-    on.tell(f"handing over the Redis primary of {instance}")
+    on.tell(f"switching over the Redis {instance} primary")
     clients = ClientCommands("redis", (instance,))
     new = on.uncut(clients, lambda newest: _moved(on, instance, clients, newest))
     _settle(on, instance, new)
 
 
 def _moved(on: NodeContext, instance: str, clients: ClientCommands, newest: int) -> str:
-    """Hand the primary over once; the node that has it then."""
-    # While nobody is held yet: Sentinel takes longer to choose than Redis to hand over.
+    """Attempt one switchover and return the new primary's node."""
+    # Choose the candidate before holding connections: the choice takes longer than the switchover.
     chosen = str(on.agent("redis", "nominate", instance, "--owner", on.owner, timeout=60)["to"])
     failover = ("redis", "failover", instance, "--to", chosen)
     return on.held(f"redis_{instance}_primary", lambda: str(on.agent(*failover, timeout=60)["to"]), clients, newest)
@@ -55,11 +55,11 @@ def _let_go(on: NodeContext) -> None:
 
 
 def _settle(on: NodeContext, instance: str, primary: str) -> None:
-    """Wait until every Sentinel and every replica have taken the primary in, and have all keep their roles."""
+    """Wait until all Sentinels and replicas follow the new primary, and persist their roles."""
     on.agent("redis", "settled", instance, "--primary", primary, timeout=60)
 
 
-# A replica is down as a primary and a primary down as a replica: whether a node is used follows from the role.
+# No `used_in`: an instance is down in either the primary or the replica backend, depending on its role.
 HOOKS = ServiceHooks(
     sessions=("redis",),
     hand_over=hand_over,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Solr in a node's turn. A drained node hands it over by itself, and the drain waits until no proxy uses it."""
+"""Rollout hooks for Solr. A drained node gives up Solr by itself; the drain waits until no proxy uses it."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The web server in a node's turn: HAProxy alone takes it out and in."""
+"""Rollout hooks for the web server, which is drained through HAProxy alone."""
 
 from __future__ import annotations
 
@@ -13,29 +13,29 @@ from trivet.node.specs.web import PHP_VERSION
 
 
 def judge_upgrade(upgrade: Upgrade) -> Iterator[Refusal | str]:
-    """Refuse a PHP that the inventory or a kept release needs and the next Debian cannot get; warn of a change."""
+    """Refuse if the target Debian cannot provide a required PHP version or extension. Warn if the version changes."""
     old, new = upgrade.before.php, upgrade.after.php
-    if (asked := upgrade.environment.terms_on(upgrade.after.name)[PHP_VERSION]) != new:
+    if (configured := upgrade.environment.terms_on(upgrade.after.name)[PHP_VERSION]) != new:
         yield Refusal(
-            f"php_fpm_version is {asked} in the inventory, and Debian {upgrade.after.version} has PHP {new}",
+            f"php_fpm_version is {configured} in the inventory, but Debian {upgrade.after.version} has PHP {new}",
             f"remove it from {upgrade.environment.inventory}, once the application runs on PHP {new}",
         )
     elif unavailable := _unavailable(upgrade):
         source = upgrade.environment.php_source
         setting = "set a php_source that has it" if source else f"add `{PHP_SOURCE}: {PRESETS[PHP_SOURCE].name}`"
         yield Refusal(
-            f"a kept release needs {', '.join(unavailable)}, which Debian {upgrade.after.version} does not have",
+            f"a retained release needs {', '.join(unavailable)}, which Debian {upgrade.after.version} does not have",
             f"{setting} in {upgrade.environment.inventory}",
         )
     elif old != new and not upgrade.php_packages:
         yield (
-            f"PHP {new} runs the application instead of {old}, on each node from its upgrade on: try it first, in a "
-            f"lab of `--release {upgrade.after.name}`. The next deploy has to say `type: php:{new}`"
+            f"each upgraded node runs the application on PHP {new} instead of {old}: test it first in a "
+            f"lab created with `--release {upgrade.after.name}`. The next deploy must specify `type: php:{new}`"
         )
 
 
 def _unavailable(upgrade: Upgrade) -> list[str]:
-    """The PHP versions and extension packages of kept releases that neither the next Debian nor the source has."""
+    """Return the required PHP versions and extensions that neither the target Debian nor ``php_source`` provides."""
     source, unavailable = upgrade.environment.php_source, set()
     for package in upgrade.php_packages:
         version, _, name = package.removeprefix("php").partition("-")
