@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The deploy: a release of an application goes live on all nodes, while customers go on.
+"""Deploy an application release to all nodes while they keep serving traffic.
 
-check → ship → prepare → ask → (hold) → hook → warm → record → switch → (release) → post-deploy → retire → verdict.
-Up to *record* nothing is changed for customers, and whatever fails is undone. From *record* on the deploy is gone on
-with (``--resume``) or taken back (``trivet rollback``).
+The steps are listed in ``plan``. A failure before the *record* step is invisible to users and is undone automatically.
+From then on, the operator must resume the deploy (``--resume``) or revert it (``trivet rollback``).
 """
 
 from __future__ import annotations

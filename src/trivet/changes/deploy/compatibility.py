@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether an environment has the runtime and the services that an application asks for."""
+"""Check that an environment has the runtime and the services that an application requires."""
 
 from __future__ import annotations
 
@@ -22,11 +22,7 @@ from trivet.release.runtime.versions import too_new
 def check_runtime(
     environment: Environment, project: Project, application: Application, *, proxied: bool = True
 ) -> None:
-    """Raise the first of :func:`runtime_problems`.
-
-    Raises:
-        InputError: The environment cannot run the application.
-    """
+    """Raise the first of :func:`runtime_problems`, if any."""
     for problem in runtime_problems(environment, project, application, proxied=proxied):
         raise problem
 
@@ -34,7 +30,7 @@ def check_runtime(
 def runtime_problems(
     environment: Environment, project: Project, application: Application, *, proxied: bool = True
 ) -> Iterator[InputError]:
-    """Every reason why the nodes cannot run an application. Each message starts with the file's name.
+    """Yield every reason why the nodes cannot run an application. Each message starts with a file name.
 
     Args:
         proxied: Whether HAProxy checks this application's health page.
@@ -42,29 +38,31 @@ def runtime_problems(
     if application.runtime != "php":
         yield InputError(
             f"{application.file}: type is {application.runtime}:{application.version}; "
-            f"applications of Staging and Production run on PHP"
+            "Staging and Production support only PHP applications"
         )
         return
     yield from _php_problems(environment, project, application)
     related = {item.service for item in application.relationships}
-    yield from too_new((one for one in project.services if one.id in related), environment.terms, environment.name)
+    yield from too_new(
+        (service for service in project.services if service.id in related), environment.terms, environment.name
+    )
     for kind, name, switch in (("rabbitmq", "RabbitMQ", rabbitmq.ENABLED), ("solr", "Solr", solr.ENABLED)):
         if not environment.terms[switch] and (relationship := _relates_to(project, application, kind)):
             yield InputError(
-                f"{application.file}: the relationship {relationship} is a {name}, and {environment.name} has none",
+                f"{application.file}: the relationship {relationship} needs {name}, but {environment.name} has none",
                 f"set {switch.name}: true in the inventory, and run trivet converge {environment.label}",
             )
     checked = environment.application.health_page if environment.application and proxied else None
-    if checked is not None and checked != (own := project.own(application.name).health_page):
+    if checked is not None and checked != (configured := project.own(application.name).health_page):
         yield InputError(
-            f"{OWN_FILE}: health_page of {application.name} is {own}, and every HAProxy of {environment.name} asks "
-            f"for {checked}",
-            f"set trivet_application.health_page to {own} and run trivet converge {environment.label}",
+            f"{OWN_FILE}: health_page of {application.name} is {configured}, but HAProxy on {environment.name} checks "
+            f"{checked}",
+            f"set trivet_application.health_page to {configured} and run trivet converge {environment.label}",
         )
 
 
 def available_php(environment: Environment) -> tuple[str, ...]:
-    """The PHP versions that the nodes can install."""
+    """Return the PHP versions that the nodes can install."""
     source = php_source(environment.variables, environment.inventory)
     return php_versions(RELEASES[environment.terms[DEBIAN_RELEASE]], source)
 
@@ -81,14 +79,14 @@ def _php_problems(environment: Environment, project: Project, application: Appli
             need = f"{application.file}: type is php:{version}"
         native = release_where(lambda release: release.php == version)
         yield InputError(
-            f"{need}, and {environment.name} has php:{' and php:'.join(available)}"
-            + (f"; PHP {version} is that of Debian {native.version}" if native else ""),
+            f"{need}, but {environment.name} has php:{' and php:'.join(available)}"
+            + (f"; PHP {version} ships with Debian {native.version}" if native else ""),
             add_source if version in PHP_VERSIONS else _unknown_php_remedy(version, application),
         )
         return
     from_source = source is not None and version in source.versions
     for name in application.extensions:
-        # The check of the project reports a name that no source has.
+        # An extension that no source provides is reported by the project check instead.
         needs_source = php.availability(name, version, from_source=True) is php.Availability.PACKAGED
         if needs_source and php.availability(name, version, from_source=from_source) is php.Availability.UNAVAILABLE:
             yield InputError(f"{application.file}: Debian has no extension `{name}` for PHP {version}", add_source)
@@ -102,6 +100,6 @@ def _unknown_php_remedy(version: str, application: Application) -> str:
 
 
 def _relates_to(project: Project, application: Application, kind: str) -> str | None:
-    """The first relationship to a kind of service."""
+    """Return the name of the application's first relationship to this type of service."""
     kinds = {service.id: service.type for service in project.services}
     return next((item.name for item in application.relationships if kinds.get(item.service) == kind), None)

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a release runs with in an environment: the description of an instance, and the accounts that it needs.
-
-Touches nothing.
-"""
+"""Compute the instance (a release plus its configuration in an environment) and the database accounts it needs."""
 
 from __future__ import annotations
 
@@ -40,25 +37,25 @@ from trivet.release.runtime.paths import Places
 from trivet.release.runtime.private import Protection
 
 MASTER_FILE, POOL_FILE = "/etc/trivet/php-fpm/master.conf", "/etc/trivet/php-fpm/pool.conf"
-"""Written by the role ``php_fpm``: what a master and its pool get of their node."""
+"""Node-specific PHP-FPM master and pool settings, written by the ``php_fpm`` role."""
 UNNAMED = "0" * 8
-"""Stands for what is not known before everything else is: the name follows from the rest."""
+"""Placeholder suffix for an instance's name, which is a hash of the rest of the instance."""
 
 
 @dataclass(frozen=True, slots=True)
 class Composed:
-    """What a deploy brings to the nodes beside the code."""
+    """Everything that a deploy sends to the nodes besides the code."""
 
     instance: Instance
     accounts: tuple[Account, ...]
     beside: tuple[Release, ...] = ()
     """The releases of the project's other applications."""
     cores: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
-    """Of each Solr that they relate to, with their files: by its id and their names."""
+    """The Solr cores with their files, by service id and core name."""
 
     @property
     def data(self) -> Data:
-        """Where it keeps its data."""
+        """The locations of the application's data."""
         databases = (name for account in self.accounts for name in account.rights)
         mounts = (mount.source for mount in self.instance.mounts if mount.shared)
         return Data(self.instance.application, frozenset(databases), frozenset(mounts))
@@ -74,39 +71,39 @@ def compose(
     reach: Reach | None = None,
     beside: Sequence[tuple[Application, Release]] = (),
 ) -> Composed:
-    """Describe the instance of a release in an environment.
+    """Compute the instance of a release in an environment.
 
     Args:
-        files: folder with the project's files.
-        custom: variables of the environment, by names as the platform has them.
-        reach: where its services are found; by default as on a node.
-        beside: the project's other applications, which go live with it.
+        files: directory with the project's files.
+        custom: the environment's variables, named as on the cloud platform.
+        reach: how to reach the services. Defaults to the addresses on a cluster node.
+        beside: the project's other applications, which are deployed with it.
 
     Raises:
-        InputError: the environment does not have what the application asks for.
+        InputError: the environment lacks something that the application requires.
     """
     check_runtime(environment, project, application)
     if reach is None:
         _check_cores(environment, project)
-    given = _Given(environment, project, files, custom, reach, (application.name, *(item.name for item, _ in beside)))
+    inputs = _Given(environment, project, files, custom, reach, (application.name, *(item.name for item, _ in beside)))
     others = []
-    for item, its in beside:
+    for item, other_release in beside:
         check_runtime(environment, project, item, proxied=False)
-        others.append(_named(given, item, its, ()))
-    accounts = [account for name in (application, *(item for item, _ in beside)) for account in _accounts(given, name)]
-    instance = _named(given, application, release, tuple(others))
-    related = {item.service for one in (application, *(item for item, _ in beside)) for item in one.relationships}
+        others.append(_named(inputs, item, other_release, ()))
+    accounts = [account for name in (application, *(item for item, _ in beside)) for account in _accounts(inputs, name)]
+    instance = _named(inputs, application, release, tuple(others))
+    related = {item.service for app in (application, *(item for item, _ in beside)) for item in app.relationships}
     cores = {
-        service: {name: core.packed(files) for name, core in its.items()}
-        for service, its in project.cores.items()
+        service: {name: core.packed(files) for name, core in service_cores.items()}
+        for service, service_cores in project.cores.items()
         if service in related
     }
-    return Composed(instance, tuple(accounts), tuple(its for _, its in beside), cores)
+    return Composed(instance, tuple(accounts), tuple(other_release for _, other_release in beside), cores)
 
 
 @dataclass(frozen=True, slots=True)
 class _Given:
-    """What all applications of a deploy have in common; ``served`` are their names, the first answers by default."""
+    """Inputs shared by all applications of a deploy. ``served`` lists their names, the default application first."""
 
     environment: Environment
     project: Project
@@ -117,26 +114,27 @@ class _Given:
 
 
 def _named(given: _Given, application: Application, release: Release, beside: tuple[Instance, ...]) -> Instance:
-    """The instance. Each deploy has a new one: what its hook generates must not be what customers get meanwhile.
+    """Build the instance and derive its name.
 
-    One of another application, which the deploy may leave as it is, has the name that follows from what it runs with.
+    Every deploy gets a new name, so that files generated by its hook cannot reach the active instance. A secondary
+    application without per-instance mounts is named by its configuration alone, so an unchanged one keeps running.
     """
     draft = _instance(given, application, release, f"{release.name}-{UNNAMED}", beside)
     is_new = application.name == given.served[0] or any(contract.is_own(item.source) for item in draft.mounts)
-    runs_with = [draft.to_dict(), time.time_ns() if is_new else 0]
-    made = hashlib.sha256(json.dumps(runs_with, sort_keys=True).encode()).hexdigest()[:8]
-    return _instance(given, application, release, f"{release.name}-{made}", beside)
+    configuration = [draft.to_dict(), time.time_ns() if is_new else 0]
+    digest = hashlib.sha256(json.dumps(configuration, sort_keys=True).encode()).hexdigest()[:8]
+    return _instance(given, application, release, f"{release.name}-{digest}", beside)
 
 
 def _check_cores(environment: Environment, project: Project) -> None:
-    """Nodes have one Solr for all such services; a branch environment has one for each."""
+    """Reject duplicate core names: on a cluster, all Solr services share one server."""
     seen: dict[str, str] = {}
     for service, cores in project.cores.items():
         for name, core in cores.items():
             if (first := seen.setdefault(name, service)) != service:
                 raise InputError(
-                    f"{core.key}: {first} has a core {name} too, and {environment.name} has one Solr for both",
-                    "give each core a name of its own under `cores`",
+                    f"{core.key}: {first} also has a core {name}, and both share one Solr server on {environment.name}",
+                    "give each core a unique name under `cores`",
                 )
 
 
@@ -144,19 +142,19 @@ def _instance(
     given: _Given, application: Application, release: Release, name: str, beside: tuple[Instance, ...]
 ) -> Instance:
     environment, project, custom = given.environment, given.project, given.custom
-    where = _places(environment, application, release, name)
-    # A branch environment is one machine: what its hook generates is on its disk already.
-    former = {item.target: item.source for item in paths.mounts(application, where)}
+    locations = _places(environment, application, release, name)
+    # A branch environment has one machine, so files generated by its hook need no distribution.
+    shared_sources = {item.target: item.source for item in paths.mounts(application, locations)}
     mounted = application
     if given.reach is None:
         mounted = with_own_folders(application, given.files, custom, release.parts)
-    inside = application.root.strip("/")
-    ini = given.files / inside / "php.ini"
+    app_root = application.root.strip("/")
+    ini = given.files / app_root / "php.ini"
     addresses = sites.addresses(given.served)
     is_first = application.name == given.served[0]
-    own = project.own(application.name)
+    settings = project.own(application.name)
     logins = _logins(environment, project, application)
-    of_process = variables.variables(
+    process_variables = variables.variables(
         project,
         application,
         environment=environment.branch,
@@ -170,25 +168,25 @@ def _instance(
     )
     user = str(environment.variables["trivet_application"]["user"])
     cached = given.reach is None and environment.terms[CACHE_ENABLED]
-    of_php = for_php(custom)
+    php_settings = for_php(custom)
     protection = None
     if runs_magento(application, given.files, release.parts):
-        protection = Protection(own.public)
-        of_php = {**of_php, **php.MAGENTO_INI}
-        of_process = cache.magento_variables(of_process) if cached else of_process
-    made = Instance(
+        protection = Protection(settings.public)
+        php_settings = {**php_settings, **php.MAGENTO_INI}
+        process_variables = cache.magento_variables(process_variables) if cached else process_variables
+    instance = Instance(
         name=name,
         release=release.name,
         application=application.name,
         user=user,
         archive_sha256=release.sha256,
-        health_page=own.health_page,
+        health_page=settings.health_page,
         domain=environment.domain if is_first else _domain(given, application),
         nginx="\n".join(
             (
                 routes.redirects(project.routes, environment.domains),
-                *stores.directives(own.stores, project.routes),
-                nginx.server(mounted, where, protection),
+                *stores.directives(settings.stores, project.routes),
+                nginx.server(mounted, locations, protection),
             )
         ),
         mounts=tuple(
@@ -196,25 +194,25 @@ def _instance(
                 item.source,
                 item.target,
                 shared=item.source.startswith(f"{environment.terms[MOUNT]}/"),
-                begins_as=former.get(item.target, "") if contract.is_own(item.source) else "",
+                begins_as=shared_sources.get(item.target, "") if contract.is_own(item.source) else "",
             )
-            for item in paths.mounts(mounted, where)
+            for item in paths.mounts(mounted, locations)
         ),
         files={
             "php-fpm.conf": php.pool(
-                application, where, user=user, master_file=MASTER_FILE, pool_file=POOL_FILE, spare=is_first
+                application, locations, user=user, master_file=MASTER_FILE, pool_file=POOL_FILE, spare=is_first
             ),
             "php/99-application.ini": php.ini(
                 application,
                 ini.read_text(encoding="utf-8") if ini.is_file() else None,
-                of_php,
+                php_settings,
             ),
         },
-        environment={**of_process, "TRIVET_NODES": str(len(environment.nodes))},
-        warm_up=own.warm_up,
+        environment={**process_variables, "TRIVET_NODES": str(len(environment.nodes))},
+        warm_up=settings.warm_up,
         crons=tuple(
             Cron(
-                # All applications of an environment have one schedule.
+                # All applications share one cron schedule, so names must be unique across them.
                 name=item.name if is_first else f"{application.name}-{item.name}",
                 command=item.command,
                 times=cron.times(item.spec, f"{application.name}/{item.name}"),
@@ -234,19 +232,23 @@ def _instance(
         disabled_extensions=tuple(map(canonical, application.disabled_extensions)),
         hooks={hook: application.hooks[hook] for hook in contract.HOOKS if hook in application.hooks},
     )
-    return replace(made, nginx=cache.server(made.nginx, name), sites=cache.sites(made.sites)) if cached else made
+    return (
+        replace(instance, nginx=cache.server(instance.nginx, name), sites=cache.sites(instance.sites))
+        if cached
+        else instance
+    )
 
 
 def _domain(given: _Given, application: Application) -> str:
-    """The first host that leads to an application; the environment's own where none does."""
-    found = (item.host for item in routes.upstreams(given.project.routes) if item.application == application.name)
-    return next((host for host in found if "*" not in host), given.environment.domain)
+    """Return the first non-wildcard host routed to the application, or else the environment's domain."""
+    hosts = (item.host for item in routes.upstreams(given.project.routes) if item.application == application.name)
+    return next((host for host in hosts if "*" not in host), given.environment.domain)
 
 
 def _places(environment: Environment, application: Application, release: Release, name: str) -> Places:
     shared = Path(environment.terms[MOUNT])
     local = contract.LOCAL.default / application.name
-    # The application that the inventory names has the volume as its own; others have a folder of it.
+    # The application named in the inventory uses the volume's root. Others use a subdirectory.
     main = environment.application is not None and environment.application.name == application.name
     return Places(
         release=str(contract.RELEASES.default / release.name / "app"),
@@ -264,7 +266,7 @@ def _key(environment: Environment) -> str:
     key = (environment.variables.get("trivet_secrets") or {}).get("application_key")
     if not key:
         raise InputError(
-            f"{environment.name} has no secret application_key, from which accounts get their passwords",
+            f"{environment.name} lacks the secret application_key, from which database passwords are derived",
             f"trivet converge {environment.label} generates it",
         )
     return str(key)
@@ -274,34 +276,34 @@ REDIS = ("redis", "redis-persistent", "valkey", "valkey-persistent")
 
 
 def _logins(environment: Environment, project: Project, application: Application) -> dict[tuple[str, str], Login]:
-    """By what the application enters each endpoint that it relates to, by service and endpoint."""
-    known = {service.id: service for service in project.services}
+    """Return the credentials for each of the application's relationships, by service and endpoint."""
+    services = {service.id: service for service in project.services}
     secrets = environment.variables["trivet_secrets"]
-    found = {}
+    logins = {}
     for item in application.relationships:
-        service = known.get(item.service)
+        service = services.get(item.service)
         if service is not None and service.type in DATABASES:
             account = _account(environment, application, service, item.endpoint)
-            found[item.service, item.endpoint] = Login(account.user, account.password)
+            logins[item.service, item.endpoint] = Login(account.user, account.password)
         elif service is not None and service.type in REDIS:
-            found[item.service, item.endpoint] = Login(password=secrets["redis_password"])
+            logins[item.service, item.endpoint] = Login(password=secrets["redis_password"])
         elif service is not None and service.type == "rabbitmq":
             login = Login(environment.terms[rabbitmq.USER], secrets["rabbitmq_password"])
-            found[item.service, item.endpoint] = login
-    return found
+            logins[item.service, item.endpoint] = login
+    return logins
 
 
 def _accounts(given: _Given, application: Application) -> tuple[Account, ...]:
-    """One account for each endpoint of a database that the application relates to."""
-    known = {service.id: service for service in given.project.services}
-    made: dict[str, Account] = {}
+    """Return one account for each database endpoint that the application uses."""
+    services = {service.id: service for service in given.project.services}
+    accounts: dict[str, Account] = {}
     for relationship in application.relationships:
-        service = known.get(relationship.service)
+        service = services.get(relationship.service)
         if service is None or service.type not in DATABASES:
             continue
         account = _account(given.environment, application, service, relationship.endpoint)
-        made[account.user] = account
-    return tuple(made.values())
+        accounts[account.user] = account
+    return tuple(accounts.values())
 
 
 def _account(environment: Environment, application: Application, service: Service, endpoint: str) -> Account:

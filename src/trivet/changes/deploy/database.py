@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Databases and accounts of an application: their names, their passwords, and the SQL that makes them. Pure."""
+"""An application's databases and accounts: names, passwords, and the SQL that creates them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ PRIVILEGES: Mapping[str, str] = {
     "rw": "SELECT, INSERT, UPDATE, DELETE",
     "admin": "ALL PRIVILEGES",
 }
-"""What ``privileges`` of an endpoint mean (Adobe's guide, services/mysql.md)."""
+"""The grants for each value of an endpoint's ``privileges`` (Adobe's guide, services/mysql.md)."""
 LONGEST_USER = 80
 WRITING = frozenset({"INSERT", "UPDATE", "DELETE"})
 ADMINISTRATION = frozenset(
@@ -26,16 +26,12 @@ ADMINISTRATION = frozenset(
         *("CREATE VIEW", "SHOW VIEW", "CREATE ROUTINE", "ALTER ROUTINE", "EVENT", "TRIGGER", "DELETE HISTORY"),
     }
 )
-"""What ``ALL PRIVILEGES`` on a database are beside reading and writing (MariaDB 10.11, GRANT)."""
+"""What ``ALL PRIVILEGES`` on a database includes besides reading and writing (MariaDB 10.11, GRANT)."""
 
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """An account of the database.
-
-    Attributes:
-        rights: what it may do, ``ro``, ``rw`` or ``admin``, by the database's name.
-    """
+    """A database account. ``rights`` maps each database name to ``ro``, ``rw`` or ``admin``."""
 
     user: str
     password: str
@@ -43,28 +39,22 @@ class Account:
 
 
 def user_name(application: str, service: str, endpoint: str) -> str:
-    """The account of an endpoint."""
     return re.sub(r"[^a-z0-9_]", "_", f"app_{application}_{service}_{endpoint}".lower())[:LONGEST_USER]
 
 
 def password(key: str, *names: str) -> str:
-    """The password of an account: it follows from the environment's own key, so nothing has to remember it.
-
-    Args:
-        key: the secret ``application_key``.
-    """
-    made = hmac.new(key.encode(), "/".join(names).encode(), hashlib.sha256).digest()
-    return base64.urlsafe_b64encode(made).decode().rstrip("=")
+    """Derive a password from the secret ``application_key``, so that it need not be stored."""
+    digest = hmac.new(key.encode(), "/".join(names).encode(), hashlib.sha256).digest()
+    return base64.urlsafe_b64encode(digest).decode().rstrip("=")
 
 
 def accounts_script(accounts: Sequence[Account]) -> str:
-    """SQL that makes databases and accounts as they should be; its delimiter is ``//``. Harmless when they are.
+    """Return idempotent SQL, with the delimiter ``//``, that creates the databases and accounts.
 
-    What is there already is only looked at. Even a ``CREATE DATABASE IF NOT EXISTS`` that finds its database is
-    replicated before everything else, and certification then refuses the transactions in that database that were
-    about to be committed (MariaDB 10.11.19: error 1213 of a COMMIT, which customers see).
+    Every statement is guarded by a read. Galera replicates even a no-op ``CREATE DATABASE IF NOT EXISTS`` with
+    priority, which aborts transactions that are committing in that database (error 1213 on MariaDB 10.11.19).
 
-    The release that serves has the same accounts: what they may do is given before anything else is taken.
+    The active release uses the same accounts, so privileges are granted before any are revoked.
     """
     names = sorted({name for account in accounts for name in account.rights})
     return "\n".join([*map(_database_script, names), *map(_account_script, accounts)]) + "\n"
@@ -72,12 +62,12 @@ def accounts_script(accounts: Sequence[Account]) -> str:
 
 def _database_script(name: str) -> str:
     missing = f"NOT EXISTS (SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = {literal(name)})"
-    made = f"CREATE DATABASE IF NOT EXISTS {identifier(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
-    return _only_if(missing, made)
+    create = f"CREATE DATABASE IF NOT EXISTS {identifier(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
+    return _only_if(missing, create)
 
 
 def _account_script(account: Account) -> str:
-    who = f"{literal(account.user)}@'%'"
+    grantee = f"{literal(account.user)}@'%'"
     known = f"SELECT 1 FROM mysql.global_priv WHERE User = {literal(account.user)} AND Host = '%'"
     secret = f"JSON_VALUE(Priv, '$.authentication_string') = PASSWORD({literal(account.password)})"
     names = ", ".join(literal(name) for name in sorted(account.rights))
@@ -85,15 +75,16 @@ def _account_script(account: Account) -> str:
     return "\n".join(
         [
             _only_if(
-                f"NOT EXISTS ({known})", f"CREATE USER IF NOT EXISTS {who} IDENTIFIED BY {literal(account.password)}"
+                f"NOT EXISTS ({known})",
+                f"CREATE USER IF NOT EXISTS {grantee} IDENTIFIED BY {literal(account.password)}",
             ),
-            *(_right(who, name, right) for name, right in sorted(account.rights.items())),
+            *(_right(grantee, name, right) for name, right in sorted(account.rights.items())),
             _only_if(
-                f"NOT EXISTS ({known} AND {secret})", f"ALTER USER {who} IDENTIFIED BY {literal(account.password)}"
+                f"NOT EXISTS ({known} AND {secret})", f"ALTER USER {grantee} IDENTIFIED BY {literal(account.password)}"
             ),
             f"""BEGIN NOT ATOMIC
   FOR surplus IN ({surplus}) DO
-    EXECUTE IMMEDIATE CONCAT('REVOKE ALL PRIVILEGES ON `', surplus.Db, '`.* FROM ', {literal(who)});
+    EXECUTE IMMEDIATE CONCAT('REVOKE ALL PRIVILEGES ON `', surplus.Db, '`.* FROM ', {literal(grantee)});
   END FOR;
 END//""",
         ]
@@ -101,20 +92,22 @@ END//""",
 
 
 def _right(who: str, database: str, right: str) -> str:
-    """Give a right on a database, then take what goes beyond it; nothing where it is exactly that one."""
-    beyond = ADMINISTRATION | (WRITING if right == "ro" else frozenset())
+    """Return SQL that grants an access level and then revokes any excess, unless the privileges already match."""
+    excess = ADMINISTRATION | (WRITING if right == "ro" else frozenset())
     statements = [f"GRANT {PRIVILEGES[right]} ON {identifier(database)}.* TO {who}"]
     if right == "admin":
         wanted = ADMINISTRATION | WRITING | {"SELECT"}
     else:
-        wanted = (WRITING | {"SELECT"}) - beyond
-        statements.append(f"REVOKE {', '.join(sorted(beyond))} ON {identifier(database)}.* FROM {who}")
-    there = (
+        wanted = (WRITING | {"SELECT"}) - excess
+        statements.append(f"REVOKE {', '.join(sorted(excess))} ON {identifier(database)}.* FROM {who}")
+    count_query = (
         "SELECT COUNT(*) FROM information_schema.SCHEMA_PRIVILEGES"
         f" WHERE GRANTEE = {literal(who)} AND TABLE_SCHEMA = {literal(database)}"
     )
-    listed = ", ".join(literal(item) for item in sorted(wanted))
-    differs = f"({there}) <> {len(wanted)} OR ({there} AND PRIVILEGE_TYPE IN ({listed})) <> {len(wanted)}"
+    wanted_list = ", ".join(literal(item) for item in sorted(wanted))
+    differs = (
+        f"({count_query}) <> {len(wanted)} OR ({count_query} AND PRIVILEGE_TYPE IN ({wanted_list})) <> {len(wanted)}"
+    )
     return _only_if(differs, *statements)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Refuses a Magento that would refuse the database: after its build, before anything of an environment is touched."""
+"""Check that a built Magento supports the environment's database, before anything is deployed."""
 
 from __future__ import annotations
 
@@ -14,30 +14,32 @@ from trivet.release.build import Release
 from trivet.release.runtime.magento import FILES, check_built
 
 ROOT = "app"
-"""Folder of an archive that has the application."""
+"""The application's directory in a release archive."""
 SECONDS = 300.0
 
 
 def check_database(release: Release, terms: SettingValues, where: str) -> None:
-    """Refuse a release of Magento that does not take the MariaDB of an environment.
-
-    Args:
-        where: the environment's name, for a reader.
-
-    Raises:
-        InputError: it does not; names both ways out.
-    """
-    # To read the archive of a shop takes seconds, at every redeploy.
-    taken = release.directory / f"takes-mariadb-{terms[SERIES]}"
-    if taken.exists():
+    """Raise InputError if the release is a Magento that rejects the MariaDB version of the environment ``where``."""
+    # Cache the result: reading the archive would add seconds to every redeploy.
+    marker = release.directory / f"takes-mariadb-{terms[SERIES]}"
+    if marker.exists():
         return
-    with tempfile.TemporaryDirectory(prefix="trivet-") as folder:
-        words = ["tar", "--extract", "--zstd", "--file", str(release.archive), "--directory", folder, "--no-same-owner"]
-        # A package that composer found in the repository is a link to its folder there.
+    with tempfile.TemporaryDirectory(prefix="trivet-") as directory:
+        argv = [
+            "tar",
+            "--extract",
+            "--zstd",
+            "--file",
+            str(release.archive),
+            "--directory",
+            directory,
+            "--no-same-owner",
+        ]
+        # Composer installs a package from the project's own repository as a symlink.
         links = ["--no-recursion", "--anchored", "--wildcards", "--no-wildcards-match-slash", f"{ROOT}/vendor/*/*"]
         files = ["--wildcards-match-slash", *(f"{ROOT}/{pattern}" for pattern in FILES)]
-        # It ends with an error where a pattern fits nothing, as in every release of something else than Magento.
-        subprocess.run([*words, *links, *files], capture_output=True, check=False, timeout=SECONDS)
-        check_built(Path(folder) / ROOT, terms, where)
+        # tar fails if a pattern matches nothing, which is normal for applications other than Magento.
+        subprocess.run([*argv, *links, *files], capture_output=True, check=False, timeout=SECONDS)
+        check_built(Path(directory) / ROOT, terms, where)
     with suppress(OSError):
-        taken.touch()
+        marker.touch()

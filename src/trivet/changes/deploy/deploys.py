@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The verbs of deploys: plan, apply, resume, roll back, list."""
+"""Deploy actions: plan, apply, resume, roll back and list."""
 
 from __future__ import annotations
 
@@ -27,49 +27,36 @@ from trivet.machines.remote import Nodes
 from trivet.release.build import Release
 
 ASKED = ("journal", "lease", "proxy", "release")
-"""Commands of the agents that are loaded before requests may wait for one."""
+"""Agent commands that are preloaded, so that held requests do not wait for them to load."""
 
 
 class Deploys(Operation):
-    """The deploys of an environment.
-
-    Args:
-        listener: takes what a deploy tells.
-        stop: the operator's wish to stop, looked at before each step.
-    """
+    """The deploys of an environment. The stop request is checked before each step."""
 
     def holder(self) -> str | None:
-        """Who changes the environment now, since when and what for, in words; None when nobody does."""
+        """Describe the lease holder, or return None if the lease is free."""
         with self._opened() as nodes:
-            # Opens the connections beside one another.
+            # Open the connections in parallel.
             nodes.run_on(self._environment.nodes, ["true"], timeout=15)
             return lease_holder(nodes)
 
     def serving(self) -> str:
-        """Name of the release that the environment serves.
-
-        Raises:
-            InputError: it serves none yet.
-        """
+        """Return the name of the active release. Raise InputError if there is none."""
         with self._opened() as nodes:
             current = recorded(self._planner(nodes).listed())
         if current is None:
             raise InputError(
-                f"{self._environment.name} serves no release yet", f"trivet deploy {self._environment.label} DIR"
+                f"{self._environment.name} has no active release yet", f"trivet deploy {self._environment.label} DIR"
             )
         return current.rpartition("-")[0]
 
     def listed(self) -> dict[str, dict[str, Any]]:
-        """Releases and instances of each node that answers, as ``trivet-agent release list`` has them."""
+        """Return the output of ``trivet-agent release list`` for each reachable node."""
         with self._opened() as nodes:
             return self._planner(nodes).listed()
 
     def check(self) -> None:
-        """Refuse a deploy that the state of the nodes does not allow now, before anything is built.
-
-        Raises:
-            InputError: with every reason, and what to do about the first.
-        """
+        """Raise InputError if the state of the nodes does not allow a deploy. Called before building."""
         with self._opened() as nodes:
             refusals = self._planner(nodes).refusals()
         if refusals:
@@ -78,14 +65,11 @@ class Deploys(Operation):
     def composed(
         self, opened: CheckedProject, release: Release, custom: Mapping[str, str], beside: Sequence[Release] = ()
     ) -> Composed:
-        """What the release runs with here.
+        """Compute the release's configuration in this environment.
 
         Args:
-            beside: releases of the project's other applications, in their order.
-            custom: variables of the environment.
-
-        Raises:
-            InputError: the environment does not have what the application asks for.
+            custom: the environment's variables.
+            beside: releases of the project's other applications, in the project's order.
         """
         return compose(
             self._environment,
@@ -100,76 +84,66 @@ class Deploys(Operation):
     def plan(
         self, opened: CheckedProject, release: Release, composed: Composed, *, leave_data: bool = False
     ) -> DeployPlan:
-        """What a deploy would do now, and what refuses it. Touches nothing.
+        """Return the plan of a deploy, including any failed preconditions. Changes nothing.
 
         Args:
-            leave_data: the release may leave data of the one that serves behind unused.
+            leave_data: allow a release that no longer uses some of the active release's data.
         """
         with self._opened() as nodes:
             return self._planner(nodes).forward(opened, release, composed, leave_data=leave_data)
 
     def apply(self, plan: DeployPlan, composed: Composed, release: Release) -> DeployReport:
-        """Deploy.
-
-        Raises:
-            TrivetError: it is refused, stopped or fails. Up to the step *record* it was undone then.
-        """
+        """Run a deploy. If it fails or is stopped before the *record* step, it is undone."""
         refuse(plan)
         with self._attended() as nodes, self._runner(nodes).lease(plan.purpose, patience=False) as lease:
-            # Somebody may have deployed, or begun another change, between the plan and the lease.
-            listed = self._planner(nodes).listed()
-            refusals = (*self._planner(nodes).refusals(), *no_room((release, *composed.beside), listed, plan.nodes))
-            plan = replace(plan, before=recorded(listed), refusals=refusals)
+            # Another change may have run between planning and acquiring the lease.
+            node_releases = self._planner(nodes).listed()
+            refusals = (
+                *self._planner(nodes).refusals(),
+                *no_room((release, *composed.beside), node_releases, plan.nodes),
+            )
+            plan = replace(plan, before=recorded(node_releases), refusals=refusals)
             refuse(plan)
             return self._runner(nodes).begin(lease, plan, DeployContext(composed, release))
 
     def rollback(self, instance: str = "") -> DeployReport:
-        """Go back to the instance that served before, or to a named one, without a deploy hook.
+        """Activate the previous instance, or the named one, without running a deploy hook.
 
-        A deploy that was broken off is taken back first.
-
-        Raises:
-            TrivetError: there is none, or it does not serve.
+        If a deploy was interrupted, that deploy is reverted instead.
         """
         with self._attended() as nodes, self._runner(nodes).lease(ROLLBACK, patience=True) as lease:
-            broken_off = self._runner(nodes).open_journal()
-            if broken_off is not None:
-                return self._runner(nodes).take_back(lease, broken_off)
+            interrupted = self._runner(nodes).open_journal()
+            if interrupted is not None:
+                return self._runner(nodes).take_back(lease, interrupted)
             plan = self._planner(nodes).back(instance)
             return self._runner(nodes).begin(lease, plan, DeployContext())
 
     def resume(self) -> DeployReport:
-        """Go on with the deploy that was broken off, from where its journal ends.
-
-        Raises:
-            TrivetError: there is none, its runner is alive, or it fails.
-        """
+        """Resume the interrupted deploy from where its journal ends."""
         with self._attended() as nodes, self._runner(nodes).lease("deploy, resumed", patience=True) as lease:
             return self._runner(nodes).resume(lease, self._broken_off(nodes))
 
     def check_open(self) -> None:
-        """Refuse when there is nothing to go on with.
-
-        Raises:
-            InputError: no deploy is broken off.
-        """
+        """Raise InputError if there is no interrupted deploy."""
         with self._opened() as nodes:
             self._broken_off(nodes)
 
     @contextmanager
     def _attended(self) -> Iterator[Nodes]:
-        """The nodes, with a session on each that answers: a deploy asks each some sixty questions."""
+        """Open an agent session on each reachable node, since a deploy sends each about sixty commands."""
         with self._opened() as nodes:
             machines = self._environment.machines
-            answers = nodes.run_on(machines, ["true"], timeout=15)
-            with nodes.sessions([node for node, one in zip(machines, answers, strict=True) if one.reached], *ASKED):
+            results = nodes.run_on(machines, ["true"], timeout=15)
+            with nodes.sessions(
+                [node for node, result in zip(machines, results, strict=True) if result.reached], *ASKED
+            ):
                 yield nodes
 
     def _broken_off(self, nodes: Nodes) -> Journal:
         journal = self._runner(nodes).open_journal()
         if journal is None:
             raise InputError(
-                f"{self._environment.name} has no deploy that was broken off",
+                f"{self._environment.name} has no interrupted deploy",
                 f"trivet activity runs {self._environment.label}",
             )
         return journal

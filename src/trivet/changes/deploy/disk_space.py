@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the releases of a deploy fit on every node and on the shared volume. Pure."""
+"""Check that the releases of a deploy fit on every node and on the shared volume."""
 
 from __future__ import annotations
 
@@ -10,19 +10,17 @@ from trivet.changes.rollout.plan import Refusal
 from trivet.release.build import Release
 
 BLOCK_BYTES = 4096
-"""What a file takes at least, and what the last part of a larger one does."""
+"""Allowance per file for its partly filled last block."""
 MIB = 2**20
 
 
 def no_room(
     coming: Sequence[Release], listed: Mapping[str, Mapping[str, Any]], nodes: Collection[str]
 ) -> tuple[Refusal, ...]:
-    """What refuses releases that do not fit.
+    """Return a refusal for each disk that lacks the space or inodes for the releases.
 
     Args:
-        coming: all that are sent.
-        listed: what each node has, as ``trivet-agent release list`` says it; one of an earlier agent has no ``room``.
-        nodes: those that get it.
+        node_releases: output of ``trivet-agent release list`` by node. Older agents omit ``room``.
     """
     return tuple(
         refusal for name in nodes if "room" in listed.get(name, {}) for refusal in _of_node(name, coming, listed[name])
@@ -30,23 +28,26 @@ def no_room(
 
 
 def _of_node(name: str, coming: Sequence[Release], has: Mapping[str, Any]) -> Iterator[Refusal]:
-    sent = sum(release.size_bytes for release in coming if release.name not in has["archives"])
+    archive_bytes = sum(release.size_bytes for release in coming if release.name not in has["archives"])
     unpacked = [release.manifest for release in coming if release.name not in has["releases"]]
-    files = sum(int(one.get("files", 0)) for one in unpacked)
-    # The volume may keep its copy of the archive on the same disk.
-    code = sum(int(one.get("bytes", 0)) for one in unpacked) + files * BLOCK_BYTES + sent
-    for room, needed, inodes in ((has["room"]["code"], code, files), (has["room"]["volume"], sent, 0)):
-        path = room["path"]
-        if needed > room["bytes"]:
+    files = sum(int(manifest.get("files", 0)) for manifest in unpacked)
+    # The shared volume may store its copy of the archive on the same disk.
+    code_bytes = sum(int(manifest.get("bytes", 0)) for manifest in unpacked) + files * BLOCK_BYTES + archive_bytes
+    for available, needed, inodes in (
+        (has["room"]["code"], code_bytes, files),
+        (has["room"]["volume"], archive_bytes, 0),
+    ):
+        path = available["path"]
+        if needed > available["bytes"]:
             yield Refusal(
-                f"{name}: {path} takes {room['bytes'] // MIB} MiB before its disk is too full, and "
+                f"{name}: not enough disk space: {path} has {available['bytes'] // MIB} MiB available, but "
                 f"{_names(coming)} needs {-(-needed // MIB)} MiB",
                 f"du -xh -d2 {path}, on {name}; then remove what is not needed",
             )
-        elif room["inodes"] is not None and inodes > room["inodes"]:
+        elif available["inodes"] is not None and inodes > available["inodes"]:
             yield Refusal(
-                f"{name}: {path} takes {room['inodes']} files before its disk is too full, and "
-                f"{_names(coming)} has {inodes}",
+                f"{name}: not enough inodes: {path} has {available['inodes']} available, but "
+                f"{_names(coming)} needs {inodes}",
                 f"du -x --inodes -d2 {path}, on {name}; then remove what is not needed",
             )
 

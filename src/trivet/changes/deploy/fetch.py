@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings a release that a push built from the grid machine to this one."""
+"""Fetch a release that was built by a push from the grid machine."""
 
 from __future__ import annotations
 
@@ -14,11 +14,7 @@ from trivet.paths import RELEASES_DIRECTORY
 
 
 def built_source(environment: Environment, name: str, say: Say) -> Source:
-    """A release of this machine, or of the environment's grid machine, with those that went live beside it.
-
-    Raises:
-        TrivetError: neither has it, or it is damaged.
-    """
+    """Return a built release as a source. It and the releases deployed with it are fetched if they are not local."""
     # The name becomes a path on both machines.
     if environment.grid is not None and "/" not in name and not name.startswith("."):
         _fetch(environment.grid, name, say)
@@ -32,14 +28,14 @@ def _fetch(grid: Node, name: str, say: Say) -> None:
     if store.has(name):
         return
     say(f"Fetching {name} from {grid.name}")
-    words = ["tar", "--create", "--directory", str(RELEASES_DIRECTORY / name), "."]
-    with store.staged(f"{name}-{os.getpid()}") as folder:
+    argv = ["tar", "--create", "--directory", str(RELEASES_DIRECTORY / name), "."]
+    with store.staged(f"{name}-{os.getpid()}") as directory:
         try:
-            with output_of(node_command(grid, words, terminal=False), grid.name) as stream:
-                unpacked(stream, folder, lambda _file: None)
+            with output_of(node_command(grid, argv, terminal=False), grid.name) as stream:
+                unpacked(stream, directory, lambda _file: None)
         except RemoteError as error:
             raise InputError(
-                f"there is no release {name} in {store.directory}, and none came from {error.message}",
-                "run the command on the machine that built the release, or deploy the project's folder",
+                f"release {name} is not in {store.directory} and could not be fetched from {error.message}",
+                "run the command on the machine that built the release, or deploy the project directory",
             ) from error
-        store.adopt(folder, name)
+        store.adopt(directory, name)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a deploy will do: which release, on which nodes, with which hold. Pure."""
+"""The plan and progress of a deploy, and its preconditions."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ ROLLBACK = "rollback"
 
 
 class DeployStep(StrEnum):
-    """The steps of a deploy, in their order."""
+    """The steps of a deploy, in order."""
 
     SHIP = "ship"
     RUNTIME = "runtime"
@@ -40,28 +40,24 @@ class DeployStep(StrEnum):
 
 
 WHAT_HAPPENS: Mapping[DeployStep, str] = {
-    DeployStep.SHIP: "the archive goes to the shared volume once; every node unpacks it at a low priority",
-    DeployStep.RUNTIME: "every node installs the PHP version and extensions of the release that it lacks",
-    DeployStep.PREPARE: (
-        "databases and folders are made; the new instance starts beside the old one and answers real pages"
-    ),
-    DeployStep.ASK: "the new release is asked whether requests must wait for its deploy hook",
-    DeployStep.STATIC: "static content is taken over, or made anew where its sources differ (only with ece-tools)",
-    DeployStep.EXTEND: "new tables, columns and keys are added in a short hold (only when that is all that changes)",
-    DeployStep.HOLD: "new requests wait in every HAProxy; those in flight end (only when the release asked for it)",
-    DeployStep.REST: "crons and workers of the old instance end, within their limits",
-    DeployStep.HOOK: "the deploy hook runs on one node; what it writes is seen by the new release alone",
-    DeployStep.TAKE: "what the hook wrote and generated comes to every node",
-    DeployStep.WARM: (
-        "the new instance reads its settings anew and answers every page on every node, or nothing goes on"
-    ),
-    DeployStep.RECORD: "a node that comes back takes the new release from now on",
-    DeployStep.SWITCH: "nginx of each node serves the new instance, by one reload",
-    DeployStep.RELEASE: "the requests that waited are answered by the new release",
-    DeployStep.POST_DEPLOY: "the post-deploy hook runs on one node",
-    DeployStep.WORK: "the new instance's workers run on every node, and crons begin again",
-    DeployStep.RETIRE: "the old instance ends with its last request; releases beyond the last five are removed",
-    DeployStep.VERDICT: "the whole environment is healthy",
+    DeployStep.SHIP: "upload the archive to the shared volume and unpack it on every node at low priority",
+    DeployStep.RUNTIME: "install the release's PHP version and extensions where they are missing",
+    DeployStep.PREPARE: "create databases and directories, start the new instance next to the old one, and test it",
+    DeployStep.ASK: "check whether requests must be held during the deploy hook",
+    DeployStep.STATIC: "reuse static content, or regenerate it if its sources changed (ece-tools only)",
+    DeployStep.EXTEND: "add new tables, columns and keys during a short hold (only if nothing else changes)",
+    DeployStep.HOLD: "hold new requests in every HAProxy and wait for those in flight (only if required)",
+    DeployStep.REST: "stop the old instance's crons and workers, within their timeouts",
+    DeployStep.HOOK: "run the deploy hook on one node; only the new release sees the files that it writes",
+    DeployStep.TAKE: "copy the files that the hook wrote to every node",
+    DeployStep.WARM: "reload the new instance's settings and require it to serve every warm-up page on every node",
+    DeployStep.RECORD: "record the new release as active, so that nodes use it when they return",
+    DeployStep.SWITCH: "switch nginx on each node to the new instance with one reload",
+    DeployStep.RELEASE: "send the held requests to the new release",
+    DeployStep.POST_DEPLOY: "run the post-deploy hook on one node",
+    DeployStep.WORK: "start the new instance's workers on every node and resume crons",
+    DeployStep.RETIRE: "stop the old instance after its last request, and keep only the last five releases",
+    DeployStep.VERDICT: "wait until the environment is healthy",
 }
 DEPLOY_STEPS = tuple(DeployStep)
 ROLLBACK_STEPS = (
@@ -69,20 +65,20 @@ ROLLBACK_STEPS = (
     *(DeployStep.SWITCH, DeployStep.WORK, DeployStep.RETIRE, DeployStep.VERDICT),
 )
 UNDONE_UNTIL = DeployStep.RECORD
-"""The first step after which a failure is not undone by itself."""
+"""From this step on, a failure is no longer undone automatically."""
 
 
 @dataclass(frozen=True, slots=True)
 class DeployPlan:
-    """A deploy before it is done.
+    """The plan of a deploy or rollback.
 
     Attributes:
         kind: ``deploy`` or ``rollback``.
-        instance: the release with what it runs with here.
-        before: the instance that serves now; None when there is none.
-        hold: whether requests wait: ``auto``, ``always``, ``never`` or a command.
-        hook_node: where hooks run.
-        beside: the instances of the project's other applications, each with its own ``hold``.
+        instance: name of the instance, which is the release plus its configuration in this environment.
+        before: the active instance, if any.
+        hold: whether to hold requests: ``auto``, ``always``, ``never``, or a command that decides.
+        hook_node: the node that runs the hooks.
+        beside: the ``hold`` setting for each instance of the project's other applications.
     """
 
     kind: str
@@ -102,17 +98,17 @@ class DeployPlan:
 
     @property
     def steps(self) -> tuple[DeployStep, ...]:
-        """What is done."""
+        """The steps, in order."""
         return DEPLOY_STEPS if self.kind == DEPLOY else ROLLBACK_STEPS
 
     @property
     def purpose(self) -> str:
-        """In words."""
+        """A description of the deploy for operators."""
         releases = ", ".join([self.release, *(name.rpartition("-")[0] for name in self.beside)])
         return f"{self.kind} {'of' if self.kind == DEPLOY else 'to'} {releases}"
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data, as reports and journals read it; :meth:`from_dict` reads it back."""
+        """Return the plan as JSON data, in the format that journals and reports use."""
         return {
             "environment": self.environment,
             "change": {
@@ -138,7 +134,7 @@ class DeployPlan:
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> DeployPlan:
-        """Read what :meth:`to_dict` gave, without refusals."""
+        """Create a plan, without refusals, from the output of :meth:`to_dict`."""
         change = data["change"]
         return cls(
             kind=change["kind"],
@@ -158,13 +154,13 @@ class DeployPlan:
 
 @dataclass(frozen=True, slots=True)
 class DeployProgress:
-    """How far a deploy has come, as its journal has it.
+    """The progress of a deploy, read from its journal.
 
     Attributes:
-        ended: the steps that were done.
-        held: whether requests were to wait; None while it was not asked.
-        switched: nodes that serve the new instance, or may.
-        begun: the steps that were begun.
+        ended: the steps that finished.
+        held: whether requests must be held; None if that is not decided yet.
+        switched: whether the *record* step has started, so that nodes may be serving the new instance.
+        begun: the steps that started.
     """
 
     ended: frozenset[DeployStep]
@@ -174,17 +170,17 @@ class DeployProgress:
 
     @property
     def is_extending(self) -> bool:
-        """Whether requests may be left in the short hold of the step *extend*."""
+        """Whether the short hold of the *extend* step may still be in effect."""
         return DeployStep.EXTEND in self.begun - self.ended
 
     @property
     def may_be_undone(self) -> bool:
-        """Whether customers can have seen nothing of it."""
+        """Whether users cannot have seen the new release yet."""
         return not self.switched
 
     @classmethod
     def of(cls, lines: Iterable[Mapping[str, Any]]) -> DeployProgress:
-        """Read a journal."""
+        """Read the progress from journal lines."""
         ended: set[DeployStep] = set()
         held: bool | None = None
         begun: set[DeployStep] = set()
@@ -198,27 +194,22 @@ class DeployProgress:
         return cls(frozenset(ended), held, DeployStep.RECORD in begun, frozenset(begun))
 
     def remaining(self, steps: Sequence[DeployStep]) -> list[DeployStep]:
-        """The steps that are left. A hold lives in the memory of the proxies: it is begun anew.
+        """Return the remaining steps. The hold is repeated, since the proxies keep it only in memory.
 
-        Before hold and hook the release is asked again: only the database knows how much was added to it.
+        Until the hold or hook has started, migrations are checked again: only the database knows what was added.
         """
-        again = () if self.begun & {DeployStep.HOLD, DeployStep.HOOK} else (DeployStep.ASK, DeployStep.EXTEND)
-        # The journal of an earlier version has no step runtime.
+        repeated = () if self.begun & {DeployStep.HOLD, DeployStep.HOOK} else (DeployStep.ASK, DeployStep.EXTEND)
+        # Journals of earlier versions have no runtime step.
         ended = self.ended | ({DeployStep.RUNTIME} if DeployStep.PREPARE in self.ended else set())
-        left = [step for step in steps if step not in ended or step in again]
-        if self.held and DeployStep.RELEASE in left and DeployStep.HOLD not in left:
-            left.insert(0, DeployStep.HOLD)
-        return left
+        remaining_steps = [step for step in steps if step not in ended or step in repeated]
+        if self.held and DeployStep.RELEASE in remaining_steps and DeployStep.HOLD not in remaining_steps:
+            remaining_steps.insert(0, DeployStep.HOLD)
+        return remaining_steps
 
 
 @dataclass(frozen=True, slots=True)
 class Data:
-    """Where an application keeps its data in an environment.
-
-    Attributes:
-        databases: their names.
-        mounts: folders of the nodes that hold shared mounts.
-    """
+    """The locations of an application's data: database names, and the source paths of its shared mounts."""
 
     application: str
     databases: frozenset[str]
@@ -226,35 +217,33 @@ class Data:
 
 
 def left_behind(label: str, serving: Data, coming: Data) -> tuple[Refusal, ...]:
-    """What refuses a release that would not find the data of the one that serves (a renamed application or service).
+    """Refuse a release that would not find the active release's data.
 
-    The names of applications, services and mounts are those of their data: with another name there is other data.
+    Data locations derive from the names of applications, services and mounts, so a rename would orphan the data.
     """
-    lost = [
+    orphaned = [
         *(f"database {name}" for name in sorted(serving.databases - coming.databases)),
-        *(f"folder {path}" for path in sorted(serving.mounts - coming.mounts)),
+        *(f"directory {path}" for path in sorted(serving.mounts - coming.mounts)),
     ]
-    if not lost:
+    if not orphaned:
         return ()
     renamed = serving.application != coming.application
-    who = f"application {serving.application} is called {coming.application} now" if renamed else "names have changed"
+    cause = (
+        f"application {serving.application} was renamed to {coming.application}" if renamed else "names have changed"
+    )
     return (
         Refusal(
-            f"{who}: the data of the release that serves would stay behind unused: {', '.join(lost)}",
-            f"give back the name, or: trivet deploy {label} DIR --leave-data",
+            f"{cause}: the new release would no longer use the active release's data: {', '.join(orphaned)}",
+            f"restore the old name, or run: trivet deploy {label} DIR --leave-data",
         ),
     )
 
 
 def other_change(label: str, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
-    """What refuses beside a change that is not over.
-
-    Args:
-        journals: summaries, the newest first.
-    """
+    """Return a refusal for each unfinished change among the journal summaries."""
     return tuple(
         Refusal(
-            f"a {item['change'].get('summary', 'change')} by {item['owner']} is not over ({item['state']})",
+            f"the {item['change'].get('summary', 'change')} by {item['owner']} is unfinished ({item['state']})",
             item["change"].get("command") or f"trivet rollout status {label}",
         )
         for item in journals
@@ -263,12 +252,8 @@ def other_change(label: str, journals: Iterable[Mapping[str, Any]]) -> tuple[Ref
 
 
 def earlier_agents(label: str, listed: Mapping[str, Mapping[str, Any]]) -> tuple[Refusal, ...]:
-    """What refuses beside nodes whose agent is of an earlier Trivet, and does not know every step.
-
-    Args:
-        listed: what each node says of its releases.
-    """
-    earlier = [name for name, said in listed.items() if said.get("steps", 1) < STEPS]
-    if not earlier:
+    """Refuse if a node's ``release list`` shows that its agent is too old to support every step."""
+    outdated = [name for name, listing in listed.items() if listing.get("steps", 1) < STEPS]
+    if not outdated:
         return ()
-    return (Refusal(f"{', '.join(earlier)}: the agent is of an earlier Trivet", f"trivet converge {label}"),)
+    return (Refusal(f"{', '.join(outdated)}: the agent is from an older Trivet version", f"trivet converge {label}"),)

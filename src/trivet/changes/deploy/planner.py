@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks the nodes what they serve, and makes the plan of a deploy or a rollback. Touches nothing."""
+"""Plan a deploy or rollback from the releases that the nodes report."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from trivet.release.build import Release
 
 
 def recorded(listed: Mapping[str, Mapping[str, Any]]) -> str | None:
-    """The instance that the environment serves, by what its nodes list."""
+    """Return the instance that is recorded as active, if any."""
     return next((item["recorded"] for item in listed.values() if item.get("recorded")), None)
 
 
@@ -41,34 +41,34 @@ class Planner:
         self._environment, self._nodes = environment, nodes
 
     def listed(self) -> dict[str, dict[str, Any]]:
-        """Releases and instances of each node that answers."""
-        found = {}
-        words = ("release", "list")
-        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, words), self._environment.machines):
+        """Return the releases and instances of each reachable node."""
+        node_releases = {}
+        argv = ("release", "list")
+        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, argv), self._environment.machines):
             if result.reached:
-                found[result.node] = self._nodes.answer(result, words)
-        if not found:
-            raise ChangeHalted(f"no node of {self._environment.name} answers")
-        return found
+                node_releases[result.node] = self._nodes.answer(result, argv)
+        if not node_releases:
+            raise ChangeHalted(f"no node of {self._environment.name} is reachable")
+        return node_releases
 
     def refusals(self) -> tuple[Refusal, ...]:
-        """What refuses any deploy now."""
-        found = list(other_change(self._environment.label, changes(NodeJournals(self._nodes).summaries())))
-        answering = [
+        """Return the failed preconditions that block any deploy."""
+        refusals = list(other_change(self._environment.label, changes(NodeJournals(self._nodes).summaries())))
+        reachable = [
             result for result in self._nodes.run_on(self._environment.nodes, ["true"], timeout=15) if result.reached
         ]
-        if len(answering) * 2 <= len(self._environment.nodes):
-            found.append(
+        if len(reachable) * 2 <= len(self._environment.nodes):
+            refusals.append(
                 Refusal(
-                    f"only {len(answering)} of {len(self._environment.nodes)} nodes can be reached",
+                    f"only {len(reachable)} of {len(self._environment.nodes)} nodes are reachable",
                     f"trivet status {self._environment.label}",
                 )
             )
-        return tuple(found)
+        return tuple(refusals)
 
     def forward(self, opened: CheckedProject, release: Release, composed: Composed, *, leave_data: bool) -> DeployPlan:
-        """The plan of a deploy."""
-        listed = self.listed()
+        """Return the plan of a deploy."""
+        node_releases = self.listed()
         serving = tuple(node.name for node in self._environment.machines if node.in_service)
         return DeployPlan(
             kind=DEPLOY,
@@ -77,78 +77,79 @@ class Planner:
             application=release.application,
             release=release.name,
             instance=composed.instance.name,
-            before=recorded(listed),
+            before=recorded(node_releases),
             nodes=serving,
-            hook_node=self._hook_node(listed).name,
+            hook_node=self._hook_node(node_releases).name,
             hold=opened.project.own(opened.application.name).hold,
             commit=release.commit,
             beside={
-                # Without a deploy hook nothing changes below those that are served.
-                one.name: opened.project.own(one.application).hold if "deploy" in one.hooks else "never"
-                for one in composed.instance.beside
+                # Without a deploy hook, the database does not change under running requests.
+                instance.name: opened.project.own(instance.application).hold if "deploy" in instance.hooks else "never"
+                for instance in composed.instance.beside
             },
             refusals=(
                 *self.refusals(),
-                *earlier_agents(self._environment.label, listed),
-                *no_room((release, *composed.beside), listed, serving),
-                *(() if leave_data else self._left_behind(listed, composed)),
+                *earlier_agents(self._environment.label, node_releases),
+                *no_room((release, *composed.beside), node_releases, serving),
+                *(() if leave_data else self._left_behind(node_releases, composed)),
             ),
             warnings=(
                 *(
-                    f"{node.name} cannot be reached: it takes the release when it is back"
+                    f"{node.name} is unreachable: it will activate the release when it returns"
                     for node in self._environment.machines
-                    if node.in_service and node.name not in listed
+                    if node.in_service and node.name not in node_releases
                 ),
                 *missing_keys(self._environment.nodes, (opened.application, *opened.beside)),
             ),
         )
 
     def _left_behind(self, listed: Mapping[str, Mapping[str, Any]], composed: Composed) -> tuple[Refusal, ...]:
-        """What refuses a release that would not find the data of the one that serves."""
         current = recorded(listed)
-        asked = next((name for name, item in listed.items() if current and item["current"] == current), None)
-        if asked is None:
+        node_name = next((name for name, item in listed.items() if current and item["current"] == current), None)
+        if node_name is None:
             return ()
-        said = self._nodes.agent(self._environment.node(asked), "application", "describe")
-        databases = (item["path"] for item in said["relationships"].values() if item["scheme"] == "mysql")
-        # What belongs to a release is no data. Where one folder is all releases' own, the new one begins as a copy.
-        own = {item.target for item in composed.instance.mounts if is_own(item.source)}
-        mounts = (item["source"] for item in said["mounts"] if item["shared"] and item["path"] not in own)
-        serving = Data(said["application"], frozenset(databases), frozenset(mounts))
-        return left_behind(self._environment.label, serving, composed.data)
+        description = self._nodes.agent(self._environment.node(node_name), "application", "describe")
+        databases = (item["path"] for item in description["relationships"].values() if item["scheme"] == "mysql")
+        # Per-instance mounts cannot be orphaned: a new one starts as a copy of the old directory.
+        per_instance = {item.target for item in composed.instance.mounts if is_own(item.source)}
+        mounts = (
+            item["source"] for item in description["mounts"] if item["shared"] and item["path"] not in per_instance
+        )
+        active_data = Data(description["application"], frozenset(databases), frozenset(mounts))
+        return left_behind(self._environment.label, active_data, composed.data)
 
     def _hook_node(self, listed: Mapping[str, Any]) -> Node:
         return next(node for node in self._environment.nodes if node.name in listed)
 
     def back(self, instance: str) -> DeployPlan:
-        """The plan of a rollback to an instance; without a name to the one that served before."""
-        listed = self.listed()
-        if earlier := earlier_agents(self._environment.label, listed):
-            raise InputError(earlier[0].reason, earlier[0].next_command)
-        current = recorded(listed)
-        known = sorted({name for item in listed.values() for name in item["instances"]} - {current})
-        wanted = instance or self._previous(current, known)
-        if wanted not in known:
+        """Return the plan of a rollback to the named instance, or by default to the previous one."""
+        node_releases = self.listed()
+        if outdated := earlier_agents(self._environment.label, node_releases):
+            raise InputError(outdated[0].reason, outdated[0].next_command)
+        current = recorded(node_releases)
+        known = sorted({name for item in node_releases.values() for name in item["instances"]} - {current})
+        target = instance or self._previous(current, known)
+        if target not in known:
             raise InputError(
-                f"{self._environment.name} has no instance {wanted}; it has {', '.join(known) or 'no other'}",
+                f"{self._environment.name} has no instance {target}; available: {', '.join(known) or 'none'}",
                 f"trivet release list {self._environment.label}",
             )
-        release = wanted.rpartition("-")[0]
+        release = target.rpartition("-")[0]
         return DeployPlan(
             kind=ROLLBACK,
             environment=self._environment.name,
             label=self._environment.label,
             application=release.rpartition("-")[0],
             release=release,
-            instance=wanted,
+            instance=target,
             before=current,
             nodes=tuple(node.name for node in self._environment.machines if node.in_service),
-            hook_node=self._hook_node(listed).name,
+            hook_node=self._hook_node(node_releases).name,
             hold="never",
         )
 
     def _previous(self, current: str | None, known: list[str]) -> str:
-        """What served before, as the last deploy's journal has it."""
+        """Return the previous instance, according to the journal of the last deploy."""
         for item in changes(NodeJournals(self._nodes).summaries()):
             change = item["change"]
             if change.get("kind") in (DEPLOY, ROLLBACK) and change.get("instance") == current:
@@ -156,6 +157,6 @@ class Planner:
                 if before in known:
                     return str(before)
         raise InputError(
-            f"{self._environment.name} has no release that served before this one",
+            f"{self._environment.name} has no previous release to roll back to",
             f"trivet release list {self._environment.label}",
         )

@@ -32,7 +32,7 @@ from trivet.release.project.variables import ENVIRONMENT, for_builds
 from trivet.release.runtime.magento import allows_unlisted, databases_before_build, refusal
 
 SERVED = "php"
-"""The runtime of the nodes."""
+"""The only runtime that the nodes support."""
 ActivePhp = Callable[[], str | None]
 
 
@@ -46,13 +46,13 @@ def check_for(
     build_variables: Mapping[str, str] | None = None,
     php_versions: Sequence[str] | None = None,
 ) -> Project:
-    """Read a project, and add what the environment cannot supply to its findings.
+    """Read a project, and add a finding for each requirement that the environment does not meet.
 
     Args:
-        application: The only one to deploy; empty for all.
-        built: The applications whose releases exist; ``directory`` then has only the project files.
-        active_php: Returns the PHP of the active release. By default the nodes are queried, if it matters.
-        build_variables: What a build gets; by default the environment's.
+        application: The only application to deploy; empty for all.
+        built: The applications that are already built; ``directory`` then has only the project files.
+        active_php: Returns the PHP version of the active release. By default the nodes are queried when needed.
+        build_variables: The variables of the build; by default the environment's.
         php_versions: The versions to choose from, for an environment whose Debian release is not decided yet.
             The project is then not compared with the environment: call :func:`require` later.
     """
@@ -98,29 +98,25 @@ def require(
 
 
 def main_application(environment: Environment, project: Project, name: str = "") -> Application:
-    """The application that receives the requests which no route leads elsewhere.
-
-    Raises:
-        InputError: The project has several, and none has the name.
-    """
+    """Return the default application, which receives requests that match no route."""
     wanted = name or (environment.application.name if environment.application else "")
     for application in project.applications:
         if application.name == wanted or (len(project.applications) == 1 and not name):
             return application
     names = ", ".join(item.name for item in project.applications)
     raise InputError(
-        f"the project has the applications {names}, and none has the name of {environment.name}'s",
-        "set trivet_application.name to the one that answers by default, or deploy one alone by --application NAME",
+        f"none of the project's applications ({names}) matches the application of {environment.name}",
+        "set trivet_application.name to the default application, or deploy a single one with --application NAME",
     )
 
 
 def _active_php(environment: Environment) -> str | None:
-    words = ("release", "list")
+    argv = ("release", "list")
     with Nodes(environment) as nodes:
-        for result in nodes.at_once(lambda node: nodes.asked(node, words), environment.nodes):
+        for result in nodes.at_once(lambda node: nodes.asked(node, argv), environment.nodes):
             # Before the first converge a node has no agent.
-            if result.reached and result.code == 0 and (listed := nodes.answer(result, words)).get("current"):
-                return str(listed.get("php") or environment.terms[web.PHP_VERSION])
+            if result.reached and result.code == 0 and (listing := nodes.answer(result, argv)).get("current"):
+                return str(listing.get("php") or environment.terms[web.PHP_VERSION])
     return None
 
 
@@ -187,7 +183,7 @@ class _Comparison:
             yield InputError(f"{lock}: the build has no credentials for {', '.join(missing)}", set_credentials)
 
     def _hosts_with_credentials(self, application: Application) -> set[str] | None:
-        """None if the variable is malformed."""
+        """Return the hosts that Composer has credentials for, or None if the variable is malformed."""
         given = for_builds(variables_of(self.environment)) if self.build_variables is None else self.build_variables
         variables = {**application.environment, **{name.removeprefix(ENVIRONMENT): given[name] for name in given}}
         try:
@@ -221,12 +217,12 @@ class _Comparison:
                 _lock_of(application, packages),
                 0,
                 "",
-                f"{packages.label} supports OpenSearch {' and '.join(supported)}, and {self.environment.name} has"
+                f"{packages.label} supports OpenSearch {' and '.join(supported)}, but {self.environment.name} has"
                 f" {terms[search.VERSION]}; set {search.VERSION.name} in the inventory before the first converge",
             )
 
     def _compose(self, main: Application, others: Sequence[Application], report: Report) -> None:
-        """Compute the configuration with stand-ins for the releases and the secrets, to find what else it refuses."""
+        """Compute the configuration with placeholder releases and secrets, to find any remaining errors."""
         secrets = dict.fromkeys(("application_key", "redis_password", "rabbitmq_password"), "unused")
         environment = replace(self.environment, variables={**self.environment.variables, "trivet_secrets": secrets})
         beside = [(item, self._stand_in(item)) for item in others]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One deploy as it runs: its steps in their order, and its report."""
+"""Run the steps of one deploy in order, and report the result."""
 
 from __future__ import annotations
 
@@ -21,18 +21,20 @@ from trivet.changes.deploy.wait import Decision, expectation
 from trivet.changes.run.events import Noted
 from trivet.changes.run.steps import StepContext
 from trivet.errors import ChangeStopped, TrivetError
+from trivet.model import labels
 from trivet.release.build import Release
 
 
 @dataclass(slots=True)
 class DeployReport:
-    """What was done. Seconds are wall clock, by step in ``steps``.
+    """The result of a deploy. Durations are wall-clock seconds.
 
     Attributes:
-        journal: this machine's copy.
-        held_seconds: how long requests waited; None when none had to.
-        lost: nodes that were lost meanwhile, and how that showed.
-        table_seconds: that changes of tables were expected to take.
+        journal: path of the local copy.
+        steps: seconds per step.
+        held_seconds: how long requests were held; None if they were not.
+        lost: the error for each node that became unreachable during the deploy.
+        table_seconds: the estimated duration of the table changes.
     """
 
     plan: DeployPlan
@@ -44,7 +46,7 @@ class DeployReport:
     table_seconds: float = 0.0
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return the report as JSON data."""
         return {
             "release": self.plan.release,
             "instance": self.plan.instance,
@@ -59,18 +61,14 @@ class DeployReport:
 
 @dataclass(frozen=True, slots=True)
 class DeployContext:
-    """What the steps of one deploy need. Without a release it is one that the nodes have."""
+    """The inputs of a deploy's steps. Both are None if the nodes already have the instance."""
 
     composed: Composed | None = None
     release: Release | None = None
 
 
 class DeployRun:
-    """The steps of one deploy, one after the other.
-
-    Args:
-        history: gives the summaries of earlier changes, the newest first.
-    """
+    """One run of a deploy's steps. ``history`` returns the summaries of earlier changes, newest first."""
 
     def __init__(
         self,
@@ -94,15 +92,11 @@ class DeployRun:
         self.held: bool | None = None
         self.beyond_return = False
         self.problem: TrivetError | None = None
-        """A post-deploy hook that failed: the release is live all the same."""
+        """The error of a failed post-deploy hook. The release is active regardless."""
 
     def through(self, remaining: list[DeployStep]) -> None:
-        """Do the steps.
-
-        Raises:
-            TrivetError: one failed, or it was stopped.
-        """
-        # On the way already: what may have been seen is not undone by itself.
+        """Run the remaining steps. Raise TrivetError if one fails or a stop is requested."""
+        # A deploy that resumes after the record step may be visible to users, and is not undone automatically.
         self.beyond_return = UNDONE_UNTIL not in remaining
         for step in remaining:
             if not self._is_needed(step):
@@ -115,15 +109,17 @@ class DeployRun:
 
     def _is_needed(self, step: DeployStep) -> bool:
         if step == DeployStep.STATIC:
-            return any(one.static for one in self._decisions.values())
+            return any(decision.static for decision in self._decisions.values())
         if step == DeployStep.EXTEND:
-            return any(one.extends for one in self._decisions.values())
+            return any(decision.extends for decision in self._decisions.values())
         return bool(self.held) or step not in (DeployStep.HOLD, DeployStep.RELEASE)
 
     def _heed_stop(self, before: DeployStep) -> None:
-        """Stop where nothing is half-done: up to the record it is undone, and later it is short."""
+        """Raise ChangeStopped if a stop was requested, except before the short switch and release steps."""
         if before not in (DeployStep.SWITCH, DeployStep.RELEASE) and (by := self._under_way.stopped_by()):
-            raise ChangeStopped(f"stopped by {by} before {before}", f"trivet deploy {self._plan.label} --resume")
+            raise ChangeStopped(
+                f"stopped by {by} before the {labels.label(before)} step", f"trivet deploy {self._plan.label} --resume"
+            )
 
     def _works(self) -> Mapping[DeployStep, Callable[[], None]]:
         instance = self._plan.instance
@@ -175,30 +171,30 @@ class DeployRun:
             last = self._decisions[instance] = self._steps.ask(instance, hold, plan.before, plan.hook_node)
             if last.held:
                 break
-        self.held, why = last.held, (last if last.held else self._decisions[plan.instance]).why
-        self._under_way.journal.write("decided", hold=self.held, reason=why)
-        self._under_way.listener(Noted(f"requests {'wait for' if self.held else 'do not wait for'} the hook: {why}"))
+        self.held, reason = last.held, (last if last.held else self._decisions[plan.instance]).why
+        self._under_way.journal.write("decided", hold=self.held, reason=reason)
+        self._under_way.listener(Noted(f"requests {'are' if self.held else 'are not'} held during the hook: {reason}"))
         if self.held and (text := expectation(self._history(), plan.hold, self._table_seconds)):
             self._under_way.journal.write("note", text=text)
             self._under_way.listener(Noted(text))
 
     @property
     def _table_seconds(self) -> float:
-        return sum(one.table_seconds for one in self._decisions.values())
+        return sum(decision.table_seconds for decision in self._decisions.values())
 
     def _static(self) -> None:
-        for instance, one in self._decisions.items():
-            if one.static:
+        for instance, decision in self._decisions.items():
+            if decision.static:
                 self._steps.static(instance, self._plan.hook_node)
 
     def _extend(self) -> None:
-        extended = (instance for instance, one in self._decisions.items() if one.extends)
+        extended = (instance for instance, decision in self._decisions.items() if decision.extends)
         self._short_hold = round(max(self._steps.extend(instance, self._plan.hook_node) for instance in extended), 2)
 
     def _hold(self) -> None:
         self._hold_began = time.monotonic()
-        if left := self._steps.hold():
-            raise still_in_flight(left, self._plan.label)
+        if in_flight := self._steps.hold():
+            raise still_in_flight(in_flight, self._plan.label)
 
     def _hook(self, hook: str) -> None:
         self._steps.hook(self._plan.instance, hook, self._plan.hook_node)
@@ -213,10 +209,9 @@ class DeployRun:
         except TrivetError as error:
             self.problem = error
             self._under_way.journal.write("note", text=error.message)
-            self._under_way.listener(Noted(f"W: {error.message} (the new release is live)"))
+            self._under_way.listener(Noted(f"W: {error.message} (the new release is active)"))
 
     def report(self, journal: Path) -> DeployReport:
-        """What was done."""
         held = self._short_hold
         if self._hold_began is not None and self._hold_ended is not None:
             held = round(self._hold_ended - self._hold_began, 2)

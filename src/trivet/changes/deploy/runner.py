@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Carries a deploy out under the lease, undoes what fails, and goes on with what was broken off."""
+"""Run a deploy under the lease, undo a failed one, and resume or revert an interrupted one."""
 
 from __future__ import annotations
 
@@ -29,11 +29,7 @@ from trivet.node.agent.journal import OPEN_STATES
 
 
 class DeployRunner:
-    """Runs the deploys of one environment.
-
-    Args:
-        owner: of the lease, and of every flag that is set.
-    """
+    """Runs the deploys of one environment. ``owner`` owns the lease and every flag that is set."""
 
     def __init__(
         self, environment: Environment, nodes: Nodes, owner: str, listener: Listener, stop: StopRequest
@@ -42,7 +38,6 @@ class DeployRunner:
         self._owner, self._listener, self._stop = owner, listener, stop
 
     def lease(self, purpose: str, *, patience: bool) -> Lease:
-        """The lease of the environment, as a context."""
         return Lease(
             self._nodes,
             self._owner,
@@ -53,7 +48,7 @@ class DeployRunner:
         )
 
     def open_journal(self) -> Journal | None:
-        """The journal of the deploy that is not over."""
+        """Return the journal of the unfinished deploy, if any."""
         copies = NodeJournals(self._nodes)
         for item in changes(copies.summaries()):
             if item["state"] in OPEN_STATES and item["change"].get("kind") in (DEPLOY, ROLLBACK):
@@ -61,42 +56,40 @@ class DeployRunner:
         return None
 
     def begin(self, lease: Lease, plan: DeployPlan, work: DeployContext) -> DeployReport:
-        """Carry a plan out, with a new journal."""
+        """Run a plan with a new journal."""
         if self._stop.by:
-            raise ChangeStopped(f"stopped by {self._stop.by} before anything was touched")
+            raise ChangeStopped(f"stopped by {self._stop.by} before anything was changed")
         journal = Journal.begin(self._environment.label, self._owner, NodeJournals(self._nodes))
         journal.write("plan", majority=True, owner=self._owner, plan=plan.to_dict())
         return self._run(lease, journal, plan, work, list(plan.steps), held=None)
 
     def resume(self, lease: Lease, journal: Journal) -> DeployReport:
-        """Go on from where a journal ends."""
+        """Resume a deploy from where its journal ends."""
         plan = _plan_of(journal)
-        standing = DeployProgress.of(journal.lines)
+        progress = DeployProgress.of(journal.lines)
         journal.write("resumed", majority=True, owner=self._owner)
-        self._end_short_hold(standing)
-        remaining = standing.remaining(plan.steps)
+        self._end_short_hold(progress)
+        remaining = progress.remaining(plan.steps)
         if {DeployStep.SHIP, DeployStep.PREPARE} & set(remaining) and plan.kind == DEPLOY:
-            # Nothing of it can be seen, and what it runs with is not in the journal, since it has secrets.
+            # The configuration contains secrets and is not in the journal. Nothing is visible yet, so undo the deploy.
             self._undo(journal, plan, held=False)
             raise InputError(
-                f"the {plan.purpose} had changed nothing yet, and was taken back",
+                f"cannot resume the {plan.purpose}: it had not changed anything yet and has been undone",
                 f"trivet deploy {self._environment.label} again",
             )
-        return self._run(lease, journal, plan, DeployContext(), remaining, held=standing.held)
+        return self._run(lease, journal, plan, DeployContext(), remaining, held=progress.held)
 
     def take_back(self, lease: Lease, journal: Journal) -> DeployReport:
-        """Take a deploy that was broken off back."""
-        plan, standing = _plan_of(journal), DeployProgress.of(journal.lines)
+        """Revert an interrupted deploy."""
+        plan, progress = _plan_of(journal), DeployProgress.of(journal.lines)
         journal.write("resumed", majority=True, owner=self._owner)
-        self._end_short_hold(standing)
-        if standing.may_be_undone or plan.before is None:
-            if plan.before is None and not standing.may_be_undone:
-                raise InputError(
-                    "there is no release to go back to: this is the first one", f"trivet deploy {plan.label} --resume"
-                )
-            self._undo(journal, plan, held=bool(standing.held))
+        self._end_short_hold(progress)
+        if progress.may_be_undone or plan.before is None:
+            if plan.before is None and not progress.may_be_undone:
+                raise InputError("cannot roll back: this is the first release", f"trivet deploy {plan.label} --resume")
+            self._undo(journal, plan, held=bool(progress.held))
             return DeployReport(plan, journal.path)
-        back = replace(
+        rollback_plan = replace(
             plan,
             kind=ROLLBACK,
             instance=plan.before,
@@ -104,10 +97,10 @@ class DeployRunner:
             hold="never",
             before=plan.instance,
         )
-        if standing.held:
+        if progress.held:
             DeploySteps(self._environment, self._nodes, self._owner, self._tell).release()
         journal.write("rolled back", by=self._owner)
-        return self.begin(lease, back, DeployContext())
+        return self.begin(lease, rollback_plan, DeployContext())
 
     def _run(
         self,
@@ -120,10 +113,10 @@ class DeployRunner:
         held: bool | None,
     ) -> DeployReport:
         self._listener(RunStarted(journal.id, plan.purpose, plan.to_dict()))
-        under_way = StepContext(lease, journal, self._listener, self._stop)
+        context = StepContext(lease, journal, self._listener, self._stop)
         with core_priorities(self._environment).lower_runner_priority():
             steps = DeploySteps(self._environment, self._nodes, self._owner, self._tell)
-            run = DeployRun(plan, work, under_way, steps, lambda: changes(NodeJournals(self._nodes).summaries()))
+            run = DeployRun(plan, work, context, steps, lambda: changes(NodeJournals(self._nodes).summaries()))
             run.held = held
             try:
                 if not DeployProgress.of(journal.lines).ended:
@@ -141,28 +134,28 @@ class DeployRunner:
         return report
 
     def _failed(self, journal: Journal, plan: DeployPlan, run: DeployRun, error: BaseException) -> None:
-        """Undo what no customer has seen; else leave it to be gone on with. A runner that is killed gets here never.
+        """Undo a failed deploy that users have not seen, or else record it as halted.
 
-        Without the lease nothing is undone: whoever has it by now may be at the same nodes.
+        Nothing is undone without the lease, since its new holder may be working on the same nodes.
         """
-        why = words(error)
+        message = words(error)
         if run.beyond_return or isinstance(error, LeaseHeld):
-            journal.write("halted", error=why, remaining=list(plan.nodes))
+            journal.write("halted", error=message, remaining=list(plan.nodes))
             return
-        self._undo(journal, plan, held=bool(run.held), error=why)
+        self._undo(journal, plan, held=bool(run.held), error=message)
 
-    def _undo(self, journal: Journal, plan: DeployPlan, *, held: bool, error: str = "taken back") -> None:
-        """Have everything as it was before the deploy: the old release never stopped serving."""
+    def _undo(self, journal: Journal, plan: DeployPlan, *, held: bool, error: str = "undone") -> None:
+        """Restore the state before the deploy. The old release has stayed active throughout."""
         steps = DeploySteps(self._environment, self._nodes, self._owner, self._tell)
         if held:
             steps.release()
         steps.discard(plan.instance)
         steps.work()
         journal.write("run failed", error=error, by=self._owner)
-        if wrong := steps.visit():
-            text = f"W: the deploy was taken back, and customers get no page: {'; '.join(wrong[:3])}"
+        if problems := steps.visit():
+            text = f"W: the deploy was undone, but pages are failing: {'; '.join(problems[:3])}"
         else:
-            text = f"the deploy was taken back: {plan.before or 'what served before'} goes on serving"
+            text = f"the deploy was undone: {plan.before or 'the previous release'} is still active"
         self._listener(Noted(text))
 
     def _end_short_hold(self, standing: DeployProgress) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is deployed: a folder, a commit, or a release that was built; as a checked project and a release of it."""
+"""The source of a deploy (a directory, commit or built release), and the checked project that it contains."""
 
 from __future__ import annotations
 
@@ -26,33 +26,33 @@ from trivet.release.project.trivet_yaml import FILE as OWN_FILE
 from trivet.release.runtime.generated import MARKS
 
 Say = Callable[[str], None]
-"""Takes a line of the log."""
+"""Receives one log line."""
 
 
 PROJECT = "project"
-"""Folder of a release with the files of its project, as its last build or deploy had them."""
+"""Subdirectory of a release with its project's configuration files from the last build or deploy."""
 BESIDE = ".releases.json"
-"""In that folder: names of the releases that go live with this one."""
+"""File in that directory that lists the releases deployed with this one."""
 DEPLOY = "trivet deploy ENV DIR"
 KEPT = (*MARKS, LOCK)
-"""Of each application: the files that identify a Magento, and the lock file, which names extensions."""
+"""Files saved for each application: those that identify Magento, and the lock file, which lists extensions."""
 SETTINGS = (".magento.env.yaml", OWN_FILE, *(f"{prefix}/{name}.yaml" for prefix in PREFIXES for name in CLUSTER_FILES))
 
 
 def release_store() -> Store:
-    """Where this machine keeps releases."""
+    """Return the local release store."""
     return Store(releases_directory())
 
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A folder, or a commit of a repository.
+    """A directory, or a commit of a repository.
 
     Attributes:
-        directory: the folder, or the repository.
-        ref: the commit; empty for the folder as it is.
-        application: which of the project's alone; empty for all of them.
-        releases: what was built, by application: it goes live as it is, with the files that its last deploy kept.
+        directory: the directory or repository.
+        ref: the commit; empty to use the directory as it is.
+        application: the only application to deploy; empty for all.
+        releases: existing releases by application, to deploy without building.
     """
 
     directory: Path
@@ -62,42 +62,38 @@ class Source:
 
     @classmethod
     def named(cls, words: str, application: str = "") -> Source:
-        """What an operator names: a folder, or a commit of the repository that this is called in.
-
-        Raises:
-            InputError: it is neither.
-        """
+        """Resolve a directory, or a commit of the current repository. Raise InputError if it is neither."""
         if Path(words).is_dir():
             return cls(Path(words), application=application)
-        done = subprocess.run(
+        result = subprocess.run(
             ["git", "rev-parse", "--verify", "--quiet", f"{words}^{{commit}}"],
             capture_output=True,
             text=True,
             check=False,
         )
-        if done.returncode != 0:
-            # Says so when Git must not, or cannot, read the repository.
+        if result.returncode != 0:
+            # Raises a more specific error if Git cannot or may not read the repository.
             tree_of_directory(Path.cwd())
             raise InputError(
-                f"{words} is neither a folder nor a commit of the repository in {Path.cwd()}",
-                f"cd into your project's repository, or name its folder: {DEPLOY}",
+                f"{words} is neither a directory nor a commit of the repository in {Path.cwd()}",
+                f"cd into your project's repository, or give its directory: {DEPLOY}",
             )
-        return cls(Path(), ref=done.stdout.strip(), application=application)
+        return cls(Path(), ref=result.stdout.strip(), application=application)
 
     @classmethod
     def built(cls, name: str) -> Source:
-        """A release of this machine.
+        """Return a release from the local store as a source.
 
         Raises:
-            BuildError: there is none of that name, or it is damaged.
-            InputError: it is of an earlier Trivet, which kept no files of its project.
+            BuildError: the release is missing or corrupt.
+            InputError: it was built by an older version that did not save the project's files.
         """
         release = release_store().get(name)
         directory = release.directory / PROJECT
         if not directory.is_dir():
-            raise InputError(f"{name} has no files of its project: an earlier Trivet built it", DEPLOY)
-        found = [release, *map(release_store().get, beside_of(directory))]
-        return cls(directory, application=release.application, releases={item.application: item for item in found})
+            raise InputError(f"{name} has no project files because an older Trivet version built it", DEPLOY)
+        releases = [release, *map(release_store().get, beside_of(directory))]
+        return cls(directory, application=release.application, releases={item.application: item for item in releases})
 
     @contextmanager
     def opened(
@@ -109,10 +105,10 @@ class Source:
         build_variables: Mapping[str, str] | None = None,
         php_versions: Sequence[str] | None = None,
     ) -> Iterator[CheckedProject]:
-        """The project with its files, checked against the environment. The options are those of ``check_for``.
+        """Yield the project, checked against the environment. The options are those of ``check_for``.
 
         Raises:
-            InputError: the files are wrong, or the environment cannot run them; every error is printed first.
+            InputError: the files are invalid, or the environment cannot run them. Every error is logged first.
         """
         with self._tree() as tree:
             say("Validating configuration files")
@@ -139,7 +135,7 @@ class Source:
             yield CheckedProject(tree, project, chosen, self.releases, self._beside(project, chosen, say))
 
     def _beside(self, project: Project, chosen: Application, say: Say) -> tuple[Application, ...]:
-        """The other applications that go live with the one that answers by default."""
+        """Return the other applications to deploy with the default one."""
         others = [item for item in project.applications if item.name != chosen.name]
         if self.releases:
             return tuple(item for item in others if item.name in self.releases)
@@ -147,7 +143,7 @@ class Source:
             return ()
         for item in others:
             if item.runtime != SERVED:
-                say(f"W: {item.name} is left out: it runs on {item.runtime}. {chosen.name} answers for its routes")
+                say(f"W: skipping {item.name}, which runs on {item.runtime}; {chosen.name} serves its routes")
         return tuple(item for item in others if item.runtime == SERVED)
 
     @contextmanager
@@ -164,8 +160,8 @@ class CheckedProject:
     """A checked project with its files.
 
     Attributes:
-        built: releases that are given and not built, by application.
-        beside: the applications that go live with it.
+        built: existing releases by application, which need no build.
+        beside: the other applications to deploy with ``application``.
     """
 
     tree: Tree
@@ -175,19 +171,11 @@ class CheckedProject:
     beside: tuple[Application, ...] = ()
 
     def release(self, environment: Environment, settings: BuildSettings, say: Say) -> Release:
-        """Build its release, or take the one that was built of the same.
-
-        Raises:
-            BuildError: it cannot be built.
-        """
+        """Build the application's release, or reuse an identical build."""
         return self._release(self.application, settings, say)
 
     def releases_beside(self, settings: BuildSettings, say: Say) -> tuple[Release, ...]:
-        """The releases of the applications that go live with it, in their order.
-
-        Raises:
-            BuildError: one cannot be built.
-        """
+        """Build or reuse the releases of the other applications, in order."""
         return tuple(self._release(item, settings, say) for item in self.beside)
 
     def _release(self, application: Application, settings: BuildSettings, say: Say) -> Release:
@@ -196,35 +184,37 @@ class CheckedProject:
         return build(self.tree, application, store=release_store(), settings=settings, output=say)
 
     def keep(self, release: Release, beside: Iterable[Release] = ()) -> None:
-        """Keep the project's files beside its release."""
+        """Save the project's files with its release."""
         if not self.built:
             keep_project(self.tree, self.project, release, beside)
 
 
 def beside_of(kept: Path) -> list[str]:
-    """The names of the releases that went live with the one whose project's files are in a folder."""
+    """Return the names of the releases deployed with the one whose saved project files are in this directory."""
     path = kept / BESIDE
     return list(json.loads(path.read_text(encoding="utf-8"))) if path.is_file() else []
 
 
 def keep_project(tree: Tree, project: Project, release: Release, beside: Iterable[Release] = ()) -> None:
-    """Keep a project's files beside its release: by them it goes live again without the repository."""
-    inside = [
+    """Save a project's files with its release, so that it can be deployed again without the repository."""
+    application_files = [
         name
         for item in project.applications
         for name in (item.file, php_ini(item.root), *(posixpath.join(item.root.strip("/"), mark) for mark in KEPT))
     ]
-    inside += [path for cores in project.cores.values() for core in cores.values() for path in core.files.values()]
-    staged, kept = release.directory / f".{PROJECT}", release.directory / PROJECT
+    application_files += [
+        path for cores in project.cores.values() for core in cores.values() for path in core.files.values()
+    ]
+    staged, destination = release.directory / f".{PROJECT}", release.directory / PROJECT
     shutil.rmtree(staged, ignore_errors=True)
     for name, text in project.generated.items():
         (staged / name).parent.mkdir(parents=True, exist_ok=True)
         (staged / name).write_text(text, encoding="utf-8")
-    for name in (*SETTINGS, *inside):
+    for name in (*SETTINGS, *application_files):
         source = tree.directory / name
         if source.is_file():
             (staged / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(source, staged / name)
     (staged / BESIDE).write_text(json.dumps([item.name for item in beside]), encoding="utf-8")
-    shutil.rmtree(kept, ignore_errors=True)
-    staged.rename(kept)
+    shutil.rmtree(destination, ignore_errors=True)
+    staged.rename(destination)

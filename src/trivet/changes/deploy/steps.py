@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How each step of a deploy is done: by the agents of the nodes, all at once where that is safe.
+"""The steps of a deploy, run through the agents and in parallel where that is safe.
 
-A node that is lost meanwhile is left out: it takes the recorded release when it is back, before it serves.
+A node that becomes unreachable is skipped. When it returns, it activates the recorded release before serving traffic.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ SWITCH_SECONDS = 180.0
 ASK_SECONDS = 300.0
 HOOK_SECONDS = 3600.0
 IN_FLIGHT_SECONDS = 60.0
-"""How long those that wait wait for those in flight: less than a request is held at all."""
+"""Timeout for requests in flight during a hold. Must be shorter than the maximum time a request is held."""
 ANNOUNCED_SECONDS = 3600
 HEALTHY_SECONDS = 180.0
 POLL_SECONDS = 0.5
@@ -37,22 +37,17 @@ UPGRADE_NEEDED = 2
 """Exit code of Magento's ``setup:db:status`` and ``app:config:status`` (2.4.7, DbStatusCommand)."""
 DATABASE_QUESTION, SETTINGS_QUESTION = "php bin/magento setup:db:status", "php bin/magento app:config:status"
 LULL_SECONDS = (1.0, 1.0, 1.5, 1.5, 5.0, IN_FLIGHT_SECONDS)
-"""How long each try of a short hold waits for the requests in flight."""
+"""How long each attempt at a short hold waits for requests in flight."""
 MAGENTO_SETTINGS = "app/etc/config.php"
-"""Names the modules of a release. In its mount it is the old release's until the deploy hook has run: asked with that
-one, a release with a new module would say that it needs nothing."""
+"""Lists a release's modules. The mounted copy is the old release's until the deploy hook runs, so checks must use the
+built copy; otherwise a release with a new module would appear to need no migration."""
 
 Tell = Callable[[str, str], None]
-"""Takes a line of progress: the node that it is about, and the words."""
+"""Receives a progress message as (node, text)."""
 
 
 class DeploySteps:
-    """The steps on an environment.
-
-    Args:
-        owner: the run, recorded with every flag that is set.
-        tell: takes a line of progress.
-    """
+    """The deploy steps for an environment. ``owner`` is recorded with every flag that is set."""
 
     def __init__(self, environment: Environment, nodes: Nodes, owner: str, tell: Tell) -> None:
         self._environment = environment
@@ -61,225 +56,214 @@ class DeploySteps:
         self._tell = tell
         self._lost: dict[str, str] = {}
         self.judged: Observation | None = None
-        """What the verdict has seen last."""
+        """The result of the last health check."""
 
     @property
     def lost(self) -> dict[str, str]:
-        """Nodes that were lost meanwhile, and how that showed."""
+        """The error for each node that became unreachable."""
         return dict(self._lost)
 
     @property
     def present(self) -> list[Node]:
-        """The nodes that take part: every machine that customers get, but those that were lost."""
+        """The nodes that are in service and still reachable."""
         serving = [node for node in self._environment.machines if node.in_service]
         return [node for node in serving if node.name not in self._lost]
 
     def ship(self, release: str, archive: Path, sha256: str) -> None:
-        """Bring the archive to the shared volume, and the code to every node."""
+        """Upload the archive to the shared volume and unpack it on every node."""
         command = ["trivet-agent", "release", "receive", release, "--sha256", sha256]
         self._on_one(lambda node: self._nodes.send(node, command, archive, SHIP_SECONDS), command)
         self._everywhere("release", "unpack", release, "--sha256", sha256, timeout=UNPACK_SECONDS)
 
     def runtime(self, instance: Instance | str) -> list[str]:
-        """Install the PHP of a new instance, or of a named one that served before, on every node. Return warnings."""
+        """Install the PHP that a new or a named earlier instance needs on every node, and return any warnings."""
         if isinstance(instance, str):
-            answers = self._everywhere("release", "runtime", instance, timeout=RUNTIME_SECONDS)
+            responses = self._everywhere("release", "runtime", instance, timeout=RUNTIME_SECONDS)
         else:
             command, description = ["trivet-agent", "release", "runtime"], json.dumps(instance.to_dict())
-            answers = self._each(
+            responses = self._each(
                 self.present, lambda node: self._nodes.send(node, command, description, RUNTIME_SECONDS), command[1:]
             )
-        for name, answer in answers.items():
-            if answer["installed"]:
-                self._tell(name, f"installed {', '.join(answer['installed'])}")
-        return list(dict.fromkeys(warning for answer in answers.values() for warning in answer["warnings"]))
+        for name, response in responses.items():
+            if response["installed"]:
+                self._tell(name, f"installed {', '.join(response['installed'])}")
+        return list(dict.fromkeys(warning for response in responses.values() for warning in response["warnings"]))
 
     def prepare(self, instance: Instance, accounts: Sequence[Account]) -> None:
-        """Make what the instance needs, and start it beside the other one on every node."""
+        """Create the instance's accounts and mounts, and start it next to the active one on every node."""
         if accounts:
             command = ["mariadb", "--batch", "--delimiter=//"]
             self._on_one(lambda node: self._nodes.send(node, command, accounts_script(accounts)), command, agent=False)
-        described = json.dumps(instance.to_dict())
-        words = ["trivet-agent", "release", "mounts"]
-        self._on_one(lambda node: self._nodes.send(node, words, described), words)
-        words = ["trivet-agent", "release", "prepare"]
-        answers = self._each(
-            self.present, lambda node: self._nodes.send(node, words, described, PREPARE_SECONDS), words[1:]
+        description = json.dumps(instance.to_dict())
+        argv = ["trivet-agent", "release", "mounts"]
+        self._on_one(lambda node: self._nodes.send(node, argv, description), argv)
+        argv = ["trivet-agent", "release", "prepare"]
+        responses = self._each(
+            self.present, lambda node: self._nodes.send(node, argv, description, PREPARE_SECONDS), argv[1:]
         )
-        self._need_answers(answers, health_page=None)
+        self._need_answers(responses, health_page=None)
 
     def configure_solr(self, cores: Mapping[str, Any]) -> None:
-        """Create or reload the cores of a Solr; one that it refuses stays as it was."""
-        words = ["trivet-agent", "solr", "configure"]
-        self._on_one(lambda node: self._nodes.send(node, words, json.dumps(cores), UNPACK_SECONDS), words)
+        """Create or reload Solr cores. A core that Solr rejects keeps its old configuration."""
+        argv = ["trivet-agent", "solr", "configure"]
+        self._on_one(lambda node: self._nodes.send(node, argv, json.dumps(cores), UNPACK_SECONDS), argv)
 
     def restore(self, instance: str) -> None:
-        """Start an instance that served before beside the other one on every node."""
-        answers = self._everywhere("release", "restore", instance, timeout=PREPARE_SECONDS)
-        self._need_answers(answers, health_page=None)
+        """Start an earlier instance next to the active one on every node."""
+        responses = self._everywhere("release", "restore", instance, timeout=PREPARE_SECONDS)
+        self._need_answers(responses, health_page=None)
 
     def ask(self, instance: str, hold: str, before: str | None, name: str = "") -> Decision:
-        """Whether requests must wait for the deploy hook, and why, in words.
+        """Decide whether requests must be held during the deploy hook.
 
         Args:
-            hold: ``always``, ``never``, ``auto`` or a command (exit code 0: no, 2: yes).
-            before: the instance that serves; None when this is the first.
-            name: the node of the hook; by default the first one.
-
-        Raises:
-            ChangeHalted: the release does not say.
+            hold: ``always``, ``never``, ``auto``, or a command that exits with 0 for no and 2 for yes.
+            before: the active instance; None for the first deploy.
+            name: the node that runs the hook. Defaults to the first node.
         """
         if hold == "always":
-            return Decision(True, "`hold: always` or --full says so")
+            return Decision(True, "`hold: always` or --full is set")
         if hold == "never":
-            return Decision(False, "the project says so")
+            return Decision(False, "`hold: never` is set")
         if hold != "auto":
-            return Decision(self._needs_change(instance, hold), f"`{hold}` says so")
+            return Decision(self._needs_change(instance, hold), f"decided by `{hold}`")
         if self._asked(instance, "test -f bin/magento") != 0:
-            return Decision(True, "the release has nothing that could be asked")
+            return Decision(True, "the release has no bin/magento to check for migrations")
         if before is None:
-            # What is not installed yet ends each question with 1, as any failure does.
-            return Decision(True, "it is the first release here")
-        said = self._said(name or self.present[0].name, "release", "foresee", instance, timeout=HOOK_SECONDS)
-        if said["forecast"] is not None:
-            return decision_of(said["forecast"], static=said["static"])
+            # Before Magento is installed, every check exits with 1, which looks like any other failure.
+            return Decision(True, "this is the first release")
+        response = self._said(name or self.present[0].name, "release", "foresee", instance, timeout=HOOK_SECONDS)
+        if response["forecast"] is not None:
+            return decision_of(response["forecast"], static=response["static"])
         return self._ask_magento(instance, before)
 
     def _ask_magento(self, instance: str, before: str) -> Decision:
-        """Whether a Magento with a hook of its own changes the database, and by which modules.
+        """Decide for a Magento with a custom deploy hook, and name the modules that change the database.
 
-        ``setup:db:status`` names none, and a Magento that does not know the server's version never finds the database
-        as declared. So it counts only where the two releases declare something else.
+        ``setup:db:status`` names no modules, and always reports changes if Magento does not know the server's version.
+        It is therefore consulted only if the two releases declare different schemas.
         """
-        words = ("release", "schema", instance)
+        argv = ("release", "schema", instance)
         node = self.present[0]
-        changed = self._nodes.answer(self._nodes.asked(node, words, ASK_SECONDS), words)["changed"]
+        changed = self._nodes.answer(self._nodes.asked(node, argv, ASK_SECONDS), argv)["changed"]
         if changed and self._needs_change(instance, DATABASE_QUESTION):
             return Decision(True, f"the database changes for {listed(changed)}")
         if self._needs_change(instance, SETTINGS_QUESTION) and not self._needs_change(before, SETTINGS_QUESTION):
-            return Decision(True, f"`{SETTINGS_QUESTION}` says that settings are to be imported")
-        return Decision(False, "the new release needs no change of the database")
+            return Decision(True, f"`{SETTINGS_QUESTION}` reports settings to import")
+        return Decision(False, "the new release needs no database changes")
 
     def _needs_change(self, instance: str, question: str) -> bool:
-        """Raises ``ChangeHalted`` when it does not say."""
+        """Run a check command. Raise ChangeHalted if its exit code means neither yes nor no."""
         code = self._asked(instance, question)
         if code not in (0, UPGRADE_NEEDED):
-            raise ChangeHalted(f"`{question}` ended with status code {code} in {instance}")
+            raise ChangeHalted(f"`{question}` exited with code {code} in {instance}")
         return code == UPGRADE_NEEDED
 
     def _asked(self, instance: str, question: str) -> int:
         node = self.present[0]
         options = ["--timeout", str(ASK_SECONDS), "--built", MAGENTO_SETTINGS]
-        words = ["trivet-agent", "release", "run", instance, *options, "--", "sh", "-c", question]
-        result = self._nodes.follow(node, words, lambda line: self._tell(node.name, line), ASK_SECONDS + 30)
-        return int(self._nodes.answer(result, words[1:])["code"])
+        argv = ["trivet-agent", "release", "run", instance, *options, "--", "sh", "-c", question]
+        result = self._nodes.follow(node, argv, lambda line: self._tell(node.name, line), ASK_SECONDS + 30)
+        return int(self._nodes.answer(result, argv[1:])["code"])
 
     def static(self, instance: str, name: str) -> None:
-        """Have the static content of an instance on the node of its hook."""
+        """Reuse or generate the instance's static content on the hook node."""
         self._tell(name, self._followed(name, "static", instance)["done"])
 
     def extend(self, instance: str, name: str) -> float:
-        """Add what the release needs to the database; seconds of the longest hold.
-
-        Raises:
-            ChangeHalted: the database refuses, or requests do not end.
-        """
+        """Apply the release's additive schema changes, and return the longest hold in seconds."""
         longest = self._extend_in_lull(instance, name)
         if self._said(name, "release", "follow-up", instance, timeout=ASK_SECONDS + 30)["statements"]:
             longest = max(longest, self._extend_in_lull(instance, name))
         return longest
 
     def _extend_in_lull(self, instance: str, name: str) -> float:
-        """Nobody is to wait for somebody else's slow page: while there is one, all go on, and it is tried again."""
+        """Extend the schema in a short hold. If a slow request is in flight, release the hold and retry later."""
         longest = 0.0
-        for patience in LULL_SECONDS:
-            began = time.monotonic()
+        for timeout in LULL_SECONDS:
+            started = time.monotonic()
             try:
-                if not (left := self._hold_proxies(patience)):
+                if not (in_flight := self._hold_proxies(timeout)):
                     self._said(name, "release", "extend", instance, timeout=ASK_SECONDS + 30)
             finally:
                 self._release_proxies()
-            seconds = time.monotonic() - began
+            seconds = time.monotonic() - started
             longest = max(longest, seconds)
-            self._tell("all", f"requests waited {seconds:.1f} s" + (f" in vain: {left} in flight" if left else ""))
-            if not left:
+            outcome = f"; gave up with {in_flight} still in flight" if in_flight else ""
+            self._tell("all", f"held requests for {seconds:.1f} s{outcome}")
+            if not in_flight:
                 return longest
-            time.sleep(min(2 * patience, 10.0))
-        raise still_in_flight(left, self._environment.label)
+            time.sleep(min(2 * timeout, 10.0))
+        raise still_in_flight(in_flight, self._environment.label)
 
     def hold(self) -> int:
-        """Have new requests wait in every proxy; how many are still in flight after the limit."""
-        self._tell("all", "requests wait")
-        left = self._hold_proxies(IN_FLIGHT_SECONDS)
+        """Hold new requests in every proxy, and return how many are still in flight after the timeout."""
+        self._tell("all", "holding requests")
+        in_flight = self._hold_proxies(IN_FLIGHT_SECONDS)
         self.announce()
-        return left
+        return in_flight
 
     def _hold_proxies(self, patience: float) -> int:
-        words = ("proxy", "hold", "web", "--wait", str(patience))
-        answers = self._each(self._proxies, lambda node: self._nodes.asked(node, words, patience + 30), words)
-        return sum(int(answer["in_flight"]) for answer in answers.values())
+        argv = ("proxy", "hold", "web", "--wait", str(patience))
+        responses = self._each(self._proxies, lambda node: self._nodes.asked(node, argv, patience + 30), argv)
+        return sum(int(response["in_flight"]) for response in responses.values())
 
     def _release_proxies(self) -> None:
-        words = ("proxy", "release", "web")
-        self._each(self._proxies, lambda node: self._nodes.asked(node, words), words)
+        argv = ("proxy", "release", "web")
+        self._each(self._proxies, lambda node: self._nodes.asked(node, argv), argv)
 
     @property
     def _proxies(self) -> list[Node]:
         return [node for node in self._environment.nodes if node.name not in self._lost]
 
     def rest(self) -> None:
-        """Have no cron begin on any node, and end those that run, and the workers."""
-        words = ("cron", "pause", "--owner", self._owner, "--expires", str(ANNOUNCED_SECONDS))
-        self._on_one(lambda node: self._nodes.asked(node, words), words)
+        """Pause crons, and stop running crons and workers on every node."""
+        argv = ("cron", "pause", "--owner", self._owner, "--expires", str(ANNOUNCED_SECONDS))
+        self._on_one(lambda node: self._nodes.asked(node, argv), argv)
         self._everywhere("release", "rest", timeout=SWITCH_SECONDS)
 
     def work(self) -> None:
-        """Have the workers of what serves run on every node, and crons begin when they are due."""
+        """Start the active instance's workers on every node, and resume crons."""
         self._everywhere("release", "work", timeout=SWITCH_SECONDS)
-        words = ("cron", "resume")
-        self._on_one(lambda node: self._nodes.asked(node, words), words)
+        argv = ("cron", "resume")
+        self._on_one(lambda node: self._nodes.asked(node, argv), argv)
 
     def release(self) -> None:
-        """Let the requests go that wait."""
+        """Release the held requests."""
         self._release_proxies()
         self._each(self.present, lambda node: self._nodes.asked(node, ("withdraw",)), ("withdraw",))
 
     def announce(self) -> None:
-        """Have a page with another status be the change's doing on every node."""
-        words = ("announce", "--owner", self._owner, "--expires", str(ANNOUNCED_SECONDS))
-        self._each(self.present, lambda node: self._nodes.asked(node, words), words)
+        """Flag every node as being deployed, so that health checks attribute failing pages to the deploy."""
+        argv = ("announce", "--owner", self._owner, "--expires", str(ANNOUNCED_SECONDS))
+        self._each(self.present, lambda node: self._nodes.asked(node, argv), argv)
 
     def hook(self, instance: str, hook: str, name: str) -> float:
-        """Run a hook on a node; its seconds.
-
-        Raises:
-            ChangeHalted: it failed.
-        """
+        """Run a hook on a node and return its duration in seconds. Raise ChangeHalted if it fails."""
         return float(self._followed(name, "hook", instance, hook)["seconds"])
 
     def _followed(self, name: str, *own: str) -> dict[str, Any]:
-        """The answer of a command that runs the application's own; what it says is told as it comes."""
+        """Run a ``release`` subcommand that executes application code, log its output live, and return its response."""
         node = self._environment.node(name)
-        words = ["trivet-agent", "release", *own, "--timeout", str(HOOK_SECONDS)]
-        result = self._nodes.follow(node, words, lambda line: self._tell(name, line), HOOK_SECONDS + 60)
+        argv = ["trivet-agent", "release", *own, "--timeout", str(HOOK_SECONDS)]
+        result = self._nodes.follow(node, argv, lambda line: self._tell(name, line), HOOK_SECONDS + 60)
         try:
-            return self._nodes.answer(result, words[1:4])
+            return self._nodes.answer(result, argv[1:4])
         except RemoteError as error:
             raise ChangeHalted(f"{name}: {error.message.rpartition(': trivet-agent ')[2] or error.message}") from error
 
     def take(self, instance: str, name: str, *, is_return: bool) -> None:
-        """Have what the deploy hook wrote on a node on all of them.
+        """Distribute the files that the deploy hook wrote on node ``name`` to all nodes.
+
+        This fails if that node is lost, since only it has the files.
 
         Args:
-            is_return: the instance served before, and comes back without a hook.
-
-        Raises:
-            ChangeHalted: it cannot be kept, or the node is lost, and with it what the hook wrote.
+            is_rollback: the instance was active before, and is reactivated without a hook.
         """
         self._said(name, "release", "take", instance, *(["--return"] if is_return else []), timeout=UNPACK_SECONDS)
 
     def _said(self, name: str, *words: str, timeout: float) -> dict[str, Any]:
-        """The answer of a node that no other one can stand in for."""
+        """Run an agent command that must run on this particular node. Raise ChangeHalted if it fails."""
         result = self._nodes.asked(self._environment.node(name), words, timeout)
         try:
             return self._nodes.answer(result, words)
@@ -287,95 +271,87 @@ class DeploySteps:
             raise ChangeHalted(error.message) from error
 
     def warm(self, instance: str) -> None:
-        """Have the instance read its settings anew, and answer its health page with 200 on every node.
-
-        Raises:
-            ChangeHalted: it does not, somewhere.
-        """
-        answers = self._everywhere("release", "warm", instance, timeout=PREPARE_SECONDS)
-        self._need_answers(answers, health_page=self._health_page)
+        """Reload the instance's settings, and halt unless its warm-up pages work on every node."""
+        responses = self._everywhere("release", "warm", instance, timeout=PREPARE_SECONDS)
+        self._need_answers(responses, health_page=self._health_page)
 
     def record(self, instance: str) -> None:
-        """Have every node that comes back take this instance."""
-        words = ("release", "record", instance)
-        self._on_one(lambda node: self._nodes.asked(node, words), words)
+        """Record the instance as active, so that nodes use it when they return."""
+        argv = ("release", "record", instance)
+        self._on_one(lambda node: self._nodes.asked(node, argv), argv)
 
     def switch(self, instance: str, *, at_once: bool) -> None:
-        """Have customers get the instance from every node.
+        """Switch traffic to the instance on every node.
 
         Args:
-            at_once: on all nodes together, since nobody is served meanwhile; else one after the other.
+            at_once: switch all nodes together, which is safe while requests are held. Otherwise one at a time.
         """
-        words = ("release", "serve", instance)
+        argv = ("release", "serve", instance)
         if at_once:
-            self._everywhere(*words, timeout=SWITCH_SECONDS)
+            self._everywhere(*argv, timeout=SWITCH_SECONDS)
             return
         for node in self.present:
-            answers = self._each([node], lambda one: self._nodes.asked(one, words, SWITCH_SECONDS), words)
-            if answers:
-                self._tell(node.name, f"serves {instance}")
+            responses = self._each([node], lambda target: self._nodes.asked(target, argv, SWITCH_SECONDS), argv)
+            if responses:
+                self._tell(node.name, f"serving {instance}")
 
     def retire(self, instance: str) -> None:
-        """End what served before."""
+        """Stop the previous instance."""
         self._everywhere("release", "retire", instance, timeout=SWITCH_SECONDS)
 
     def discard(self, instance: str) -> None:
-        """Take a candidate back on every node that answers."""
-        words = ("release", "discard", instance)
-        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, words, SWITCH_SECONDS), self.present):
+        """Remove an instance that was never activated from every reachable node."""
+        argv = ("release", "discard", instance)
+        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, argv, SWITCH_SECONDS), self.present):
             if result.code != 0:
-                self._tell(result.node, f"the new instance was not taken back: {result.error or result.output}")
+                self._tell(result.node, f"could not remove the new instance: {result.error or result.output}")
 
     def verdict(self) -> None:
-        """Wait until nothing is wrong with the nodes that take part.
-
-        Raises:
-            ChangeHalted: when something still is after HEALTHY_SECONDS.
-        """
+        """Wait until the participating nodes are healthy, then check that they serve pages."""
         deadline = time.monotonic() + HEALTHY_SECONDS
-        while wrong := self._wrong():
+        while problems := self._wrong():
             if time.monotonic() > deadline:
                 raise ChangeHalted(
-                    f"waited {HEALTHY_SECONDS:.0f} s in vain for a healthy verdict: {'; '.join(wrong[:3])}",
+                    f"environment still unhealthy after {HEALTHY_SECONDS:.0f} s: {'; '.join(problems[:3])}",
                     f"trivet status {self._environment.label}",
                 )
             time.sleep(POLL_SECONDS)
-        if wrong := self.visit():
+        if problems := self.visit():
             raise ChangeHalted(
-                f"the nodes are healthy, and customers get no page: {'; '.join(wrong[:3])}",
+                f"the nodes are healthy, but pages are failing: {'; '.join(problems[:3])}",
                 f"trivet logs {self._environment.label} php",
             )
 
     def visit(self) -> list[str]:
-        """Ask every node for the pages that customers get; what is wrong with them, in words."""
-        words = ("release", "visit")
-        wrong = []
-        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, words, PREPARE_SECONDS), self.present):
-            if not result.reached:  # Nobody gets a page from there.
+        """Request the warm-up pages from every node and describe the failures."""
+        argv = ("release", "visit")
+        problems = []
+        for result in self._nodes.at_once(lambda node: self._nodes.asked(node, argv, PREPARE_SECONDS), self.present):
+            if not result.reached:  # An unreachable node receives no traffic.
                 continue
             try:
-                pages = self._nodes.answer(result, words)["warmed"]
+                pages = self._nodes.answer(result, argv)["warmed"]
             except RemoteError as error:
-                wrong.append(error.message)
+                problems.append(error.message)
                 continue
-            complaints = ((page["path"], complaint(page, self._health_page)) for page in pages)
-            wrong += [f"{result.node}: {path} {said}" for path, said in complaints if said is not None]
-        return wrong
+            page_problems = ((page["path"], complaint(page, self._health_page)) for page in pages)
+            problems += [f"{result.node}: {path} {problem}" for path, problem in page_problems if problem is not None]
+        return problems
 
     @property
     def _health_page(self) -> str:
         return self._environment.application.health_page if self._environment.application else ""
 
     def _wrong(self) -> list[str]:
-        """What is wrong, in words. A lost node leaves its marks on every cluster: of the others their pages count."""
+        """Describe current problems. A lost node degrades every cluster, so then only the web tier counts."""
         self.judged = observe(self._nodes)
         counted = [
             item
             for item in self.judged.verdict.findings
             if item.node not in self._lost and (not self._lost or item.service in SERVING)
         ]
-        wrong = [item for item in counted if item.state in (State.BROKEN, State.UNKNOWN)]
-        return [f"{item.node or 'cluster'}: {item.service}: {item.reason}" for item in wrong]
+        unhealthy = [item for item in counted if item.state in (State.BROKEN, State.UNKNOWN)]
+        return [f"{item.node or 'cluster'}: {item.service}: {item.reason}" for item in unhealthy]
 
     def _everywhere(self, *words: str, timeout: float) -> dict[str, dict[str, Any]]:
         return self._each(self.present, lambda node: self._nodes.asked(node, words, timeout), words)
@@ -383,35 +359,31 @@ class DeploySteps:
     def _each(
         self, nodes: Iterable[Node], question: Callable[[Node], Any], words: Sequence[str]
     ) -> dict[str, dict[str, Any]]:
-        """The agents' answers by node; one that is not reached is lost from then on.
+        """Return the agents' responses by node, and skip unreachable nodes from now on.
 
         Raises:
-            ChangeHalted: an agent refuses, or no majority of the service nodes is left.
+            ChangeHalted: an agent command failed, or no majority of the service nodes remains.
         """
-        answers = {}
+        responses = {}
         for result in self._nodes.at_once(question, nodes):
             if not result.reached:
                 self._lose(result.node, result.error)
                 continue
             try:
-                answers[result.node] = self._nodes.answer(result, words)
+                responses[result.node] = self._nodes.answer(result, words)
             except RemoteError as error:
                 raise ChangeHalted(error.message) from error
-        return answers
+        return responses
 
     def _lose(self, name: str, why: str) -> None:
         self._lost[name] = why
-        self._tell(name, f"was lost ({why}): the deploy goes on without it")
-        left = [node for node in self._environment.nodes if node.name not in self._lost]
-        if len(left) * 2 <= len(self._environment.nodes):
-            raise ChangeHalted(f"no majority of the nodes is left: {', '.join(self._lost)} cannot be reached")
+        self._tell(name, f"unreachable ({why}): continuing the deploy without it")
+        remaining = [node for node in self._environment.nodes if node.name not in self._lost]
+        if len(remaining) * 2 <= len(self._environment.nodes):
+            raise ChangeHalted(f"no majority of the nodes remains; unreachable: {', '.join(self._lost)}")
 
     def _on_one(self, question: Callable[[Node], Any], words: Sequence[str], *, agent: bool = True) -> None:
-        """Ask the first service node that can be reached.
-
-        Raises:
-            ChangeHalted: it refuses.
-        """
+        """Run a command on the first reachable service node. Raise ChangeHalted if it fails."""
         for node in [item for item in self.present if item in self._environment.nodes]:
             result = question(node)
             if not result.reached:
@@ -427,50 +399,45 @@ class DeploySteps:
             return
 
     def _need_answers(self, answers: dict[str, dict[str, Any]], health_page: str | None) -> None:
-        """Refuse an instance that does not answer as :func:`complaint` says.
-
-        Raises:
-            ChangeHalted: naming the page.
-        """
-        for name, answer in answers.items():
-            for page in answer["warmed"]:
-                if (said := complaint(page, health_page)) is not None:
+        """Log the warm-up results, and raise ChangeHalted at the first page that :func:`page_problem` rejects."""
+        for name, response in answers.items():
+            for page in response["warmed"]:
+                if (problem := complaint(page, health_page)) is not None:
                     raise ChangeHalted(
-                        f"{name}: {page['path']} of the new instance {said}",
+                        f"{name}: {page['path']} of the new instance {problem}",
                         f"trivet logs {self._environment.label} {log_of(page)} --node {name}",
                     )
                 self._tell(name, f"{page['path']}: {page['status']} in {page['seconds'] * 1000:.0f} ms")
 
 
 def still_in_flight(left: int, label: str) -> ChangeHalted:
-    """The error for requests that do not end."""
+    """Build the error for requests that did not finish during a hold."""
     return ChangeHalted(
-        f"{left} requests were still in flight after {IN_FLIGHT_SECONDS:.0f} s, and the database would change "
-        f"below them",
+        f"cannot change the database: {left} requests were still in flight after {IN_FLIGHT_SECONDS:.0f} s",
         f"trivet-agent proxy sessions web, on each node; then deploy to {label} again",
     )
 
 
 def log_of(page: Mapping[str, Any]) -> str:
-    """The log that says why a page failed: nginx's for a file that cannot be found or read, else PHP's."""
+    """Return the log that explains a failed page: nginx's for a missing or unreadable file, otherwise PHP's."""
     return "error" if page["status"] in (403, 404) else "php"
 
 
 def complaint(page: Mapping[str, Any], health_page: str | None) -> str | None:
-    """What is wrong with a page of a new instance, in words; None when nothing is.
+    """Describe what is wrong with a page of a new instance, or return None.
 
     Args:
-        page: as the agent has it.
-        health_page: must be there, as no proxy sends anything to a node without it; None while settings of the
-            application may be missing yet.
+        page: one warm-up result from the agent.
+        health_page: must return 200, or the proxies will not use the node. None while the application may still
+            lack its settings.
     """
     status = page["status"]
     if status == 0:
-        return f"does not come: {page['error']}"
+        return f"failed: {page['error']}"
     if health_page is None:
-        wrong = status in (502, 504)
+        is_failure = status in (502, 504)
     elif page["path"] == health_page:
-        wrong = status != 200
+        is_failure = status != 200
     else:
-        wrong = status >= 500
-    return f"answers {status}" if wrong else None
+        is_failure = status >= 500
+    return f"returned {status}" if is_failure else None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether requests wait in a deploy, why, and for how long. Pure."""
+"""Decide whether a deploy holds requests, and estimate for how long."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from trivet.changes.deploy.plan import DEPLOY, DeployStep
 from trivet.node.services.proxy.hold import REQUEST_SECONDS
 
 NAMED = 5
-"""Modules or changes that a message names."""
+"""Maximum number of modules or changes listed in a message."""
 HELD_STEPS = (DeployStep.HOOK, DeployStep.TAKE, DeployStep.WARM, DeployStep.RECORD, DeployStep.SWITCH)
 
 
 class Decision(NamedTuple):
-    """What a release needs.
+    """What a release needs during its deploy.
 
     Attributes:
-        held: requests wait for its hook.
-        static: its static content can be had before the hook.
-        extends: something is added to the database before the hook.
-        table_seconds: that its changes of tables are expected to take.
+        held: whether requests are held during its hook.
+        static: whether static content can be prepared before the hook.
+        extends: whether additive schema changes are applied before the hook.
+        table_seconds: the estimated duration of its table changes.
     """
 
     held: bool
@@ -32,27 +32,27 @@ class Decision(NamedTuple):
 
 
 def decision_of(forecast: Mapping[str, Any], *, static: bool) -> Decision:
-    """What follows from the forecast of a node's agent."""
+    """Turn the agent's migration forecast into a decision."""
     if forecast["reasons"]:
-        why = listed(forecast["reasons"], "; ")
+        reason = listed(forecast["reasons"], "; ")
     elif forecast["additions"]:
-        why = f"it runs without setup:upgrade, after a short hold in which {listed(forecast['additions'], '; ')}"
+        reason = f"setup:upgrade is skipped; a short hold applies these changes: {listed(forecast['additions'], '; ')}"
     else:
-        why = "it runs without setup:upgrade, since the database is as the release wants it"
-    return Decision(bool(forecast["reasons"]), why, static, bool(forecast["additions"]), forecast["seconds"])
+        reason = "setup:upgrade is skipped because the database is up to date"
+    return Decision(bool(forecast["reasons"]), reason, static, bool(forecast["additions"]), forecast["seconds"])
 
 
 def listed(items: Sequence[str], between: str = ", ") -> str:
-    """The first ones, and how many more there are."""
+    """Join the first few items and count the rest."""
     return between.join(items[:NAMED]) + (f" and {len(items) - NAMED} more" if len(items) > NAMED else "")
 
 
 def expectation(journals: Iterable[Mapping[str, Any]], hold: str, table_seconds: float) -> str:
-    """How long requests will wait for a hook, in words; nothing when there is nothing to go by.
+    """Describe the expected duration of the hold, or return an empty string if there is no estimate.
 
     Args:
-        journals: summaries, the newest first.
-        hold: of the plan. With another one a hook has other work to do.
+        journals: summaries, newest first.
+        hold: the plan's setting. Only deploys with the same setting are comparable.
     """
     results = [
         item["result"]
@@ -61,13 +61,13 @@ def expectation(journals: Iterable[Mapping[str, Any]], hold: str, table_seconds:
         and item["change"].get("before")
         and DeployStep.HOOK in (item.get("result") or {}).get("steps", {})
     ]
-    held = [one for one in results if DeployStep.HOLD in one["steps"]]
+    held = [result for result in results if DeployStep.HOLD in result["steps"]]
     last: Mapping[str, Any] = next(iter(held or results), {"steps": {}})
     usual = sum(last["steps"].get(step, 0.0) for step in HELD_STEPS) - (last.get("table_seconds", 0.0) if held else 0.0)
     seconds = max(usual, 0.0) + table_seconds
     if seconds < 1:
         return ""
-    tables = f", {table_seconds:.0f} s of them for tables" if table_seconds >= 1 else ""
-    rest = "and what patches take" if held else "and what the hook does to the database beside that"
-    text = f"expect them to wait about {seconds:.0f} s{tables}, {rest}"
+    tables = f" ({table_seconds:.0f} s for table changes)" if table_seconds >= 1 else ""
+    caveat = "plus the time for patches" if held else "plus the hook's other database changes"
+    text = f"expect requests to be held for about {seconds:.0f} s{tables}, {caveat}"
     return f"W: {text}; a request gets 503 after {REQUEST_SECONDS:.0f} s" if seconds > REQUEST_SECONDS else text

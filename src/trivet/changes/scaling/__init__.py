@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Scale-out and scale-in: web nodes are added and taken away under load, while the service nodes stay as they are.
+"""Scale-out and scale-in: add and remove web nodes under load, without changing the service nodes.
 
-``record`` keeps which web nodes there are and how far each has come, so that a killed run is continued by the same
-command. ``plan`` is pure; ``steps`` knows how each step is done; ``engine`` is the loop.
+``record`` stores the web nodes and their progress, so that repeating the command resumes an interrupted run.
 """
 
 from __future__ import annotations

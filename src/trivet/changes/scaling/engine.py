@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The loops of scale-out and scale-in: plan, preflight, lease, one step after the other.
+"""Plan and run a scale-out or scale-in under the lease.
 
-How far the nodes have come is in the record before each step that others must know of, so that the same command
-continues a killed run. What was done is in a journal on the nodes, of which a report is left however the run ends.
-Whatever fails, the nodes that serve go on serving.
+Each node's progress is recorded before the steps that depend on it, so repeating the command resumes an interrupted
+run. Whatever fails, the nodes that are in service keep serving.
 """
 
 from __future__ import annotations
@@ -33,22 +32,23 @@ from trivet.machines.ansible import load_environment
 from trivet.machines.ansible.secrets import check_secrets
 from trivet.machines.providers import provider_for
 from trivet.machines.remote import Nodes, observe
-from trivet.model import Environment
+from trivet.model import Environment, labels
 from trivet.model.size import size_named
 
-# Below this a web node has no room for its two PHP processes (role base refuses less, too).
+# The minimum for two PHP processes. The base role enforces the same limit.
 SMALLEST_WEB_NODE_MIB = 768
 TOLD_REASONS = 4
-# A busy machine may keep a collector from its answer for a moment.
+# On a busy machine, collecting facts can time out briefly.
 SETTLE_SECONDS = 90.0
 
 
 @dataclass(slots=True)
 class ScaleReport:
-    """What was done. Seconds are wall clock, by step in ``steps``.
+    """The result of a scale-out or scale-in.
 
     Attributes:
-        journal: this machine's copy.
+        journal: path of the local copy.
+        steps: wall-clock seconds per step.
     """
 
     plan: ScalePlan
@@ -59,28 +59,20 @@ class ScaleReport:
 
 @dataclass(frozen=True, slots=True)
 class _Intent:
-    """What there is to do.
-
-    Attributes:
-        ended: the journal of the change, when a killed run has left nothing of it to do but the last line.
-    """
+    """The work that remains. ``ended`` is the journal of an interrupted run that had completed all steps."""
 
     plan: ScalePlan
     ended: Journal | None = None
 
     def tell(self, listener: Listener) -> None:
-        """Say when nothing is done."""
+        """Notify the listener if there is nothing left to do."""
         if self.ended is not None:
-            text = (
-                f"the {self.plan.purpose} was done by an earlier run that was ended before it said so: nothing is left"
-            )
+            text = f"nothing to do: an interrupted run had already completed the {self.plan.purpose}"
             listener(Noted(text))
 
 
 @dataclass(frozen=True, slots=True)
 class _Run:
-    """What one run of a plan works with."""
-
     plan: ScalePlan
     record: Record
     under_way: StepContext
@@ -89,7 +81,7 @@ class _Run:
 
 
 class _Scaling(Operation):
-    """What both directions share."""
+    """Base class of scale-out and scale-in."""
 
     def __init__(
         self, environment: Environment, count: int, listener: Listener, stop: StopRequest | None = None
@@ -98,30 +90,23 @@ class _Scaling(Operation):
         self._count = count
 
     def plan(self) -> ScalePlan:
-        """Look at the environment and say what would be done. Touches nothing.
-
-        Raises:
-            TrivetError: for bad input; what refuses it as things are is part of the plan.
-        """
+        """Return the plan, including any failed preconditions. Changes nothing."""
         with self._opened() as nodes:
             intent = self._agreed(Record(self._environment), nodes)
         intent.tell(self._listener)
         return intent.plan
 
     def apply(self, shown: ScalePlan | None = None) -> ScaleReport:
-        """Do it.
+        """Run the change. If it stops or halts, repeating the command resumes it.
 
         Args:
-            shown: the plan that the operator agreed to; other nodes than its are refused.
-
-        Raises:
-            TrivetError: when it is refused, stopped or halted; the same command goes on with it.
+            shown: the plan that the operator confirmed. The change is refused if its nodes now differ.
         """
         with self._opened() as nodes:
             shown = shown or self._agreed(Record(self._environment), nodes).plan
             refuse(shown)
             with self._lease(nodes, shown) as lease, core_priorities(self._environment).lower_runner_priority():
-                # Somebody may have changed the record, or the inventory, between the plan and the lease.
+                # The record or the inventory may have changed between planning and acquiring the lease.
                 self._environment = self._loaded()
                 record = Record(self._environment)
                 intent = self._agreed(record, nodes)
@@ -133,28 +118,18 @@ class _Scaling(Operation):
                 return self._applied(intent.plan, record, lease, nodes)
 
     def _agreed(self, record: Record, nodes: Nodes) -> _Intent:
-        """What is to be done now, and what refuses it.
-
-        Raises:
-            TrivetError: for bad input.
-        """
         copies = NodeJournals(nodes)
         journals = changes(copies.summaries())
-        rolled = rolling(self._environment, journals)
-        if ended := gone_through(self._environment, journals, copies, self._command()):
-            return _Intent(replace(plan_of(ended), refusals=rolled), ended)
+        rollout_refusals = rolling(self._environment, journals)
+        if completed := gone_through(self._environment, journals, copies, self._command()):
+            return _Intent(replace(plan_of(completed), refusals=rollout_refusals), completed)
         plan = self._planned(record)
-        return _Intent(replace(plan, refusals=rolled or self._unhealthy(plan, nodes)))
+        return _Intent(replace(plan, refusals=rollout_refusals or self._unhealthy(plan, nodes)))
 
     def _refuse_others(self, shown: ScalePlan, plan: ScalePlan) -> None:
-        """Refuse to take or make other nodes than those that were shown.
-
-        Raises:
-            InputError: naming both.
-        """
         if plan.names != shown.names:
             raise InputError(
-                f"another run was faster: this was to be a {shown.purpose}, and would be a {plan.purpose} now",
+                f"another run changed the web nodes: the planned {shown.purpose} would now be a {plan.purpose}",
                 f"{self._command()} --plan",
             )
 
@@ -164,9 +139,9 @@ class _Scaling(Operation):
         if not continued:
             journal.write("snapshot", **snapshot(nodes.of(self._environment), "before"))
         self._listener(_began(plan, journal))
-        under_way = StepContext(lease, journal, self._listener, self._stop)
-        run = _Run(plan, record, under_way, nodes, ScaleReport(plan, journal.path))
-        with under_way.halting(lambda: list(plan.names)):
+        context = StepContext(lease, journal, self._listener, self._stop)
+        run = _Run(plan, record, context, nodes, ScaleReport(plan, journal.path))
+        with context.halting(lambda: list(plan.names)):
             started = time.monotonic()
             self._run(run)
             self._settle(record, plan.names)
@@ -176,7 +151,7 @@ class _Scaling(Operation):
         return run.report
 
     def _ended(self, plan: ScalePlan, record: Record, journal: Journal, nodes: Nodes) -> ScaleReport:
-        """Write what a killed run has left to write: all of its steps were done."""
+        """Finish the record and journal of an interrupted run that had completed all steps."""
         seconds, steps = seconds_of(journal)
         self._listener(_began(plan, journal))
         journal.write("resumed", majority=True, owner=self._owner)
@@ -192,15 +167,15 @@ class _Scaling(Operation):
         raise NotImplementedError
 
     def _settle(self, record: Record, names: tuple[str, ...]) -> None:
-        """Have the record say that it is done; harmless when it does."""
+        """Record the change as complete. Idempotent."""
         raise NotImplementedError
 
     def _command(self) -> str:
-        """What goes on with a run of it."""
+        """Return the command that resumes this change."""
         raise NotImplementedError
 
     def _lease(self, nodes: Nodes, plan: ScalePlan) -> Lease:
-        """The environment's lease; that of a killed run is waited for when this one goes on with its work."""
+        """Return the environment's lease. When resuming, it is taken over from the interrupted run."""
         return Lease(
             nodes,
             self._owner,
@@ -210,87 +185,75 @@ class _Scaling(Operation):
         )
 
     def _loaded(self) -> Environment:
-        """The environment as the inventory has it by now."""
         return load_environment(str(self._environment.inventory))
 
     def _unhealthy(self, plan: ScalePlan, nodes: Nodes) -> tuple[Refusal, ...]:
-        """What refuses unless all is healthy but for the nodes that come or go: a broken one must be removable."""
+        """Refuse an unhealthy environment. The nodes being added or removed may be broken."""
         deadline = time.monotonic() + SETTLE_SECONDS
-        present = nodes.of(self._environment)
+        current_nodes = nodes.of(self._environment)
         while True:
-            findings = [item for item in observe(present).verdict.findings if item.node not in plan.names]
-            # Pages that come late are why nodes are added.
+            findings = [item for item in observe(current_nodes).verdict.findings if item.node not in plan.names]
+            # Slow responses are the reason to scale out, so they do not block it.
             findings = [item for item in findings if not (item.late and plan.kind == SCALE_OUT)]
             reasons = wrong(findings)
-            passing = all(item.may_pass for item in findings)
-            if not reasons or not passing or time.monotonic() > deadline:
+            is_transient = all(item.may_pass for item in findings)
+            if not reasons or not is_transient or time.monotonic() > deadline:
                 break
             time.sleep(2)
         if not reasons:
             return ()
-        told = "; ".join(reasons[:TOLD_REASONS])
+        details = "; ".join(reasons[:TOLD_REASONS])
         return (
             Refusal(
-                f"{self._environment.name} is not healthy, so nothing is added or taken away: {told}",
+                f"{self._environment.name} is not healthy, so web nodes cannot be added or removed: {details}",
                 f"trivet status {self._environment.label}",
             ),
         )
 
     def _step(self, run: _Run, step: str, work: Callable[[ScalingSteps], None]) -> None:
-        """One step, on the environment as the inventory has it by now.
-
-        Raises:
-            ChangeHalted: when it failed; says that the serving nodes serve, and what next.
-        """
+        """Run one step against the current inventory. Raise ChangeHalted if it fails."""
         run.under_way.check_lease(step)
         self._heed_stop(run)
         names = list(run.plan.names)
-        subject: dict[str, Any] = {"node": ", ".join(names), "nodes": names}
-        run.under_way.begin(step, **subject)
+        fields: dict[str, Any] = {"node": ", ".join(names), "nodes": names}
+        run.under_way.begin(step, **fields)
         try:
-            run.report.steps[step] = run.under_way.do(step, lambda: self._do(run, work), **subject)
+            run.report.steps[step] = run.under_way.do(step, lambda: self._do(run, work), **fields)
         except TrivetError as error:
             raise ChangeHalted(
-                f"{step}: {error.message} (the other nodes go on serving; the same command continues; "
+                f"{labels.label(step)}: {error.message} (the other nodes keep serving; repeat the command to resume; "
                 f"journal: {run.under_way.journal.id})",
                 self._command(),
             ) from error
 
     def _do(self, run: _Run, work: Callable[[ScalingSteps], None]) -> None:
-        def tell(subject: str, text: str) -> None:
+        def log(subject: str, text: str) -> None:
             self._listener(Progressed(subject, text))
 
         environment = self._loaded()
-        work(ScalingSteps(environment, run.nodes.of(environment), run.plan.names, self._owner, tell))
+        work(ScalingSteps(environment, run.nodes.of(environment), run.plan.names, self._owner, log))
 
     def _heed_stop(self, run: _Run) -> None:
-        """Stop between two steps when the operator, or another one by the journal, wishes it.
-
-        Raises:
-            ChangeStopped: saying who asked.
-        """
         if by := run.under_way.stopped_by():
             raise ChangeStopped(
-                f"stopped by {by} (the other nodes go on serving; the same command continues; "
+                f"stopped by {by} (the other nodes keep serving; repeat the command to resume; "
                 f"journal: {run.under_way.journal.id})",
                 self._command(),
             )
 
 
 def _began(plan: ScalePlan, journal: Journal) -> RunStarted:
-    begun = " (continued)" if plan.continued else ""
-    return RunStarted(journal.id, f"{plan.purpose}{begun}", plan.to_dict())
+    suffix = " (resumed)" if plan.continued else ""
+    return RunStarted(journal.id, f"{plan.purpose}{suffix}", plan.to_dict())
 
 
 class ScaleOut(_Scaling):
-    """Adds web nodes.
+    """Adds ``count`` web nodes.
 
     Args:
-        count: how many.
-        size: of the machines that the provider makes, by default the environment's.
-        given: addresses of the operator's own hosts by name, instead of the provider's machines.
-        listener: takes what is done.
-        stop: the operator's wish to stop, looked at before each step.
+        size: size of the new machines. Defaults to the environment's size.
+        given: addresses of existing hosts by name, to use instead of creating machines.
+        stop: checked before each step.
     """
 
     def __init__(
@@ -316,13 +279,13 @@ class ScaleOut(_Scaling):
         return plan
 
     def _command(self) -> str:
-        """What goes on with a run of it: killed before its nodes were recorded, it needs all options again."""
-        words = ["trivet", "web", SCALE_OUT, self._environment.label]
+        """Include all options: a run that was killed before recording its nodes needs them again."""
+        argv = ["trivet", "web", SCALE_OUT, self._environment.label]
         if self._size != self._environment.size:
-            words += ["--size", self._size]
+            argv += ["--size", self._size]
         for name, address in self._given.items():
-            words += ["--host", f"{name}={address}"]
-        return " ".join([*words, "--web", str(self._count)])
+            argv += ["--host", f"{name}={address}"]
+        return " ".join([*argv, "--web", str(self._count)])
 
     def _run(self, run: _Run) -> None:
         plan, record = run.plan, run.record
@@ -338,11 +301,7 @@ class ScaleOut(_Scaling):
         record.progressed(names, Progress.SERVING)
 
     def _create(self, plan: ScalePlan, record: Record, steps: ScalingSteps) -> None:
-        """Have every machine, each recorded as soon as it is there: only what is recorded can be taken back.
-
-        Raises:
-            ChangeHalted: when a given host is not reached, before it is recorded; for an address that cannot be.
-        """
+        """Create or check each machine and record it immediately, since only recorded nodes can be removed again."""
         recorded = {host.name for host in record.hosts}
         steps.try_given([host for host in plan.nodes if host.given and host.name not in recorded])
         taken = {node.address: node.name for node in self._environment.machines} | dict.fromkeys(
@@ -356,34 +315,25 @@ class ScaleOut(_Scaling):
 
 
 def _check_address(host: WebHost, address: str, taken: Mapping[str, str]) -> None:
-    """Refuse an address that others have, or that is not the recorded one: the others may let that one in by now.
+    """Halt if the address is in use or differs from the recorded one, to which peers may have granted access.
 
     Args:
-        taken: whose address it is, by address.
-
-    Raises:
-        ChangeHalted: for either.
+        taken: the owner of each address in use.
     """
     if taken.get(address, host.name) != host.name:
         raise ChangeHalted(
-            f"{host.name} got {address}, which is the address of {taken[address]}; "
-            "its machine is not recorded: remove it where the provider lives"
+            f"{host.name} was assigned {address}, which is the address of {taken[address]}; "
+            "its machine was not recorded: delete it at the provider"
         )
     if host.address not in ("", address):
         raise ChangeHalted(
-            f"{host.name} is recorded with the address {host.address}, and its machine has {address} now; "
-            "a scale-in takes it back"
+            f"{host.name} is recorded with the address {host.address}, but its machine now has {address}; "
+            "remove it with a scale-in"
         )
 
 
 class ScaleIn(_Scaling):
-    """Takes web nodes away.
-
-    Args:
-        count: how many.
-        listener: as with :class:`ScaleOut`.
-        stop: as with :class:`ScaleOut`.
-    """
+    """Removes ``count`` web nodes."""
 
     def __init__(
         self,
@@ -404,10 +354,10 @@ class ScaleIn(_Scaling):
 
     def _run(self, run: _Run) -> None:
         plan, record = run.plan, run.record
-        # One that no proxy has, or that an earlier run has got so far, is not to be in one again.
-        used = [host.name for host in plan.nodes if host.progress not in (Progress.JOINING, Progress.LEAVING)]
-        if used:
-            record.progressed(used, Progress.DRAINING)
+        # Marking a joining or leaving node as draining would add it to the proxies again.
+        in_proxies = [host.name for host in plan.nodes if host.progress not in (Progress.JOINING, Progress.LEAVING)]
+        if in_proxies:
+            record.progressed(in_proxies, Progress.DRAINING)
             self._step(run, InStep.DRAIN, lambda steps: steps.drain())
         record.progressed(plan.names, Progress.LEAVING)
         self._step(run, InStep.LEAVE, lambda steps: steps.tell_proxies())

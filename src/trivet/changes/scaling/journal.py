@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The journal of a scale-out or scale-in: lines as those of a rolling change, kept on the nodes beside them.
+"""The journal of a scale-out or scale-in, in the same format as a rollout's.
 
-The record of the web nodes decides how a change goes on, since Ansible reads it; the journal tells what was done, when,
-and by whom. Every step is done for all nodes of the change at once: its lines name them all (``nodes``).
+The web node record determines how a change resumes, since Ansible reads it. The journal records who did what, and when.
+Each step applies to all nodes of the change, which its lines list in ``nodes``.
 """
 
 from __future__ import annotations
@@ -25,16 +25,13 @@ from trivet.node.agent.journal import OPEN_STATES
 def open_journal(
     environment: Environment, copies: JournalCopies, plan: ScalePlan, owner: str, command: str
 ) -> tuple[Journal, bool]:
-    """The journal to write to, and whether it is one that an earlier run of the same change left open.
+    """Return the journal to write to, and whether it continues an earlier run of the same change.
 
-    Other journals of web nodes that are open are closed: what they had begun is in this plan, or was given up. Only
-    for who holds the lease.
+    Other open scaling journals are closed: their work is either part of this plan or abandoned. The caller must hold
+    the lease, and a majority of nodes must be reachable.
 
     Args:
-        command: what goes on with the change, for an operator.
-
-    Raises:
-        ChangeHalted: when no majority of the nodes has a journal, or its first line.
+        command: the command that resumes the change.
     """
     continued = None
     for item in changes(copies.summaries()):
@@ -44,7 +41,7 @@ def open_journal(
         if continued is None and _is_of(item["change"], plan):
             continued = journal
         else:
-            # Its runner may have been killed with nothing left to do but this line, and another command is given now.
+            # Its runner may have been killed after the last step, just before writing this line.
             journal.write("done" if _went_through(journal.lines) else "aborted", by=owner)
     if continued is not None:
         continued.write("resumed", majority=True, owner=owner)
@@ -55,15 +52,11 @@ def open_journal(
 
 
 def rolling(environment: Environment, journals: Iterable[Mapping[str, Any]]) -> tuple[Refusal, ...]:
-    """What refuses beside a rolling change that is not over: the node that it has in hand is not as the others are.
-
-    Args:
-        journals: summaries, the newest first.
-    """
+    """Return a refusal for each unfinished rollout, since it may have left a node out of service."""
     return tuple(
         Refusal(
-            f"a {item['change'].get('summary', 'change')} by {item['owner']} is not over ({item['state']}), "
-            "so no web node comes or goes",
+            f"the {item['change'].get('summary', 'change')} by {item['owner']} is unfinished ({item['state']}), "
+            "so web nodes cannot be added or removed",
             f"trivet rollout status {environment.label}",
         )
         for item in journals
@@ -74,15 +67,12 @@ def rolling(environment: Environment, journals: Iterable[Mapping[str, Any]]) -> 
 def gone_through(
     environment: Environment, journals: Iterable[Mapping[str, Any]], copies: JournalCopies, command: str
 ) -> Journal | None:
-    """The journal of the last change of web nodes, when this command made it and it lacks its last line alone.
+    """Return the newest open scaling journal if it belongs to this command and all of its steps are done.
 
-    Its runner was killed when all was done: the same command has that line to write, and not the change to make again.
+    Its runner was killed just before the final line. Repeating the command must write that line, not scale again.
 
     Args:
-        journals: summaries, the newest first.
-
-    Raises:
-        ChangeHalted: when no majority of the nodes has the journal.
+        journals: summaries, newest first.
     """
     newest = next((item for item in journals if _is_open(item)), None)
     if newest is None or newest["change"].get("command") != command:
@@ -92,7 +82,7 @@ def gone_through(
 
 
 def plan_of(journal: Journal) -> ScalePlan:
-    """The plan of a change that has gone through all of its steps, as its journal has it: no step is left."""
+    """Return the plan of a completed change from its journal, with no steps remaining."""
     plan = next(line for line in journal.lines if line["kind"] == "plan")["plan"]
     kind = plan["change"]["kind"]
     progress = Progress.SERVING if kind == SCALE_OUT else Progress.LEAVING
@@ -103,13 +93,13 @@ def plan_of(journal: Journal) -> ScalePlan:
 
 
 def seconds_of(journal: Journal) -> tuple[float, dict[str, float]]:
-    """How long a change took up to the end of its last step, and each of its steps, in seconds."""
+    """Return the seconds up to the end of the last step, and the seconds per step."""
     ends = [line for line in journal.lines if line["kind"] == "end"]
     return ends[-1]["at"] - journal.lines[0]["at"], {line["step"]: line["seconds"] for line in ends}
 
 
 def plan_line(environment: Environment, plan: ScalePlan, command: str) -> dict[str, Any]:
-    """The plan as a report reads it."""
+    """Return the plan in the format that journals and reports use."""
     before, after = _web_nodes(environment, plan)
     return {
         "environment": plan.environment,
@@ -136,16 +126,12 @@ def plan_line(environment: Environment, plan: ScalePlan, command: str) -> dict[s
 
 
 def snapshot(nodes: Nodes, when: str) -> dict[str, Any]:
-    """The verdict and the machines as they are now, as a line of the journal.
-
-    Args:
-        when: ``before`` or ``after``.
-    """
+    """Return the fields of a ``snapshot`` line with the current health. ``when`` is ``before`` or ``after``."""
     return view_of(nodes.environment, observe(nodes)).to_line(when)
 
 
 def _is_open(item: Mapping[str, Any]) -> bool:
-    """Whether a journal's summary is that of a change of web nodes that is not over."""
+    """Return whether a journal summary belongs to an unfinished scale-out or scale-in."""
     return item["state"] in OPEN_STATES and item["change"].get("kind") in (SCALE_OUT, SCALE_IN)
 
 
@@ -154,15 +140,15 @@ def _is_of(change: Mapping[str, Any], plan: ScalePlan) -> bool:
 
 
 def _went_through(lines: Sequence[Mapping[str, Any]]) -> bool:
-    """Whether the last step was done; both directions end with the verdict."""
+    """Return whether the last step, the health check, has finished."""
     steps = [line for line in lines if line["kind"] in ("begin", "end")]
     return bool(steps) and (steps[-1]["kind"], steps[-1]["step"]) == ("end", InStep.VERDICT.value)
 
 
 def _web_nodes(environment: Environment, plan: ScalePlan) -> tuple[int, int]:
-    """How many web nodes customers have before and after the change."""
+    """Return the number of web nodes in service before and after the change."""
     serving = {node.name for node in environment.web_nodes if node.in_service}
-    moving = set(plan.names)
+    changed = set(plan.names)
     if plan.kind == SCALE_OUT:
-        return len(serving - moving), len(serving | moving)
-    return len(serving), len(serving - moving)
+        return len(serving - changed), len(serving | changed)
+    return len(serving), len(serving - changed)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a scale-out or scale-in will do: which nodes, and the steps. Pure."""
+"""The plan of a scale-out or scale-in: its nodes and steps."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from trivet.model.environment import FIRST_WEB_NODE_ID
 
 
 class OutStep(StrEnum):
-    """The steps of a scale-out, each done for all new nodes."""
+    """The steps of a scale-out. Each runs for all new nodes."""
 
     CREATE = "create"
     ADMIT = "admit"
@@ -28,7 +28,7 @@ class OutStep(StrEnum):
 
 
 class InStep(StrEnum):
-    """The steps of a scale-in, each done for all nodes that go."""
+    """The steps of a scale-in. Each runs for all nodes being removed."""
 
     DRAIN = "drain"
     LEAVE = "leave"
@@ -38,19 +38,19 @@ class InStep(StrEnum):
 
 
 WHAT_HAPPENS: Mapping[str, str] = {
-    OutStep.CREATE: "the provider makes the machines (or SSH of the given hosts is tried); each is recorded at once",
-    OutStep.ADMIT: "the other nodes let them in: names, firewall, shared files, database logins",
-    OutStep.CONFIGURE: "the new nodes get the web tier, from packages to a running nginx; nobody uses it yet",
-    OutStep.GATE: "a real page answers 200 from each new node, and every check of it is good, or nothing goes on",
-    OutStep.ENTER: "every HAProxy gets them as servers and sees them up",
-    InStep.DRAIN: "every HAProxy sends nothing new to the nodes; requests in flight end",
-    InStep.LEAVE: "every HAProxy forgets them",
-    InStep.REMOVE: "the provider stops and removes the machines; on hosts that were given, the services are stopped",
-    InStep.FORGET: "the other nodes let them in no more: names, firewall, shared files, database logins",
-    # Both directions end with it.
-    InStep.VERDICT: "the whole environment is healthy, then the record says that it is done",
+    OutStep.CREATE: "create the machines, or check SSH access to the given hosts, and record each one",
+    OutStep.ADMIT: "grant the new nodes access: host names, firewall, shared files, database logins",
+    OutStep.CONFIGURE: "install and start the web tier on the new nodes, without sending them traffic",
+    OutStep.GATE: "require every new node to be healthy and to return 200 for a real page",
+    OutStep.ENTER: "add the nodes to every HAProxy and wait until they are up",
+    InStep.DRAIN: "stop sending requests to the nodes and wait for those in flight",
+    InStep.LEAVE: "remove the nodes from every HAProxy",
+    InStep.REMOVE: "delete the machines; on hosts given with --host, only stop the services",
+    InStep.FORGET: "revoke the nodes' access: host names, firewall, shared files, database logins",
+    # Also the last step of a scale-out.
+    InStep.VERDICT: "wait until the environment is healthy, then record the change as complete",
 }
-# The name of the provider's machine size that a given host has.
+# The size recorded for hosts given with --host.
 OWN_SIZE = "its own"
 SCALE_OUT = "scale-out"
 SCALE_IN = "scale-in"
@@ -58,14 +58,14 @@ SCALE_IN = "scale-in"
 
 @dataclass(frozen=True, slots=True)
 class ScalePlan:
-    """A scale-out or scale-in before it is applied.
+    """The plan of a scale-out or scale-in.
 
     Attributes:
         kind: ``scale-out`` or ``scale-in``.
-        nodes: the nodes that come or go; the address of one that is to be made is empty.
-        size: of the machines to be made; empty for a scale-in.
-        continued: whether an earlier run had begun it.
-        refusals: why it is refused as things are.
+        nodes: the nodes to add or remove. The address is empty for a machine that is not created yet.
+        size: size of the new machines; empty for a scale-in.
+        continued: whether the plan resumes an earlier run.
+        refusals: failed preconditions.
     """
 
     kind: str
@@ -83,11 +83,11 @@ class ScalePlan:
 
     @property
     def purpose(self) -> str:
-        """What for, in words for another operator."""
+        """A description of the change for operators."""
         return f"{self.kind} of {', '.join(self.names)}"
 
     def to_dict(self) -> dict[str, object]:
-        """As JSON data."""
+        """Return the plan as JSON data."""
         return {
             "kind": self.kind,
             "environment": self.environment,
@@ -103,60 +103,58 @@ class ScalePlan:
 
 
 def machine_of(host: WebHost, size: str) -> str:
-    """Whose machine a web node has, and of which size, in words."""
+    """Describe where a web node's machine comes from, and its size."""
     if host.given:
-        return "a machine of yours, which stays"
-    return "a machine of the provider" + (f", size {size}" if size else "")
+        return "your own machine, which is never deleted"
+    return "a provider machine" + (f", size {size}" if size else "")
 
 
 def plan_scale_out(
     environment: Environment, record: Record, count: int, size: str, given: Mapping[str, str]
 ) -> ScalePlan:
-    """The nodes that a scale-out adds: those that an earlier run had begun, and new ones for the rest.
+    """Plan a scale-out: the nodes of an unfinished run first, then new ones up to ``count``.
 
     Args:
-        given: addresses of the operator's own hosts by name; empty when the provider makes the machines.
+        given: addresses of existing hosts by name; empty if the provider creates the machines.
 
     Raises:
-        InputError: for a count below 1, hosts that do not fit it, a name or address that is taken, or an unfinished run
-            of another kind, count or address.
+        InputError: the count or hosts are invalid, or conflict with an unfinished run.
     """
     _check_count(count)
     _refuse_other(record, UNFINISHED_IN, SCALE_IN, environment.label)
-    begun = record.of(*UNFINISHED_OUT)
-    if begun:
-        _check_begun(environment.label, begun, count, given)
+    pending = record.of(*UNFINISHED_OUT)
+    if pending:
+        _check_begun(environment.label, pending, count, given)
     elif given and len(given) != count:
         raise InputError(f"--web is {count}, but {len(given)} hosts are given by --host")
-    known = {host.name for host in begun}
-    fresh = {name: address for name, address in given.items() if name not in known}
-    for name, address in fresh.items():
+    known = {host.name for host in pending}
+    new_hosts = {name: address for name, address in given.items() if name not in known}
+    for name, address in new_hosts.items():
         _check_given(environment, name, address)
     if len(set(given.values())) != len(given):
-        raise InputError("two hosts given by --host have one address")
-    nodes = (*begun, *_new_hosts(environment, count - len(begun), fresh))
+        raise InputError("two hosts given by --host have the same address")
+    nodes = (*pending, *_new_hosts(environment, count - len(pending), new_hosts))
     steps = tuple(step.value for step in OutStep)
-    return ScalePlan(SCALE_OUT, environment.name, nodes, steps, OWN_SIZE if given else size, continued=bool(begun))
+    return ScalePlan(SCALE_OUT, environment.name, nodes, steps, OWN_SIZE if given else size, continued=bool(pending))
 
 
 def plan_scale_in(environment: Environment, record: Record, count: int) -> ScalePlan:
-    """The nodes that a scale-in takes away: those that an earlier run had begun with, else unfinished ones, else the
-    youngest.
+    """Plan a scale-in: resume an unfinished one, or else remove partly added nodes first and then the newest.
 
     Raises:
-        InputError: for a count below 1 or above what there is, or an unfinished scale-in of another count.
+        InputError: the count is invalid, or differs from that of an unfinished scale-in.
     """
     _check_count(count)
     steps = tuple(step.value for step in InStep)
-    begun = record.of(*UNFINISHED_IN)
-    if begun:
-        _check_continues(begun, count, SCALE_IN, environment.label)
-        return ScalePlan(SCALE_IN, environment.name, begun, steps, continued=True)
+    pending = record.of(*UNFINISHED_IN)
+    if pending:
+        _check_continues(pending, count, SCALE_IN, environment.label)
+        return ScalePlan(SCALE_IN, environment.name, pending, steps, continued=True)
     if count > len(record.hosts):
-        foreign = len(environment.web_nodes) - len(record.hosts)
-        words = f"; {foreign} more are in the inventory's own files: take them out there" if foreign > 0 else ""
+        unmanaged = len(environment.web_nodes) - len(record.hosts)
+        hint = f"; {unmanaged} more are defined in other inventory files: remove them there" if unmanaged > 0 else ""
         raise InputError(
-            f"{environment.name} has {len(record.hosts)} web nodes in {record.path}; {count} cannot go{words}",
+            f"cannot remove {count}: {environment.name} has {len(record.hosts)} web nodes in {record.path}{hint}",
             f"trivet status {environment.label}",
         )
     order = sorted(record.hosts, key=lambda host: (host.progress not in UNFINISHED_OUT, -host.node_id))
@@ -165,57 +163,51 @@ def plan_scale_in(environment: Environment, record: Record, count: int) -> Scale
 
 def _check_count(count: int) -> None:
     if count < 1:
-        raise InputError(f"--web is {count}; it takes the number of nodes, 1 or more")
+        raise InputError(f"--web must be at least 1, not {count}")
 
 
 def _refuse_other(record: Record, unfinished: tuple[Progress, ...], kind: str, label: str) -> None:
-    begun = record.of(*unfinished)
-    if begun:
-        raise InputError(f"a {kind} of {_named(begun)} is unfinished", f"trivet web {kind} {label} --web {len(begun)}")
+    pending = record.of(*unfinished)
+    if pending:
+        raise InputError(
+            f"a {kind} of {_named(pending)} is unfinished", f"trivet web {kind} {label} --web {len(pending)}"
+        )
 
 
 def _check_continues(begun: tuple[WebHost, ...], count: int, kind: str, label: str) -> None:
     if len(begun) != count:
         raise InputError(
-            f"a {kind} of {_named(begun)} is unfinished; it is to be ended before another begins",
+            f"a {kind} of {_named(begun)} is unfinished; finish it before starting another",
             f"trivet web {kind} {label} --web {len(begun)}",
         )
 
 
 def _check_begun(label: str, begun: tuple[WebHost, ...], count: int, given: Mapping[str, str]) -> None:
-    """Refuse a scale-out that does not go on with the one that is begun. Some machines of that may not be made yet.
-
-    Raises:
-        InputError: saying what differs.
-    """
+    """Raise InputError unless the request continues the unfinished scale-out, which may still lack machines."""
     missing = count - len(begun)
-    # No node goes past its gate before all machines are made.
+    # No node passes the readiness check before all machines exist.
     if missing < 0 or (missing > 0 and any(host.progress is not Progress.JOINING for host in begun)):
         _check_continues(begun, count, SCALE_OUT, label)
     for host in begun:
         if given.get(host.name, host.address) != host.address:
             raise InputError(
                 f"--host {host.name}={given[host.name]}: a scale-out of {host.name} at {host.address} is unfinished; "
-                "take that back first",
+                "undo it first",
                 f"trivet web {SCALE_IN} {label} --web {len(begun)}",
             )
-    strangers = [name for name in given if name not in {host.name for host in begun}]
+    unexpected = [name for name in given if name not in {host.name for host in begun}]
     if all(host.given for host in begun):
-        if len(strangers) < missing:
+        if len(unexpected) < missing:
             raise InputError(
-                f"a scale-out of {_named(begun)} is unfinished; give the other hosts of --web {count}, too"
+                f"a scale-out of {_named(begun)} is unfinished; also give the other hosts for --web {count}"
             )
-        strangers = strangers[missing:]
-    if strangers:
-        raise InputError(f"a scale-out of {_named(begun)} is unfinished, and {', '.join(strangers)} is none of them")
+        unexpected = unexpected[missing:]
+    if unexpected:
+        raise InputError(f"a scale-out of {_named(begun)} is unfinished and does not include {', '.join(unexpected)}")
 
 
 def _new_hosts(environment: Environment, count: int, given: Mapping[str, str]) -> list[WebHost]:
-    """Web nodes that are not recorded yet.
-
-    Args:
-        given: the operator's own hosts; empty when the provider makes the machines.
-    """
+    """Assign names and ids to ``count`` new web nodes."""
     names = list(given) or _free_names(environment, count)
     return [
         WebHost(name, given.get(name, ""), node_id, Progress.JOINING, given=name in given)
@@ -234,10 +226,12 @@ def _check_given(environment: Environment, name: str, address: str) -> None:
         raise InputError(f"--host {name}={address}: {address!r} is not an IPv4 address") from error
     plain = name.replace("-", "").replace(".", "")
     if not (plain.isascii() and plain.isalnum() and name[0].isalpha() and name == name.lower()):
-        raise InputError(f"--host {name}={address}: {name!r} is not a host name in lower-case letters, digits, dashes")
+        raise InputError(
+            f"--host {name}={address}: {name!r} is not a valid host name; use lower-case letters, digits and dashes"
+        )
     for node in environment.machines:
         if node.name == name:
-            raise InputError(f"--host {name}={address}: {environment.name} has a node of that name already")
+            raise InputError(f"--host {name}={address}: {environment.name} already has a node with that name")
         if node.address == address:
             raise InputError(f"--host {name}={address}: this is the address of {node.name}")
     if address in environment.public_addresses:
@@ -246,7 +240,7 @@ def _check_given(environment: Environment, name: str, address: str) -> None:
 
 def _free_names(environment: Environment, count: int) -> list[str]:
     taken = {node.name for node in environment.machines}
-    # As the service nodes are called: shop-1.example.net gives shop-web-1.example.net.
+    # Follow the service nodes' naming: shop-1.example.net gives shop-web-1.example.net.
     label, dot, domain = environment.nodes[0].name.partition(".")
     stem = re.sub(r"-?\d+$", "", label) or environment.name
     candidates = (f"{stem}-web-{number}{dot}{domain}" for number in range(1, count + len(taken) + 1))
