@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Restores: a plan first, then the steps, and what is replaced is kept.
+"""Plan and run restores. Replaced data is preserved.
 
-Whatever can fail long, such as reading the store, is done before anything live is touched.
+Slow steps that can fail, such as reading the repository, run before any live data is changed.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from trivet.changes.run.tracked_run import Recorded, recorded
 from trivet.errors import ChangeHalted, InputError, RemoteError, TrivetError
 from trivet.machines.ansible import run_playbook
 from trivet.machines.remote import Nodes
-from trivet.model import Environment, Node
+from trivet.model import Environment, Node, labels
 from trivet.node.services.backup.catalogue import LATEST, Backup, before
 from trivet.node.services.backup.eligibility import WRITER
 from trivet.node.services.backup.files import CLOCKS_SECONDS
@@ -38,26 +38,26 @@ class RestoreScope(StrEnum):
     """What is restored."""
 
     BESIDE = "beside"
-    """A database, or tables of it, into a database of its own: nothing live is touched."""
+    """A database or some of its tables, into a new database. Live data is not changed."""
     DATABASE = "database"
-    """A database in its place."""
+    """A database, in place."""
     FILES = "files"
-    """Shared files: a path, or all."""
+    """One path of the shared files, or all of them."""
     EVERYTHING = "everything"
-    """Database and files of an environment whose nodes were lost, or whose data are worth nothing."""
+    """All databases and files, after the nodes were lost or their data became unusable."""
 
 
 @dataclass(frozen=True, slots=True)
 class RestoreTarget:
-    """What an operator wants to have back.
+    """A request to restore data.
 
     Attributes:
-        backup: its id or name; empty for the last one before ``moment``, or the newest.
-        moment: epoch seconds; :data:`LATEST`; None for the moment of the backup.
-        database: its name.
-        tables: some of it; all when empty.
-        path: below the shared folder.
-        into: the database or path that it goes to; empty for its own place.
+        aim: what to restore.
+        backup: id or name of the backup; empty for the last one before ``moment``, or the newest.
+        moment: the point in time, as epoch seconds or :data:`LATEST`; None for the time of the backup.
+        tables: the tables of ``database`` to restore; empty for all.
+        path: relative to the shared directory.
+        into: the destination database or path; empty to restore in place.
     """
 
     aim: RestoreScope
@@ -71,12 +71,13 @@ class RestoreTarget:
 
 @dataclass(frozen=True, slots=True)
 class RestorePlan:
-    """What a restore would do.
+    """The plan of a restore.
 
     Attributes:
-        steps: in their order, in words by their names.
-        customers: what they notice.
-        kept: where what is replaced stays; empty when nothing is.
+        wish: the request.
+        steps: the description of each step by name, in order.
+        customers: the impact on the shop's users.
+        kept: where the replaced data is preserved; empty if nothing is replaced.
     """
 
     environment: str
@@ -89,7 +90,7 @@ class RestorePlan:
 
     @property
     def purpose(self) -> str:
-        """In words."""
+        """A description of the restore for operators."""
         what = {
             RestoreScope.BESIDE: f"{self.wish.database} into {self.wish.into}",
             RestoreScope.DATABASE: f"database {self.wish.database}",
@@ -100,14 +101,14 @@ class RestorePlan:
 
     @property
     def moment_words(self) -> str:
-        """The moment that is restored."""
+        """The point in time to restore, formatted for display."""
         if self.wish.moment == LATEST:
-            return "the last change that the store has"
+            return "the latest change in the repository"
         moment = self.backup.ended if self.wish.moment is None else self.wish.moment
         return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(moment))
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data."""
+        """Return the plan as JSON data."""
         return {
             "environment": self.environment,
             "purpose": self.purpose,
@@ -122,82 +123,74 @@ class RestorePlan:
 
 
 def plan(environment: Environment, wish: RestoreTarget) -> RestorePlan:
-    """What a restore would do now, and what refuses it. Touches nothing.
-
-    Raises:
-        InputError: there is no backup for it.
-    """
+    """Plan a restore without changing anything. Raise InputError if no backup matches."""
     need_backups(environment)
     with Nodes(environment) as nodes:
         return planned(environment, wish, _backup_for(environment, read_all(nodes), wish))
 
 
 def _backup_for(environment: Environment, there: Listing, wish: RestoreTarget) -> Backup:
-    """The backup that a restore begins with.
-
-    Raises:
-        InputError: there is none.
-    """
-    again = f"trivet backup list {environment.label}"
-    # One that lies ahead is older than it says: the clock was set back after it.
+    """Return the backup to restore from. Raise InputError if none matches."""
+    list_command = f"trivet backup list {environment.label}"
+    # Ignore backups dated in the future: the clock was set back since, so they are older than they appear.
     now = time.time() + CLOCKS_SECONDS
-    found: Backup | None
+    backup: Backup | None
     if wish.backup:
-        found = named(environment, there, wish.backup)
+        backup = named(environment, there, wish.backup)
     else:
-        found = before(there.backups, now if wish.moment is None else min(now, wish.moment))
-        if found is None:
-            raise InputError(f"{environment.name} has no backup from before that moment", again)
-    if wish.moment is not None and wish.moment < found.ended:
-        raise InputError(f"backup {found.id} was made after that moment", again)
-    return found
+        backup = before(there.backups, now if wish.moment is None else min(now, wish.moment))
+        if backup is None:
+            raise InputError(f"{environment.name} has no backup from before that time", list_command)
+    if wish.moment is not None and wish.moment < backup.ended:
+        raise InputError(f"backup {backup.id} was created after that time", list_command)
+    return backup
 
 
-READ = "the backup is read, and made a database server of its own on one node"
-REPEAT = "the changes after it are repeated up to the moment"
+READ = "restore the backup into a temporary database server on one node"
+REPEAT = "replay the binary log up to the requested time"
 
 
 def planned(environment: Environment, wish: RestoreTarget, backup: Backup) -> RestorePlan:
-    """The plan of a restore from a backup. Pure."""
+    """Build the plan for restoring from a given backup."""
     read = {"read": READ if wish.moment is None else f"{READ}; {REPEAT}"}
     kept = f"before_{backup.id.replace('-', '_')}"
     match wish.aim:
         case RestoreScope.BESIDE:
-            steps = {**read, "load": f"its tables go into the new database {wish.into}"}
-            customers, kept = "nothing", ""
+            steps = {**read, "load": f"load the tables into the new database {wish.into}"}
+            impact, kept = "nothing", ""
         case RestoreScope.DATABASE:
             steps = {
                 **read,
-                "load": "its tables go into a database beside the live one",
-                "exchange": "requests wait, crons and workers end, and the tables change places in one statement",
-                "refresh": "the post-deploy hook runs, workers and crons go on, and kept pages are purged",
+                "load": "load the tables into a separate database",
+                "exchange": "hold requests, stop crons and workers, and swap the tables in one statement",
+                "refresh": "run the post-deploy hook, start workers and crons, and purge the page cache",
             }
-            customers, kept = "requests wait for some seconds", f"database {kept}"
+            impact, kept = "requests are held for a few seconds", f"database {kept}"
         case RestoreScope.FILES:
-            steps = {"files": "they are read from the store; what is there under the name is kept beside"}
-            customers, kept = "nothing", f"*.before-{backup.id}" if wish.path and not wish.into else ""
+            steps = {"files": "restore the files from the repository, renaming whatever is at that path"}
+            impact, kept = "nothing", f"*.before-{backup.id}" if wish.path and not wish.into else ""
             if wish.path.strip("/") == solr.COPY and not wish.into:
-                steps = {"files": "Solr's cores are read from the store, and Solr starts anew with them"}
-                customers, kept = "requests to Solr wait meanwhile", f"{solr.LIVE}/before"
+                steps = {"files": "restore the Solr cores from the repository and restart Solr"}
+                impact, kept = "requests to Solr are held during the restore", f"{solr.LIVE}/before"
         case RestoreScope.EVERYTHING:
             steps = {
                 **read,
-                "stop": "crons and workers end, and MariaDB on all nodes",
-                "install": "one node takes the data and forms a new cluster",
-                "join": "the others take a whole copy, one after the other",
-                "files": "the shared files are read from the store, the application's releases among them",
-                "serve": "every node serves the release of the backup; its post-deploy hook runs",
+                "stop": "stop crons, workers and MariaDB on all nodes",
+                "install": "install the data on one node and bootstrap a new cluster",
+                "join": "join the other nodes one at a time, with a full state transfer",
+                "files": "restore the shared files, including application releases, from the repository",
+                "serve": "activate the backup's release on every node and run its post-deploy hook",
             }
-            customers, kept = (
-                "errors from `stop` to `serve`",
-                f"before-{backup.id} in {DIRECTORY.default} of one node",
+            impact, kept = (
+                f"errors from the `stop` step until `{labels.label('serve')}`",
+                f"before-{backup.id} in {DIRECTORY.default} on one node",
             )
-    return RestorePlan(environment.name, wish, backup, steps, customers, kept)
+    return RestorePlan(environment.name, wish, backup, steps, impact, kept)
 
 
 @dataclass(slots=True)
 class RestoreReport:
-    """What was done. Seconds are wall clock, by step."""
+    """The result of a restore. Durations are wall-clock seconds."""
 
     plan: RestorePlan
     seconds: float = 0.0
@@ -205,16 +198,12 @@ class RestoreReport:
     result: dict[str, Any] = field(default_factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data."""
+        """Return the report as JSON data."""
         return {**self.plan.to_dict(), "seconds": self.seconds, "took": self.steps, "result": self.result}
 
 
 class Restore:
-    """One restore under way.
-
-    Args:
-        listener: takes what it tells.
-    """
+    """Runs one restore plan."""
 
     def __init__(self, environment: Environment, made: RestorePlan, listener: Listener) -> None:
         self._environment = environment
@@ -224,26 +213,20 @@ class Restore:
         self._report = RestoreReport(made)
 
     def apply(self) -> RestoreReport:
-        """Do it.
-
-        Raises:
-            TrivetError: a step failed. Until ``exchange``, ``stop`` or ``files`` nothing live was touched.
-        """
-        began = time.monotonic()
+        """Run the restore. A failure before the ``exchange``, ``stop`` or ``files`` step leaves live data unchanged."""
+        started = time.monotonic()
         with Nodes(self._environment) as nodes, recorded(nodes, "restore", self._plan.purpose) as run:
             self._listener(RunStarted(run.journal, self._plan.purpose, self._plan.to_dict()))
-            acts = {
+            handlers = {
                 RestoreScope.BESIDE: self._beside,
                 RestoreScope.DATABASE: self._in_place,
                 RestoreScope.FILES: self._files,
                 RestoreScope.EVERYTHING: self._everything,
             }
-            acts[self._wish.aim](nodes, run)
-            self._report.seconds = round(time.monotonic() - began, 1)
+            handlers[self._wish.aim](nodes, run)
+            self._report.seconds = round(time.monotonic() - started, 1)
             run.result = {"backup": self._plan.backup.id, **self._report.result}
         return self._report
-
-    # ---------------------------------------------------------------- the four
 
     def _beside(self, nodes: Nodes, run: Recorded) -> None:
         self._step("load", lambda: self._load(nodes, _reader(nodes), self._wish.into))
@@ -251,17 +234,17 @@ class Restore:
     def _in_place(self, nodes: Nodes, run: Recorded) -> None:
         stamp = self._plan.backup.id.replace("-", "_")
         node = _reader(nodes)
-        # The copy of an interrupted restore would block this one. The backup still has all of it.
+        # A copy left by an interrupted restore would block this one. Its data is all in the backup.
         nodes.run(node, ["mariadb", "--execute", f"DROP DATABASE IF EXISTS restored_{stamp}"], ASK_SECONDS)
         self._step("load", lambda: self._load(nodes, node, f"restored_{stamp}"))
         steps = DeploySteps(self._environment, nodes, run.owner, self._tell)
-        words = ("backup", "exchange", self._wish.database, f"restored_{stamp}", f"before_{stamp}")
+        argv = ("backup", "exchange", self._wish.database, f"restored_{stamp}", f"before_{stamp}")
 
         def exchange() -> None:
             try:
                 steps.rest()
                 steps.hold()
-                self._report.result |= nodes.agent(node, *words, timeout=ASK_SECONDS)
+                self._report.result |= nodes.agent(node, *argv, timeout=ASK_SECONDS)
             except TrivetError:
                 with suppress(TrivetError):
                     steps.work()
@@ -274,8 +257,8 @@ class Restore:
         self._step("refresh", lambda: self._refresh(nodes, steps))
 
     def _files(self, nodes: Nodes, run: Recorded) -> None:
-        words = ["files", "--id", self._plan.backup.id, "--path", self._wish.path, "--into", self._wish.into]
-        self._step("files", lambda: self._on(nodes, some_node(nodes), words))
+        argv = ["files", "--id", self._plan.backup.id, "--path", self._wish.path, "--into", self._wish.into]
+        self._step("files", lambda: self._on(nodes, some_node(nodes), argv))
 
     def _everything(self, nodes: Nodes, run: Recorded) -> None:
         steps = DeploySteps(self._environment, nodes, run.owner, self._tell)
@@ -307,12 +290,10 @@ class Restore:
         self._step("files", lambda: self._on(nodes, first, ["files", "--id", name]))
         self._step("serve", serve)
 
-    # ---------------------------------------------------------------- their parts
-
     def _load(self, nodes: Nodes, node: Node, into: str) -> None:
         tables = [word for table in self._wish.tables for word in ("--table", table)]
-        words = ["load", "--id", self._plan.backup.id, *self._until(), "--database", self._wish.database, *tables]
-        self._on(nodes, node, [*words, "--into", into])
+        argv = ["load", "--id", self._plan.backup.id, *self._until(), "--database", self._wish.database, *tables]
+        self._on(nodes, node, [*argv, "--into", into])
 
     def _until(self) -> list[str]:
         return [] if self._wish.moment is None else ["--to", str(self._wish.moment)]
@@ -323,12 +304,12 @@ class Restore:
         if current is not None:
             steps.hook(current, HOOK, node.name)
             steps.work()
-        # Not every shop's hook does it.
+        # Not every post-deploy hook purges the cache.
         if self._environment.terms[cache.ENABLED]:
             nodes.agent(node, "cache", "purge", ALL)
 
     def _on(self, nodes: Nodes, node: Node, words: list[str]) -> None:
-        """A long command of a node's agent, with its progress."""
+        """Run a long ``backup`` subcommand on a node and log its progress."""
         command = ["trivet-agent", "backup", *words]
         result = nodes.follow(node, command, lambda line: self._tell(node.name, line), LONG_SECONDS)
         try:
@@ -344,9 +325,9 @@ class Restore:
 
     def _step(self, name: str, work: Callable[[], None]) -> None:
         self._listener(StepStarted(name))
-        began = time.monotonic()
+        started = time.monotonic()
         work()
-        self._report.steps[name] = round(time.monotonic() - began, 1)
+        self._report.steps[name] = round(time.monotonic() - started, 1)
         self._listener(StepEnded(name, self._report.steps[name]))
 
     def _tell(self, node: str, text: str) -> None:
@@ -354,12 +335,14 @@ class Restore:
 
 
 def _reader(nodes: Nodes) -> Node:
-    """A node that has no database writer, where there is one: a load keeps its disk busy."""
-    words = ("backup", "fit")
+    """Choose the node for the disk-intensive load, avoiding the database writer if possible."""
+    argv = ("backup", "fit")
     environment = nodes.environment
-    results = nodes.at_once(lambda node: nodes.asked(node, words), environment.nodes)
-    answers = {result.node: nodes.answer(result, words) for result in results if result.reached}
-    if not answers:
-        raise RemoteError(f"no node of {environment.name} answers", f"trivet status {environment.label}")
-    # The agent of a node that is not converged yet tells the reason alone.
-    return environment.node(min(answers, key=lambda name: answers[name].get("writer", answers[name]["why"] == WRITER)))
+    results = nodes.at_once(lambda node: nodes.asked(node, argv), environment.nodes)
+    responses = {result.node: nodes.answer(result, argv) for result in results if result.reached}
+    if not responses:
+        raise RemoteError(f"no node of {environment.name} is reachable", f"trivet status {environment.label}")
+    # Older agents report only "why", not "writer".
+    return environment.node(
+        min(responses, key=lambda name: responses[name].get("writer", responses[name]["why"] == WRITER))
+    )

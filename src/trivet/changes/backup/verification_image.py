@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The image in which a backup is verified: the MariaDB series that wrote it, and the PHP of its release."""
+"""The container image for verifying a backup, with the backup's MariaDB series and its release's PHP."""
 
 from __future__ import annotations
 
@@ -17,21 +17,21 @@ from trivet.node.specs.php import loaded_extensions, packages_of
 
 
 def verification_image(environment: Environment, backup: Backup) -> Recipe:
-    """Choose Debian release, sources and packages. The nodes' own release is preferred.
+    """Choose the Debian release, package sources and packages, preferring the nodes' own release.
 
     Raises:
-        InputError: Neither Debian nor ``php_source`` has the backup's PHP together with its MariaDB.
+        InputError: Neither Debian nor ``php_source`` provides the backup's PHP together with its MariaDB.
     """
     series = ".".join(backup.database.version.split(".")[:2])
-    own = debian.RELEASES[environment.terms[DEBIAN_RELEASE]]
+    node_release = debian.RELEASES[environment.terms[DEBIAN_RELEASE]]
     database_source, php_source = environment.database_source, environment.php_source
     candidates: list[tuple[debian.Release, PackageSource | None]] = []
     if database_source and database_source.series == series:
-        candidates.append((own, database_source))
+        candidates.append((node_release, database_source))
     candidates += [(release, None) for release in debian.RELEASES.values() if release.mariadb == series]
     for release, source in candidates or [(debian.DEFAULT, None)]:
         if source and backup.instance and not backup.php and len(candidates) > 1:
-            # An earlier Trivet wrote it, on the Debian release that has this series, and with that release's PHP.
+            # A backup without a PHP version is from an older Trivet, which used Debian's own MariaDB and PHP.
             continue
         php = backup.php or release.php
         if php not in php_versions(release, php_source):

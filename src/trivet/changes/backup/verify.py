@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Proves a backup: it is restored in a container of this machine that is thrown away, and looked into.
+"""Verify a backup by restoring and checking it in an ephemeral local container.
 
-The data come by way of a node, which alone can open the store. The container reaches nothing.
+The data is streamed through a node, since only nodes can open the repository. The container has no network access.
 """
 
 from __future__ import annotations
@@ -44,14 +44,11 @@ Say = Callable[[str], None]
 
 
 def prove(environment: Environment, name: str, say: Say) -> tuple[Backup, Verification]:
-    """Restore a backup, look into it, and note what became of it.
-
-    Args:
-        name: its id or name; empty for the newest.
+    """Verify the backup with this id or name, or the newest, and record the result.
 
     Raises:
-        InputError: there is none.
-        TrivetError: it could not be tried: nothing is known of it then.
+        InputError: there is no such backup.
+        TrivetError: the verification could not run, so there is no result.
     """
     need_backups(environment)
     with Nodes(environment) as nodes:
@@ -60,19 +57,19 @@ def prove(environment: Environment, name: str, say: Say) -> tuple[Backup, Verifi
 
 
 def prove_next(environment: Environment, say: Say) -> tuple[Backup, Verification] | None:
-    """The same for the newest backup, unless it was tried already."""
+    """Verify the newest backup, unless it already has a result."""
     need_backups(environment)
     with Nodes(environment) as nodes:
-        found = nodes.agent(some_node(nodes), "backup", "next", timeout=ASK_SECONDS)["backup"]
-        if found is None:
+        data = nodes.agent(some_node(nodes), "backup", "next", timeout=ASK_SECONDS)["backup"]
+        if data is None:
             return None
-        backup = backup_of(found)
+        backup = backup_of(data)
         return backup, _proven(nodes, backup, say)
 
 
 def _proven(nodes: Nodes, backup: Backup, say: Say) -> Verification:
     node = some_node(nodes)
-    label, image = f"proof of {backup.id}", verification_image(nodes.environment, backup)
+    label, image = f"verification of {backup.id}", verification_image(nodes.environment, backup)
     with scratch_database(say, memory_mib=MEMORY_MIB, label=label, image=image) as server:
         server.stop()
         (server.path / AGENT).write_bytes(archive.build(Path(trivet.__file__).parent))
@@ -83,10 +80,10 @@ def _proven(nodes: Nodes, backup: Backup, say: Say) -> Verification:
         files = _examined(server, nodes, node, backup, "files")
         page = {"page": "", "problems": []}
         if not (database["problems"] or files["problems"]):
-            say(f"asking the application of {backup.id} for its health page")
+            say(f"requesting the health page of the application in {backup.id}")
             page = json.loads(server.run([*EXAMINER, "page"], timeout=EXAMINE_SECONDS))
     problems = (*database["problems"], *files["problems"], *page["problems"])
-    proof = Verification(
+    verification = Verification(
         at=time.time(),
         good=not problems,
         seconds=round(database["seconds"] + files["seconds"], 1),
@@ -94,48 +91,48 @@ def _proven(nodes: Nodes, backup: Backup, say: Say) -> Verification:
         problems=problems,
         page=str(page["page"]),
     )
-    words = ["trivet-agent", "backup", "proved", backup.id]
-    nodes.answer(nodes.send(node, words, json.dumps(asdict(proof)), ASK_SECONDS), words[1:])
-    return proof
+    argv = ["trivet-agent", "backup", "proved", backup.id]
+    nodes.answer(nodes.send(node, argv, json.dumps(asdict(verification)), ASK_SECONDS), argv[1:])
+    return verification
 
 
 def _examined(server: ScratchDatabase, nodes: Nodes, node: Node, backup: Backup, part: str) -> dict[str, Any]:
-    began = time.monotonic()
+    started = time.monotonic()
     try:
         with reading(node, backup, part) as stream:
-            said = server.run([*EXAMINER, part], stdin=stream, timeout=EXAMINE_SECONDS)
+            output = server.run([*EXAMINER, part], stdin=stream, timeout=EXAMINE_SECONDS)
     except RemoteError as error:
         if BUSY in error.message:
             raise
-        # A store that is away says nothing of what it has; one that answers and cannot give it back does.
+        # The backup counts as damaged only if the repository is reachable. Otherwise this raises.
         nodes.agent(node, "backup", "list", timeout=ASK_SECONDS)
-        return {"seconds": time.monotonic() - began, "problems": [error.message]}
-    found: dict[str, Any] = json.loads(said)
-    return found
+        return {"seconds": time.monotonic() - started, "problems": [error.message]}
+    result: dict[str, Any] = json.loads(output)
+    return result
 
 
 @contextmanager
 def reading(node: Node, backup: Backup, part: str) -> Iterator[IO[bytes]]:
-    """A part of a backup as it comes out of the store: ``database`` in the format of mariadb-backup, or ``files``.
+    """Stream a part of a backup from the repository: ``database`` (in mariadb-backup's format) or ``files``.
 
     Raises:
-        RemoteError: it does not come whole, in the store's own words.
+        RemoteError: the stream was incomplete. The message includes the repository's error.
     """
     command = node_command(node, ["trivet-agent", "backup", "dump", backup.id, part], terminal=False).read
-    cut_short: GridError | None = None
-    with tempfile.TemporaryFile() as said:
-        with command.running(stdout=subprocess.PIPE, stderr=said) as process:
+    consumer_error: GridError | None = None
+    with tempfile.TemporaryFile() as stderr:
+        with command.running(stdout=subprocess.PIPE, stderr=stderr) as process:
             assert process.stdout is not None
             try:
                 yield process.stdout
             except GridError as error:
-                # Whoever reads what ends too early fails first; the store knows why.
-                cut_short = error
+                # The consumer of a truncated stream fails first, but the repository's error has the cause.
+                consumer_error = error
             finally:
                 process.stdout.close()
-        said.seek(0)
+        stderr.seek(0)
         if process.returncode != 0:
-            why = said.read().decode(errors="replace").strip()[-500:] or "no word"
-            raise RemoteError(f"{part} of {backup.id} cannot be read: {why}")
-    if cut_short is not None:
-        raise cut_short
+            reason = stderr.read().decode(errors="replace").strip()[-500:] or "no error output"
+            raise RemoteError(f"cannot read the {part} of {backup.id}: {reason}")
+    if consumer_error is not None:
+        raise consumer_error

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads a dump, rewrites it for the target database, and records what it must leave there. Pure."""
+"""Read a dump, rewrite it for the target database, and record what loading it must produce."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from trivet.errors import InputError
 REPLICATION = "lines on the old server's replication left out"
 _SERVER_COMMANDS = (
     *(("CHANGE", word) for word in ("MASTER", "REPLICATION")),
-    *((verb, word) for verb in ("START", "STOP", "RESET") for word in ("SLAVE", "REPLICA", "ALL", "MASTER")),
+    *((keyword, word) for keyword in ("START", "STOP", "RESET") for word in ("SLAVE", "REPLICA", "ALL", "MASTER")),
     ("FLUSH",),
 )
 _SERVER_VARIABLES = frozenset({"GLOBAL", "PERSIST", "SQL_LOG_BIN"})
@@ -30,12 +30,12 @@ _CREATE_OPTIONS = (
 
 @dataclass(frozen=True)
 class Target:
-    """Where a dump goes.
+    """The database that a dump is loaded into.
 
     Attributes:
-        tables: Its tables and views that stay unless the dump replaces them.
-        default: The database that gets what names none of ``databases``.
-        databases: Those that ``USE`` selects. Statements for another one than ``name`` are skipped.
+        tables: Its existing tables and views, which stay unless the dump replaces them.
+        default: The database that receives statements addressed to none of ``databases``.
+        databases: The databases that ``USE`` can select. Statements for any other than ``name`` are skipped.
     """
 
     name: str
@@ -44,25 +44,25 @@ class Target:
     databases: Collection[str] = ()
 
     def receives(self, database: str) -> bool:
-        """Whether what a dump has for a database goes here."""
+        """Return whether a dump's statements for ``database`` belong to this target."""
         return self.name == (database if database in self.databases else self.default or self.name)
 
 
 @dataclass
 class Summary:
-    """What a dump has, as far as it was read.
+    """The contents of a dump, as far as it has been read.
 
     Attributes:
-        rows: The least number of rows of each table that it leaves.
-        renamed: The tables among them that it may have renamed.
-        triggers: The table of each trigger, by name.
-        dropped: The kind and name of what it drops, whether it creates that again or not.
-        changes: How often each change was made to it, by description.
-        trigger_writes: The line of a trigger that writes to a table, by the table's name.
-        mentioned: The target's tables that its views and triggers may use.
-        target_use: The line and name of its first other use of a table that it does not create.
-        databases: Those of ``Target.databases`` that it selects.
-        is_verifiable: Whether its last lines show that it is complete.
+        rows: The minimum number of rows that each table must have after loading.
+        renamed: The tables in ``rows`` that the dump may have renamed.
+        triggers: The table of each trigger, by trigger name.
+        dropped: The kind and name of each dropped object, even if it is created again.
+        changes: The number of rewrites, by description.
+        trigger_writes: For each table that a trigger writes to, the line of that trigger.
+        mentioned: The target's tables that the dump's views and triggers may use.
+        target_use: The line and table of the first other use of a table that the dump does not create.
+        databases: The entries of ``Target.databases`` that the dump selects.
+        is_verifiable: Whether its footer shows that it is complete.
     """
 
     statements: int = 0
@@ -82,12 +82,12 @@ class Summary:
 
 
 class Dump:
-    """One pass over a dump. Every statement stays on its line, so the server's errors name lines of the file.
+    """One pass over a dump. Line numbers are preserved, so the server's errors refer to lines of the file.
 
     Args:
-        name: Of its file, for messages.
-        partial: It may lack its end.
-        one_transaction: Remove its own transaction control.
+        name: The file name, for messages.
+        partial: Accept a truncated dump.
+        one_transaction: Remove the dump's transaction control statements.
     """
 
     def __init__(
@@ -108,7 +108,7 @@ class Dump:
         self._last_head = (b"", b"", "", False)
 
     def blocks(self) -> Iterator[bytes]:
-        """The rewritten SQL. It ends with the delimiter ``;`` in effect.
+        """Yield the rewritten SQL. It ends with the delimiter ``;`` in effect.
 
         Raises:
             InputError: The dump is not SQL, is empty or truncated, or has several databases.
@@ -123,7 +123,7 @@ class Dump:
                 yield bytes(block)
                 block.clear()
         if self._markers.is_open and not self._partial:
-            raise self._truncated(f"it ends in line {self._line}, without the last lines of a dump")
+            raise self._truncated(f"it ends at line {self._line} without the dump's footer")
         if not self.summary.statements and not self.summary.databases:
             raise InputError(f"{self._name} is empty", "dump the database again")
         self.summary.is_verifiable = self._markers.is_recognized and not self._partial
@@ -131,7 +131,7 @@ class Dump:
 
     def _truncated(self, evidence: str) -> InputError:
         remedy = "dump or copy it again; add --partial if you shortened it yourself"
-        return InputError(f"{self._name} is cut off: {evidence}", remedy)
+        return InputError(f"{self._name} is truncated: {evidence}", remedy)
 
     def _rewritten(self, part: Part) -> bytes:
         if part.kind is Kind.DELIMITER:
@@ -154,7 +154,7 @@ class Dump:
         is_harmless = "tablespaces" in message or not any(word in message for word in ("rror", "Couldn't"))
         if not is_harmless and not self._partial:
             raise InputError(
-                f"{self._name}, line {self._line}: the dump program has failed: {message}",
+                f"{self._name}, line {self._line}: the dump program failed: {message}",
                 "fix that, and dump the database again; add --partial to load the rest",
             )
         self.summary.changes[f"message of the dump program skipped ({message})"] += 1
@@ -172,7 +172,7 @@ class Dump:
         raise self._truncated(f"it ends inside the statement that starts in line {part.line}")
 
     def _insert(self, text: bytes) -> bytes:
-        """The fast path for plain rows; nothing for any other statement."""
+        """Rewrite a plain INSERT without tokenizing its rows. Return empty bytes for any other statement."""
         length, escapes = rows.head_length(text), self._reader.backslash_escapes
         if not length or not self._is_selected:
             return b""
@@ -204,17 +204,17 @@ class Dump:
         statement = Statement(text, self._reader.backslash_escapes)
         if not len(statement) or self._is_for_the_old_server(statement):
             return b""
-        verb = statement[0].word
-        if verb == "SET":
+        keyword = statement[0].word
+        if keyword == "SET":
             self._markers.see(text)
             if not self._set(statement):
                 return b""
         elif not self._is_selected:
             return b""
-        elif verb in ("COMMIT", "UNLOCK", "START") or (verb == "BEGIN" and not statement.has(1, "NOT")):
+        elif keyword in ("COMMIT", "UNLOCK", "START") or (keyword == "BEGIN" and not statement.has(1, "NOT")):
             # UNLOCK TABLES commits.
-            return b"" if self._one_transaction else b"COMMIT" if verb == "UNLOCK" else text
-        elif verb not in ("CREATE", "ALTER", "DROP") or not self._definition(statement):
+            return b"" if self._one_transaction else b"COMMIT" if keyword == "UNLOCK" else text
+        elif keyword not in ("CREATE", "ALTER", "DROP") or not self._definition(statement):
             self._other(statement)
         self.summary.statements += 1
         self.summary.changes.update(translate.collations(statement))
@@ -225,7 +225,7 @@ class Dump:
 
     def _is_for_the_old_server(self, statement: Statement) -> bool:
         # A table lock is not replicated, and MariaDB refuses it in a streaming transaction with a binary log.
-        # InnoDB ignores DISABLE KEYS, but all members of the cluster would stop for it.
+        # InnoDB ignores DISABLE KEYS, but it would pause all members of the cluster.
         if statement.has(0, "LOCK") or (statement.has(0, "ALTER") and statement.has(len(statement) - 1, "KEYS")):
             return True
         if any(statement.has(0, *command) for command in _SERVER_COMMANDS):
@@ -251,14 +251,14 @@ class Dump:
         self._aliases.add(name)
         if len(self._sources) > 1:
             raise InputError(
-                f"{self._name}, line {self._line}: it has several databases ({', '.join(sorted(self._sources))})",
-                "dump the shop's alone: mysqldump --single-transaction NAME",
+                f"{self._name}, line {self._line}: the dump has several databases ({', '.join(sorted(self._sources))})",
+                "dump only the shop's database: mysqldump --single-transaction NAME",
             )
         if is_counted:
             self.summary.changes[f"lines that name the database {name} left out"] += 1
 
     def _set(self, statement: Statement) -> bool:
-        """Follow the SQL mode. Return whether the statement is kept."""
+        """Track the SQL mode, and return whether to keep the statement."""
         # An assignment to a user variable has one `@`, and only reads a setting.
         starts = [1, *(index + 1 for index, token in enumerate(statement) if (token.word, token.depth) == (",", 0))]
         for start in starts:
@@ -276,18 +276,18 @@ class Dump:
         return True
 
     def _definition(self, statement: Statement) -> bool:
-        """Record a ``CREATE``, ``ALTER`` or ``DROP``. Return whether it needs no further look at its tables."""
-        verb, index = statement[0].word, statement.after(1, *_CREATE_OPTIONS)
+        """Record a ``CREATE``, ``ALTER`` or ``DROP``. Return True if its tables need no further analysis."""
+        keyword, index = statement[0].word, statement.after(1, *_CREATE_OPTIONS)
         if statement.has(index, "DEFINER"):
             index = translate.remove_definer(statement, index)
         index = statement.after(index, *_CREATE_OPTIONS, "SQL", "SECURITY", "DEFINER", "INVOKER")
         kind, first = statement[index].word, statement.after(index + 1, "IF", "NOT", "EXISTS")
         is_table = kind in ("TABLE", "TABLES", "SEQUENCE")
-        if is_table and verb != "DROP":
+        if is_table and keyword != "DROP":
             self.summary.changes.update(translate.table_definition(statement))
         if statement.has(index - 1, "TEMPORARY") or not (is_table or kind in _ROUTINES):
             return False
-        if verb == "DROP":
+        if keyword == "DROP":
             if first == index + 1:
                 # The scratch database is empty.
                 statement.replace(statement[index], f"{kind} IF EXISTS")
@@ -297,7 +297,7 @@ class Dump:
         if not is_table:
             self._routine(statement, kind, name)
             return True
-        if verb == "CREATE" and not (statement.has(first - 1, "EXISTS") and name in self._remaining):
+        if keyword == "CREATE" and not (statement.has(first - 1, "EXISTS") and name in self._remaining):
             self.summary.defines_tables = True
             self._remaining.discard(name)
             if not statement.has(first - 1, "EXISTS") or name not in self.summary.rows:
@@ -343,19 +343,21 @@ class Dump:
                 self.summary.trigger_writes.setdefault(key, self._line)
 
     def _other(self, statement: Statement) -> None:
-        """Lower the expectations for a statement whose effect on the tables is not known."""
-        verb, summary = statement[0].word, self.summary
+        """Lower the expected row counts for a statement whose effect on the tables is unknown."""
+        keyword, summary = statement[0].word, self.summary
         words = {token.word for token in statement}
         for table in names.used_tables(statement, self._aliases):
             self._note_use(table)
-        summary.rolls_back |= verb == "ROLLBACK"
+        summary.rolls_back |= keyword == "ROLLBACK"
         named = summary.rows.keys() & {token.value for token in statement if token.is_name}
-        if verb == "RENAME" or (verb == "ALTER" and "RENAME" in words):
+        if keyword == "RENAME" or (keyword == "ALTER" and "RENAME" in words):
             summary.renamed |= named
-        elif verb in ("ROLLBACK", "CALL", "BEGIN") or (verb == "DELETE" and any(summary.rows[name] for name in named)):
+        elif keyword in ("ROLLBACK", "CALL", "BEGIN") or (
+            keyword == "DELETE" and any(summary.rows[name] for name in named)
+        ):
             # Foreign keys can cascade a deletion to any table.
             summary.rows = dict.fromkeys(summary.rows, 0)
-        elif verb in ("DELETE", "TRUNCATE", "REPLACE") or (verb == "ALTER" and words & {"PARTITION", "IGNORE"}):
+        elif keyword in ("DELETE", "TRUNCATE", "REPLACE") or (keyword == "ALTER" and words & {"PARTITION", "IGNORE"}):
             summary.rows |= dict.fromkeys(named, 0)
 
     def _note_use(self, table: str) -> None:
@@ -363,7 +365,7 @@ class Dump:
             self.summary.target_use = (self._line, table)
 
     def _learn_alias(self, statement: Statement) -> None:
-        """Without a header or ``USE``, the source database shows only where it qualifies a table of the dump."""
+        """Infer the source database's name from a qualified table name, if no header or ``USE`` has given it."""
         if len(self._aliases) > 1:
             return
         for index in range(len(statement)):

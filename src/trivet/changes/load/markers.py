@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The first and last lines that dump programs write. A dump with only the first is truncated. Pure."""
+"""Detect truncated dumps by the header and footer lines that dump programs write."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ LONGEST = 2000
 
 
 class Markers:
-    """Follows the comments and ``SET`` statements of a dump.
+    """Tracks the header and footer in a dump's comments and ``SET`` statements.
 
     Attributes:
-        is_recognized: Whether a known program has written the dump, so that a truncation shows.
+        is_recognized: Whether the header of a known program was found, so that truncation can be detected.
     """
 
     def __init__(self) -> None:
@@ -36,11 +36,11 @@ class Markers:
 
     @property
     def is_open(self) -> bool:
-        """Whether the last lines are still missing."""
+        """Whether a header was found but its footer is still missing."""
         return self._end is not None
 
     def see(self, text: bytes) -> None:
-        """Take the next comment or statement."""
+        """Process the next comment or statement."""
         if self._end is not None:
             self._end = None if self._end.match(text) else self._end
         elif ends := [end for start, end in _FORMATS if start.match(text)]:
@@ -48,6 +48,6 @@ class Markers:
 
 
 def source_database(comment: bytes) -> str | None:
-    """The dumped database, if a comment of the header names it."""
+    """Return the dumped database's name if this header comment contains it."""
     match = _SOURCE.search(comment[:LONGEST])
     return match[1].decode(errors="replace") if match else None

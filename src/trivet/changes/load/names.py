@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the tables and databases that a statement names. Pure."""
+"""Find the table and database names in a statement."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ _BEFORE_A_STATEMENT = frozenset({";", "BEGIN", "ROW", "THEN", "ELSE", "DO"})
 
 
 def name_at(statement: Statement, index: int) -> tuple[str, str, int]:
-    """The database (or nothing), the name, and the index after them."""
+    """Return the database (or an empty string), the name, and the index of the next token."""
     if statement.has(index + 1, "."):
         return statement[index].value, statement[index + 2].value, index + 3
     return "", statement[index].value, index + 1
 
 
 def is_table_position(statement: Statement, index: int) -> bool:
-    """Whether the syntax requires the name of a table, view or routine here, not that of a column."""
+    """Return whether the syntax requires a table, view or routine name here, rather than a column name."""
     before = statement[index - 1].word
     is_trigger_table = before == "ON" and statement.has(name_at(statement, index)[2], "FOR", "EACH")
     is_index_table = before == "ON" and statement.has(index - 3, "INDEX")
@@ -33,7 +33,7 @@ def is_table_position(statement: Statement, index: int) -> bool:
 
 
 def used_tables(statement: Statement, databases: Collection[str]) -> Iterator[str]:
-    """The names in table positions that have no database, or one of these. Foreign keys do not count."""
+    """Yield the table names that are unqualified or in one of these databases, ignoring foreign key targets."""
     for index in range(len(statement)):
         if is_table_position(statement, index) and not statement.has(index - 1, "REFERENCES"):
             database, name, _ = name_at(statement, index)
@@ -42,7 +42,7 @@ def used_tables(statement: Statement, databases: Collection[str]) -> Iterator[st
 
 
 def written_tables(statement: Statement) -> Iterator[tuple[str, str]]:
-    """The database and name of each table that the body of a trigger writes to."""
+    """Yield the database and name of each table that the body of a trigger writes to."""
     for index, token in enumerate(statement):
         if token.word in ("INSERT", "REPLACE", "UPDATE", "DELETE") and statement[index - 1].word in _BEFORE_A_STATEMENT:
             target = statement.after(index + 1, *INSERT_OPTIONS, "QUICK", "FROM")

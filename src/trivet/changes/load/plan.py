@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a dump would do to a live database. Pure."""
+"""Determine what loading a dump would change in a live database."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from trivet.errors import InputError
 
 @dataclass(frozen=True)
 class Plan:
-    """A dump that was read to its end, and its target.
+    """A fully read dump and its target.
 
     Attributes:
-        name: Of the dump's file, for messages.
-        live: What the target has now.
-        replace: Everything that the dump lacks leaves the target too.
-        partial: The dump may lack its end.
+        name: The dump's file name, for messages.
+        live: The target's current contents.
+        replace: Also remove everything that is not in the dump.
+        partial: Accept a truncated dump.
     """
 
     name: str
@@ -30,41 +30,38 @@ class Plan:
 
     @property
     def is_script(self) -> bool:
-        """Whether it neither creates nor drops a table, and so can only run in the live database."""
+        """Whether the dump neither creates nor drops a table, and so must run directly in the live database."""
         return not self.summary.defines_tables
 
     def check(self) -> None:
-        """Refuse what cannot be loaded as a whole or not at all.
-
-        Raises:
-            InputError: With the reason.
-        """
+        """Raise InputError if the dump cannot be loaded atomically, or would leave the database empty."""
         if self.replace and not self.summary.rows:
-            raise InputError(f"{self.name} makes no table: the database would be empty", "leave --replace out")
+            raise InputError(f"{self.name} creates no table, so the database would be empty", "omit --replace")
         if not self.is_script and self.summary.target_use is not None:
             line, table = self.summary.target_use
             raise InputError(
-                f"{self.name}, line {line}: it creates tables, and also uses the table {table}, which it does not"
+                f"{self.name}, line {line}: the dump creates tables but also uses the table {table}, which it does not"
                 " create; a failure could not be undone",
-                f"move that statement to a file of its own, or run all of it directly: trivet db sql ENV < {self.name}",
+                f"move that statement to a separate file, or run the whole file directly: "
+                f"trivet db sql ENV < {self.name}",
             )
 
     @property
     def placeholders(self) -> set[str]:
-        """The live tables and views that stay, and that its views and triggers may use."""
+        """The live tables and views that stay, and that the dump's views and triggers may use."""
         return set() if self.replace else self.summary.mentioned - self._defined - self._dropped("TABLE", "VIEW")
 
     @property
     def removed_tables(self) -> list[str]:
-        """The live tables that leave and get no successor."""
+        """The live tables that are removed without a replacement."""
         return sorted(set(self.leaving({}, Contents()).tables) - self._defined)
 
     def leaving(self, trigger_tables: dict[str, str], loaded: Contents) -> Contents:
-        """What leaves the live database.
+        """Return the objects to move out of the live database.
 
         Args:
             trigger_tables: The table of each live trigger.
-            loaded: What the scratch database has, without the placeholders.
+            loaded: The contents of the scratch database, without the placeholders.
         """
         if self.replace:
             return self.live
@@ -82,5 +79,5 @@ class Plan:
         return (self.summary.rows.keys() - self.summary.renamed) | self.summary.views
 
     def _dropped(self, *kinds: str) -> set[str]:
-        # A fragment can end between DROP and CREATE.
+        # A truncated dump can end between DROP and CREATE.
         return set() if self.partial else {name for kind, name in self.summary.dropped if kind in kinds}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the last load has replaced. It stays on the server until it is removed, or the next load replaces it."""
+"""The tables that the last load replaced. They stay on the server until removed or replaced by the next load."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from trivet.signals import shielded
 
 SUFFIX = "__previous"
 RECORD = "trivet_previous"
-"""A table of that database, with one row that describes the swap."""
+"""A table in the previous version, with one row that describes the swap."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,12 +41,11 @@ class Previous:
 
 
 def name_of(database: str) -> str:
-    """The name of a database's previous version."""
     return database[: LONGEST_NAME - len(SUFFIX)] + SUFFIX
 
 
 def record(database: str, swap: Swap) -> str:
-    """SQL that stores what :func:`restore` needs."""
+    """Return SQL that stores what :func:`restore` needs."""
     document = {
         "format": formats.PREVIOUS_DATABASE.number,
         "replaced_at": datetime.now(UTC).isoformat(timespec="seconds"),
@@ -62,7 +61,7 @@ def record(database: str, swap: Swap) -> str:
 
 
 def find(machine: Machine, database: str) -> Previous | None:
-    """The previous version of a database; None if there is none."""
+    """Return the previous version of a database, or None if there is none."""
     server, name = Server(machine), name_of(database)
     source = f"information_schema.TABLES WHERE TABLE_SCHEMA = {literal(name)}"
     sizes = {table: int(size or 0) for table, size in server.rows("TABLE_NAME, DATA_LENGTH + INDEX_LENGTH", source)}
@@ -74,32 +73,32 @@ def find(machine: Machine, database: str) -> Previous | None:
 
 
 def remove(machine: Machine, database: str) -> None:
-    """Drop it, if it exists."""
+    """Drop the previous version, if there is one."""
     Server(machine).sql(drop(name_of(database)))
 
 
 def restore(machine: Machine, database: str) -> None:
-    """Undo the last load. The tables that it had loaded become the previous version, so this can be undone too.
+    """Undo the last load. The loaded tables become the previous version, so this can be undone too.
 
     Raises:
         InputError: There is no previous version, or it is incomplete.
     """
-    if (found := find(machine, database)) is None:
+    if (version := find(machine, database)) is None:
         raise InputError(f"{database} has no previous version: only `trivet db load` keeps one")
     scratch = names_beside(database)[0]
-    target = TargetDatabase(machine, database, (found.database, scratch))
-    document = _document(target.server, found)
-    live, replaced = target.contents(database), {*document["incoming"], *found.tables}
+    target = TargetDatabase(machine, database, (version.database, scratch))
+    document = _document(target.server, version)
+    live, replaced = target.contents(database), {*document["incoming"], *version.tables}
     leaving = replace(live, tables=tuple(name for name in live.tables if name in replaced))
     with shielded():
-        target.exchange(f"{target.drop_routines()}\n{document['definitions']}", leaving, found.tables)
-        script = _moving(target, scratch, found.database)
-        target.server.script(f"{script}{record(found.database, target.swap)}{drop(scratch)};")
+        target.exchange(f"{target.drop_routines()}\n{document['definitions']}", leaving, version.tables)
+        script = _moving(target, scratch, version.database)
+        target.server.script(f"{script}{record(version.database, target.swap)}{drop(scratch)};")
 
 
 @contextmanager
 def set_aside(target: TargetDatabase) -> Iterator[None]:
-    """Around a swap. The earlier previous version is dropped only once the swap has succeeded."""
+    """Move the existing previous version aside during a swap, and drop it only if the swap succeeds."""
     name, aside = name_of(target.name), names_beside(target.name)[1]
     if not target.contents(name).tables:
         yield
@@ -115,7 +114,7 @@ def set_aside(target: TargetDatabase) -> Iterator[None]:
 
 
 def _moving(target: TargetDatabase, source: str, to: str) -> str:
-    """A script that moves all tables of a database."""
+    """Return a script that moves all tables from one database to another."""
     tables = target.contents(source).tables
     return exchange(to, Contents(), source, tables, source, split_keys(target.server, source, tables, to))
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Splits a stream of SQL into statements, as the ``mariadb`` client does. It holds one statement in memory."""
+"""Split a stream of SQL into statements like the ``mariadb`` client, holding only one statement in memory."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ QUOTES = (b"'", b'"', b"`")
 
 _NOT_SQL = {
     rb"PK\x03\x04": "a zip archive",
-    rb"BZh\d": "compressed by bzip2",
-    rb"\xfd7zXZ": "compressed by xz",
+    rb"BZh\d": "compressed with bzip2",
+    rb"\xfd7zXZ": "compressed with xz",
     rb"\x1f\x8b|\x28\xb5\x2f\xfd": "compressed twice",
     rb"(?s).{257}ustar(?:\x00|  \x00)": "a tar archive",
-    rb"\xff\xfe|\xfe\xff": "UTF-16, as PowerShell's > writes it",
+    rb"\xff\xfe|\xfe\xff": "UTF-16, as written by PowerShell's >",
     rb"\s*<": "HTML or XML",
 }
 _SPACE = re.compile(rb"(?:\s+|" + re.escape(BOM_UTF8) + rb")?")
@@ -42,7 +42,7 @@ _DELIMITER = re.compile(rb"""(?i)delimiter[ \t]+(['"`]?)([^\s'"`\\]{1,15})\1(?:\
 
 
 class Kind(Enum):
-    """What a part of the input is."""
+    """The type of a part of the input."""
 
     STATEMENT = auto()
     COMMENT = auto()
@@ -50,7 +50,7 @@ class Kind(Enum):
     MESSAGE = auto()
     """Standard error of the dump program that was redirected into the dump."""
     INCOMPLETE = auto()
-    """The input ends inside its quotes or comment."""
+    """The input ends inside a quoted string or a comment."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,8 +58,8 @@ class Part:
     """A statement, or something between statements.
 
     Attributes:
-        line: Where it starts.
-        delimiter: What ends a statement; empty if the input ended first.
+        line: The line where it starts.
+        delimiter: The delimiter that ended the statement; empty if the input ended first.
     """
 
     kind: Kind
@@ -69,7 +69,7 @@ class Part:
 
 
 def quoted_content(quote: bytes, backslash_escapes: bool, repeats: bytes = b"*") -> bytes:
-    """A pattern for the text between two quotes. A doubled quote ends it, and starts the next."""
+    """Return a pattern for the text between two quotes. A doubled quote counts as two adjacent strings."""
     if quote == b"`" or not backslash_escapes:
         return b"[^%b]*" % quote
     return rb"[^%b\\]*(?:\\.[^%b\\]*)%b" % (quote, quote, repeats)
@@ -82,7 +82,7 @@ def _content(quote: bytes, backslash_escapes: bool) -> re.Pattern[bytes]:
 
 @cache
 def _ordinary(delimiter_start: bytes, backslash_escapes: bool) -> re.Pattern[bytes]:
-    """Matches text that has no comment, no delimiter and no open quote."""
+    """Return a pattern for text without a comment, delimiter or unclosed quote."""
     choices = [rb"""[^'"`#/\-%b]+""" % re.escape(delimiter_start)]
     choices += [quote + quoted_content(quote, backslash_escapes, REPEATS) + quote for quote in QUOTES]
     choices += [choice for choice in (rb"-(?=[^-])", rb"/(?=[^*])") if not choice.startswith(delimiter_start)]
@@ -106,15 +106,11 @@ class Reader:
         self.delimiter = b";"
 
     def __iter__(self) -> Iterator[Part]:
-        """The parts in order.
-
-        Raises:
-            InputError: The stream is not SQL, or a statement is too large.
-        """
+        """Yield the parts in order. Raise InputError if the stream is not SQL or a statement is too large."""
         self._fill(LOOKAHEAD)
         for pattern, what in _NOT_SQL.items():
             if re.match(pattern, self._buffer):
-                raise InputError(f"{self._name} is {what}", "give SQL in UTF-8: plain, or compressed by gzip or zstd")
+                raise InputError(f"{self._name} is {what}", "give SQL in UTF-8: plain, or compressed with gzip or zstd")
         while self._fill(LOOKAHEAD) or self._buffer:
             if spaces := self._end_of(_SPACE, 0):
                 self._take(spaces)
@@ -144,7 +140,7 @@ class Reader:
         self.delimiter = match[2]
 
     def _statement_end(self) -> int | None:
-        """The offset of the delimiter or of the end of the input; None if that is inside quotes or a comment."""
+        """Return the offset of the delimiter or end of input, or None if the input ends in a quote or comment."""
         ordinary = _ordinary(self.delimiter[:1], self.backslash_escapes)
         offset: int | None = 0
         while offset is not None:
@@ -176,11 +172,11 @@ class Reader:
                 return None
 
     def _after(self, text: bytes, offset: int) -> int | None:
-        while (found := self._buffer.find(text, offset)) < 0:
+        while (position := self._buffer.find(text, offset)) < 0:
             offset = max(offset, len(self._buffer) - len(text))
             if not self._read():
                 return None
-        return found + len(text)
+        return position + len(text)
 
     def _end_of(self, pattern: re.Pattern[bytes], offset: int) -> int:
         match = pattern.match(self._buffer, offset)

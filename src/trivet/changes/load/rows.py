@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads ``INSERT … VALUES`` without tokenizing its values, which are nearly all of a dump. Pure."""
+"""Count the rows of ``INSERT … VALUES`` without tokenizing the values, which make up nearly all of a dump."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ _NOT_PARENTHESES = bytes(set(range(256)) - set(b"()"))
 
 
 def head_length(text: bytes) -> int:
-    """The length of what probably precedes the first row; 0 for another kind of statement."""
+    """Return the probable offset of the first row, or 0 for another kind of statement."""
     match = _VALUES.search(text, 0, MAX_HEAD_BYTES) if _START.match(text) else None
     return match.end() if match else 0
 
 
 def outside_strings(values: bytes, backslash_escapes: bool) -> bytes:
-    """The rows without their single-quoted strings."""
+    """Return the rows without their single-quoted strings."""
     if backslash_escapes:
         values = values.replace(b"\\\\", b"").replace(b"\\'", b"")
     return b"".join(values.split(b"'")[::2])
 
 
 def count_rows(values: bytes, backslash_escapes: bool) -> int | None:
-    """The number of rows after ``VALUES``; None if there is a subquery, a comment or a clause."""
+    """Return the number of rows after ``VALUES``, or None if there is a subquery, comment or clause."""
     rest = outside_strings(values, backslash_escapes)
     if any(mark in rest for mark in (b'"', b"`", b"#", b"--", b"/*")):
         return None

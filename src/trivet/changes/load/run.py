@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs a load. The live database is afterwards complete or unchanged."""
+"""Run a load, which either completes or leaves the live database unchanged."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from trivet.node.common.sql import literal
 from trivet.signals import shielded
 
 DUMP_SESSION = b"SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00', foreign_key_checks = 0;\n"
-"""As the header of mysqldump sets it. Magento's admin store has the id 0."""
+"""The settings from mysqldump's header. NO_AUTO_VALUE_ON_ZERO preserves id 0 of Magento's admin store."""
 SCRIPT_SESSION = b"SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO'), autocommit = %d;\n"
 UNCHANGED = "the database is unchanged; fix the cause, and load it again"
 SHOWN_PROBLEMS = 5
@@ -30,18 +30,14 @@ SHOWN_PROBLEMS = 5
 
 @dataclass(frozen=True)
 class Connection:
-    """A database of an application.
-
-    Attributes:
-        relationship: Its name in the application's file.
-    """
+    """An application's connection to the database with this relationship name."""
 
     inside: ApplicationClient
     relationship: str
 
     @property
     def database(self) -> str:
-        """Its name on the server."""
+        """The database's name on the server."""
         return str(self.inside.relationships[self.relationship]["path"])
 
     @property
@@ -50,7 +46,7 @@ class Connection:
         return str(self.inside.relationships[self.relationship]["username"])
 
     def run(self, name: str, session: bytes, blocks: Iterable[bytes], remedy: str, **login: str) -> None:
-        """Run SQL after one line of session settings, which an error's line number does not count."""
+        """Run SQL after one line of session settings, and correct the line number in any error for that line."""
         try:
             self.inside.load(self.relationship, itertools.chain([session], blocks), **login)
         except RemoteError as error:
@@ -59,13 +55,11 @@ class Connection:
 
 
 def run_script(connection: Connection, plan: Plan, dump: Dump) -> None:
-    """Run SQL that defines no table in the live database: in one transaction, unless it has its own rollback."""
+    """Run SQL that defines no table in the live database, in one transaction unless it contains a ROLLBACK."""
     session = SCRIPT_SESSION % plan.summary.rolls_back
-    remedy = (
-        "what ran up to its last CREATE, ALTER, DROP or TRUNCATE stays, and later changes are undone; fix the cause"
-    )
+    remedy = "changes up to the last CREATE, ALTER, DROP or TRUNCATE remain, and later ones were undone; fix the cause"
     if plan.summary.rolls_back:
-        remedy = "what it has committed stays; fix the cause"
+        remedy = "committed changes remain; fix the cause"
     connection.run(plan.name, session, itertools.chain(dump.blocks(), [b"COMMIT;\n"]), remedy)
 
 
@@ -74,8 +68,8 @@ class TableLoad:
     """Loads tables through a scratch database.
 
     Attributes:
-        machine: Where the server that takes the writes runs.
-        check_lease: Raises if another run has taken the environment.
+        machine: The machine of the database writer.
+        check_lease: Raises if the lease is lost.
     """
 
     connection: Connection
@@ -84,11 +78,7 @@ class TableLoad:
     check_lease: Callable[[], None]
 
     def run(self, plan: Plan, dump: Dump) -> Plan:
-        """Load, verify and swap. Return the plan with what was really read and replaced.
-
-        Raises:
-            TrivetError: The live database is unchanged.
-        """
+        """Load, verify and swap, and return the updated plan. On failure, the live database is unchanged."""
         name = self.connection.database
         target = TargetDatabase(self.machine, name, (names_beside(name)[0], previous.name_of(name)))
         try:
@@ -114,8 +104,8 @@ class TableLoad:
         except BaseException as error:
             if target.was_undone and isinstance(error, TrivetError):
                 error.next_command = (
-                    "the old tables are back; fix the cause, and load it again. What the shop wrote during the swap is "
-                    f"in the database {target.source}, until the next load or sync"
+                    "the old tables were restored; fix the cause, and load it again. Writes made during the swap are "
+                    f"in the database {target.source} until the next load or sync"
                 )
             elif not (target.kept or target.was_undone):
                 with suppress(TrivetError):
@@ -141,7 +131,7 @@ class TableLoad:
         triggers = dict(map(tuple, target.server.rows("TRIGGER_NAME, EVENT_OBJECT_TABLE", source)))
         target.exchange("", plan.leaving(triggers, loaded), loaded.tables, record=previous.record)
         try:
-            # With the application's account, which becomes their definer.
+            # Create them with the application's account, so that it becomes their definer.
             blocks = Dump(io.BytesIO(definitions.encode()), plan.name, Target(target.name)).blocks()
             self.connection.run(f"the triggers and views of {plan.name}", DUMP_SESSION, blocks, UNCHANGED)
             _require_none(plan, list(verify.missing_objects(target, target.name, plan.summary)))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The scratch database of a load, and the account that has rights on nothing else."""
+"""The scratch database of a load, and a temporary account that can access only that database."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from trivet.node.common.sql import identifier, literal
 
 
 def create(target: TargetDatabase, placeholders: Collection[str]) -> None:
-    """Create it with the live database's collation.
+    """Create the scratch database with the live database's collation.
 
     Args:
-        placeholders: Live tables and views that views and triggers of the dump use. Each gets an empty copy.
+        placeholders: Live tables and views that the dump's views and triggers use. Each gets an empty copy.
     """
     live, scratch = identifier(target.name), identifier(target.source)
     collation = target.server.sql(f"USE {live}; SELECT @@collation_database").strip()
@@ -31,7 +31,7 @@ def create(target: TargetDatabase, placeholders: Collection[str]) -> None:
 
 @contextmanager
 def loading_account(target: TargetDatabase, like: str) -> Iterator[str]:
-    """Yield the name of a temporary account with the hosts and the password of another."""
+    """Yield the name of a temporary account with the same hosts and password as the account ``like``."""
     user = f"trivet_load_{hashlib.sha256(target.name.encode()).hexdigest()[:16]}"
     logins = target.server.rows("Host, authentication_string", f"mysql.user WHERE User = {literal(like)}")
     if not logins:
@@ -52,7 +52,7 @@ def loading_account(target: TargetDatabase, like: str) -> Iterator[str]:
 
 
 def take_definitions(target: TargetDatabase, placeholders: Collection[str]) -> str:
-    """Return the SQL of all but its tables, and leave only tables that can be moved."""
+    """Return the SQL of all objects but tables, then drop triggers and placeholders so that the tables can move."""
     contents = target.contents(target.source)
     definitions = target.definitions(target.source, contents.views)
     drops = [f"DROP TRIGGER {identifier(name)};" for name in contents.triggers]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The tokens of one SQL statement, and edits that leave all other bytes and every line number unchanged. Pure."""
+"""Tokenize one SQL statement, and edit it without changing other bytes or line numbers."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ class Token:
     """A word, a quoted name, a string or a symbol.
 
     Attributes:
-        word: In upper case; empty if it is quoted.
-        value: As written, without its quotes.
-        depth: How many parentheses are open around it.
+        word: The text in upper case; empty if it is quoted.
+        value: The text as written, without quotes.
+        depth: The number of enclosing parentheses.
     """
 
     word: str = ""
@@ -33,7 +33,7 @@ class Token:
 
     @property
     def is_name(self) -> bool:
-        """Whether it can name a table. Double quotes do with ``ANSI_QUOTES``."""
+        """Whether the token can be a table name. Double quotes count because of ``ANSI_QUOTES``."""
         return self.quote in ("`", '"') or bool(re.match(r"[\w$]|[^\x00-\x7f]", self.word))
 
 
@@ -52,10 +52,10 @@ def _pattern(backslash_escapes: bool) -> re.Pattern[bytes]:
 
 
 class Statement:
-    """The tokens that MariaDB executes. An index outside of them gives :data:`NO_TOKEN`.
+    """The tokens that MariaDB executes. An index out of range returns :data:`NO_TOKEN`.
 
     Attributes:
-        skipped: Each comment for MySQL alone, as one token, with the index of the token that follows it.
+        skipped: Each MySQL-only comment as one token, with the index of the token that follows it.
     """
 
     def __init__(self, text: bytes, backslash_escapes: bool = True) -> None:
@@ -83,23 +83,20 @@ class Statement:
                 depth += text == "("
 
     def __len__(self) -> int:
-        """The number of tokens."""
         return len(self._tokens)
 
     def __iter__(self) -> Iterator[Token]:
-        """The tokens in order."""
         return iter(self._tokens)
 
     def __getitem__(self, index: int) -> Token:
-        """The token at an index."""
         return self._tokens[index] if 0 <= index < len(self._tokens) else NO_TOKEN
 
     def has(self, index: int, *words: str) -> bool:
-        """Whether these words follow one another from an index."""
+        """Return whether these words appear in sequence, starting at an index."""
         return all(self[index + offset].word == word for offset, word in enumerate(words))
 
     def after(self, index: int, *optional: str) -> int:
-        """The first index from here on whose token is none of these words."""
+        """Skip any of these words, starting at an index, and return the index of the next token."""
         while self[index].word in optional:
             index += 1
         return index
@@ -109,7 +106,7 @@ class Statement:
         self._edits[token.start] = (token.end, text.encode())
 
     def remove(self, first: int, last: int) -> None:
-        """Remove these tokens and those between them, but no comment marks."""
+        """Remove the tokens from ``first`` to ``last`` inclusive, keeping comment markers."""
         for index in range(first, min(last + 1, len(self))):
             self.replace(self[index], "")
 

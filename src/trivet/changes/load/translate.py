@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Translates what MySQL or an older MariaDB writes, and a Galera cluster does not accept. Pure.
+"""Translate SQL from MySQL or an older MariaDB that a Galera cluster does not accept.
 
-Each function edits a statement, and yields one description per change.
+Each function edits a statement and yields one description per change.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ _INDEX_WORDS = frozenset({"KEY", "INDEX", "PRIMARY", "UNIQUE", "FULLTEXT", "SPAT
 
 
 def collations(statement: Statement) -> Iterator[str]:
-    """Replace MySQL 8's collations. As there, trailing spaces count, so keys that differed still do."""
+    """Replace MySQL 8's collations with NO PAD equivalents, so that keys differing in trailing spaces stay distinct."""
     for index, token in enumerate(statement):
         if "_0900_" not in token.value or (match := _COLLATION.fullmatch(token.value.lower())) is None:
             continue
@@ -91,14 +91,14 @@ def _remove_option(statement: Statement, first: int, last: int) -> None:
 
 
 def _is_in_column(statement: Statement, index: int) -> bool:
-    """MySQL marks invisible indexes in the same way. They become ordinary ones."""
+    """Distinguish a column from an index, which MySQL marks the same way. Invisible indexes become visible."""
     while index > 0 and (statement[index - 1].word, statement[index - 1].depth) not in (("(", 0), (",", 1)):
         index -= 1
     return index > 0 and statement[index].word not in _INDEX_WORDS
 
 
 def remove_definer(statement: Statement, index: int) -> int:
-    """Remove the ``DEFINER`` clause at an index, and return the index after it. The loading account then applies."""
+    """Remove the ``DEFINER`` clause at an index, so that the loading account applies. Return the next index."""
     last = statement.after(index + 1, "=")
     if statement.has(last + 1, "(", ")"):
         last += 2

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compares what a server has with what a dump must have left there."""
+"""Check that a loaded database contains everything that the dump should have produced."""
 
 from __future__ import annotations
 
@@ -12,34 +12,34 @@ from trivet.node.common.sql import identifier, literal
 from trivet.node.services.database.tables import ALL
 
 MEMORY = "MEMORY"
-"""Magento's indexers have such tables. Their rows are temporary, and stay on one node."""
+"""Magento's indexers use this engine. The rows are temporary and are not replicated."""
 COUNT_SECONDS = 6 * 3600.0
 
 
 def missing_objects(target: TargetDatabase, database: str, summary: Summary) -> Iterator[str]:
-    """Each table, view and trigger that is absent or broken."""
+    """Describe each table, view and trigger that is missing or broken."""
     contents = target.contents(database)
     expected = {"table": summary.rows.keys() - summary.renamed, "view": summary.views, "trigger": summary.triggers}
-    for (kind, names), found in zip(
+    for (kind, names), present in zip(
         expected.items(), (contents.tables, contents.views, contents.triggers), strict=True
     ):
-        yield from (f"the {kind} {name} is missing" for name in sorted(set(names) - set(found)))
+        yield from (f"the {kind} {name} is missing" for name in sorted(set(names) - set(present)))
     for name in sorted(summary.views.intersection(target.server.sql(broken_views(database)).splitlines())):
         yield f"the view {name} refers to something that does not exist"
 
 
 def wrong_tables(target: TargetDatabase, summary: Summary, placeholders: Collection[str]) -> Iterator[str]:
-    """Each table of the scratch database that would not be replicated, or that lacks rows."""
+    """Describe each table of the scratch database that would not be replicated or lacks rows."""
     counts = {}
     source = f"information_schema.TABLES WHERE TABLE_SCHEMA = {literal(target.source)} AND {ALL}"
     for name, engine, kind in target.server.rows("TABLE_NAME, ENGINE, TABLE_TYPE", source):
         if engine not in ("InnoDB", MEMORY):
-            yield f"the table {name} has the engine {engine}, whose rows would not reach every node"
+            yield f"the table {name} uses the engine {engine}, which Galera does not replicate"
         elif name in placeholders or (engine != MEMORY and summary.rows.get(name) and name not in summary.renamed):
             history = " FOR SYSTEM_TIME ALL" if kind == "SYSTEM VERSIONED" else ""
             counts[name] = f"SELECT COUNT(*) FROM {identifier(target.source)}.{identifier(name)}{history}"
-    found = target.server.sql("; ".join(counts.values()), COUNT_SECONDS).split() if counts else []
-    for name, count in zip(counts, map(int, found), strict=True):
+    results = target.server.sql("; ".join(counts.values()), COUNT_SECONDS).split() if counts else []
+    for name, count in zip(counts, map(int, results), strict=True):
         if name in placeholders and count:
             yield f"the dump writes to the table {name}, which it does not create"
         elif count < summary.rows.get(name, 0):
@@ -47,10 +47,10 @@ def wrong_tables(target: TargetDatabase, summary: Summary, placeholders: Collect
 
 
 def broken_triggers(summary: Summary, tables: Collection[str], databases: Collection[str]) -> Iterator[str]:
-    """MariaDB creates a trigger whose body uses a missing table. Every write that fires it then fails.
+    """Describe each trigger that writes to a missing table. MariaDB accepts it, but fails every write that fires it.
 
     Args:
-        databases: Those of the application. Tables in the other ones are not checked.
+        databases: The application's databases. Tables qualified with one of them are not checked.
     """
     for table, line in summary.trigger_writes.items():
         if table not in tables and table.rpartition(".")[0] not in databases:

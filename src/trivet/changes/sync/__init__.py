@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings the data of one environment to another: cleaned in a scratch database, then exchanged in one moment.
+"""Copy data between environments: sanitize it in a scratch database, then swap it in atomically.
 
-What is done to which column is the project's to say (:mod:`trivet.release.project.cleaning`). Personal data of the
-source never reach the target.
+The project defines the rules (:mod:`trivet.release.project.cleaning`). The data is sanitized before it reaches the
+target.
 """
 
 from __future__ import annotations

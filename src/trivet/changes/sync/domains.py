@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The host names in a Magento's settings, and what these become on other domains. Pure."""
+"""Rewrite the host names in Magento's configuration for other domains."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _URL = re.compile(r"\s*((?:https?:)?//)([^/:\s]+)(?::\d+)?(.*)", re.IGNORECASE |
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """A row of Magento's settings; its scope is such as ``stores 2``."""
+    """A row of Magento's configuration table. ``scope`` looks like ``stores 2``."""
 
     id: int
     scope: str
@@ -26,22 +26,18 @@ class Setting:
 
     @property
     def host(self) -> str:
-        """That of its address; empty where it is none, or rests on another one."""
-        found = _URL.match(self.value)
-        return host(found[2]) if found else ""
+        """The host of the URL; empty if the value is not a URL or is relative to another setting."""
+        match = _URL.match(self.value)
+        return host(match[2]) if match else ""
 
 
 def moves_of(pairs: Sequence[str]) -> dict[str, str]:
-    """New host names by the old ones.
-
-    Raises:
-        InputError: one is not ``OLD=NEW``, or a host has two new names.
-    """
+    """Parse ``OLD=NEW`` pairs into a mapping. Raise InputError for an invalid pair or a conflict."""
     moves: dict[str, str] = {}
     for pair in pairs:
         names = [host_of(name) for name in pair.split("=")]
         if pair.count("=") != 1 or not all(map(is_host, names)):
-            raise InputError(f"{pair!r} is not OLD=NEW with two host names, as www.example.com=staging.example.com")
+            raise InputError(f"{pair!r} must be OLD=NEW with two host names, like www.example.com=staging.example.com")
         old, new = names
         if moves.setdefault(old, new) != new:
             raise InputError(f"{old} has two new names: {moves[old]} and {new}")
@@ -49,23 +45,23 @@ def moves_of(pairs: Sequence[str]) -> dict[str, str]:
 
 
 def moved(settings: Sequence[Setting], moves: Mapping[str, str]) -> list[Setting]:
-    """The settings with new hosts. Twice is harmless.
+    """Return the settings with their hosts replaced. Idempotent.
 
     Raises:
-        InputError: none has an old host, nor its new one.
+        InputError: neither the old nor the new name of a host appears in any setting.
     """
     known = sorted({item.host for item in settings if item.host})
     for old, new in moves.items():
         if old not in known and new not in known:
-            raise InputError(f"no base URL has {old}; they have {', '.join(known) or 'no host'}{near(old, known)}")
+            raise InputError(f"no base URL uses {old}; found {', '.join(known) or 'no host'}{near(old, known)}")
     return [replace(item, value=_value(item, moves)) for item in settings]
 
 
 def _value(setting: Setting, moves: Mapping[str, str]) -> str:
     if setting.path == COOKIES:
-        # Browsers drop a cookie of another domain: nobody could log in. Without one it is of the host that set it.
+        # Browsers reject cookies for another domain, which breaks logins. An empty value means the current host.
         domain = f".{host(setting.value.strip().lstrip('.'))}"
-        left = any(f".{old}".endswith(domain) and not f".{new}".endswith(domain) for old, new in moves.items())
-        return "" if left else setting.value
-    found = _URL.match(setting.value)
-    return f"{found[1]}{moves[setting.host]}{found[3]}" if found and setting.host in moves else setting.value
+        leaves_domain = any(f".{old}".endswith(domain) and not f".{new}".endswith(domain) for old, new in moves.items())
+        return "" if leaves_domain else setting.value
+    match = _URL.match(setting.value)
+    return f"{match[1]}{moves[setting.host]}{match[3]}" if match and setting.host in moves else setting.value

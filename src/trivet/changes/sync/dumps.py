@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Dumps of a database as they come: plain or compressed, from a file or a pipe, made fit for another account."""
+"""Decompress database dumps and remove their DEFINER clauses."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from trivet.model import Environment
 from trivet.release.project.routes import PRODUCTION
 
 GZIP, ZSTD = b"\x1f\x8b", b"\x28\xb5\x2f\xfd"
-"""How compressed files begin (RFC 1952, RFC 8878)."""
+"""Magic numbers (RFC 1952, RFC 8878)."""
 PEEK_BYTES = 4
 _ACCOUNT = rb"DEFINER *= *`(?:[^`]|``)*`@`(?:[^`]|``)*` *"
 _DEFINED = re.compile(
@@ -30,12 +30,12 @@ _DEFINED = re.compile(
 
 
 def is_production(environment: Environment) -> bool:
-    """Whether an environment has customers, as far as its names tell."""
+    """Return whether the environment's branch, name or label marks it as production."""
     return any(name.lower() in PRODUCTION for name in (environment.branch, environment.name, environment.label))
 
 
 class _Counted(io.RawIOBase):
-    """Tells how many bytes of a stream were read."""
+    """Wraps a stream and reports the number of bytes read so far."""
 
     def __init__(self, stream: IO[bytes], tell: Callable[[int], None]) -> None:
         self._stream = stream
@@ -55,27 +55,26 @@ class _Counted(io.RawIOBase):
 
 @contextmanager
 def plain(stream: IO[bytes], tell: Callable[[int], None], name: str = "the dump") -> Iterator[IO[bytes]]:
-    """The SQL of a dump, whichever way it is compressed: by gzip, by zstd or not at all.
+    """Yield the SQL of a dump that is uncompressed or compressed with gzip or zstd.
 
     Args:
-        stream: the dump.
-        tell: takes how many bytes of it were read so far.
-        name: of its file, for messages.
+        on_progress: called with the number of input bytes read so far.
+        name: the file name, for messages.
 
     Raises:
-        InputError: it is compressed by zstd, and this machine has no such program; or it is damaged.
+        InputError: the dump is corrupt, or needs zstd and zstd is not installed.
     """
     counted = io.BufferedReader(_Counted(stream, tell), 1024 * 1024)
-    begin = counted.peek(PEEK_BYTES)[:PEEK_BYTES]
-    if begin.startswith(GZIP):
+    magic = counted.peek(PEEK_BYTES)[:PEEK_BYTES]
+    if magic.startswith(GZIP):
         with gzip.GzipFile(fileobj=counted) as unpacked:
             try:
                 yield unpacked  # type: ignore[misc]
             except (EOFError, gzip.BadGzipFile, zlib.error) as problem:
-                raise InputError(f"{name} is damaged: {problem}", "dump or copy it again") from problem
-    elif begin == ZSTD:
-        with _unpacked_by_zstd(counted, name) as unpacked_too:
-            yield unpacked_too
+                raise InputError(f"{name} is corrupt: {problem}", "dump or copy it again") from problem
+    elif magic == ZSTD:
+        with _unpacked_by_zstd(counted, name) as zstd_output:
+            yield zstd_output
     else:
         yield counted
 
@@ -83,7 +82,7 @@ def plain(stream: IO[bytes], tell: Callable[[int], None], name: str = "the dump"
 @contextmanager
 def _unpacked_by_zstd(stream: IO[bytes], name: str) -> Iterator[IO[bytes]]:
     if shutil.which("zstd") is None:
-        raise InputError(f"{name} is compressed by zstd, which this machine does not have", "apt-get install zstd")
+        raise InputError(f"{name} is compressed with zstd, which is not installed", "apt-get install zstd")
     with subprocess.Popen(
         ["zstd", "--decompress", "--stdout", "--quiet"],
         stdin=subprocess.PIPE,
@@ -100,11 +99,11 @@ def _unpacked_by_zstd(stream: IO[bytes], name: str) -> Iterator[IO[bytes]]:
             raise
         problem = process.stderr.read().decode(errors="replace").strip()
         if process.wait() != 0:
-            raise InputError(f"{name} is damaged: {problem}", "dump or copy it again")
+            raise InputError(f"{name} is corrupt: {problem}", "dump or copy it again")
 
 
 def _feed(source: IO[bytes], target: IO[bytes]) -> None:
-    # Whoever reads the other end may have had enough.
+    # The reader may have closed the pipe early.
     with suppress(BrokenPipeError, ValueError):
         shutil.copyfileobj(source, target, 1024 * 1024)
     with suppress(BrokenPipeError, ValueError):
@@ -112,32 +111,28 @@ def _feed(source: IO[bytes], target: IO[bytes]) -> None:
 
 
 def without_definers(lines: Iterable[bytes]) -> Iterator[bytes]:
-    """A dump whose views, triggers and routines belong to the account that loads it.
+    """Remove DEFINER clauses, so that views, triggers and routines belong to the account that loads the dump.
 
-    Another environment has other accounts, and to name one of them needs rights that an application has not.
+    The target lacks the source's accounts, and naming another definer needs privileges that applications do not have.
     """
     for line in lines:
         yield _DEFINED.sub(rb"\1", line, count=1)
 
 
 class DefinersRemoved:
-    """Passes a dump on as :func:`without_definers` does, in whatever pieces it comes.
-
-    Args:
-        target: takes it.
-    """
+    """A sink that applies :func:`without_definers` to arbitrary blocks and writes the result to ``target``."""
 
     def __init__(self, target: Sink) -> None:
         self._target = target
         self._rest = b""
 
     def write(self, block: bytes) -> int:
-        """Take a piece; whole lines are passed on."""
+        """Buffer a block and write out its complete lines."""
         *lines, self._rest = (self._rest + block).split(b"\n")
         for line in without_definers(lines):
             self._target.write(line + b"\n")
         return len(block)
 
     def finish(self) -> None:
-        """Pass on what has no end of a line: nothing more comes."""
+        """Write out the last, unterminated line."""
         self._target.write(b"".join(without_definers([self._rest])))

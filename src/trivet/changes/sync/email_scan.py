@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds e-mail addresses that are left, in every column that can have text. Pure."""
+"""Build the queries that search every text column for remaining e-mail addresses."""
 
 from __future__ import annotations
 
@@ -11,69 +11,57 @@ from trivet.changes.sync.schema import BINARIES, TEXTS, Schema
 from trivet.node.common.sql import identifier, literal
 
 NOBODYS = ("@example.com", "@example.net", "@example.org", "@example", "@invalid", "@test", "@localhost")
-"""Domains that no person has an address at (RFC 2606)."""
+"""Reserved domains, at which no real person has an address (RFC 2606)."""
 ENDINGS = "png|jpe?g|gif|svg|webp|avif|ico|css|js|json|map|html?|phtml|php|pdf|mp4|woff2?"
-"""Of files: `logo@2x.png` is none."""
+"""File extensions, so that a name like `logo@2x.png` is not taken for an address."""
 LETTER = r"\p{L}\p{N}"
 
 
 def pattern(addresses: Iterable[str]) -> str:
-    """A regular expression (PCRE2) for an e-mail address, also one that is encoded for a URL.
+    """Return a PCRE2 pattern that matches e-mail addresses, including URL-encoded ones.
 
     Args:
-        addresses: which are none: whole ones, or ``@`` and a domain, whose subdomains are meant, too.
+        addresses: exceptions: complete addresses, or ``@domain``, which includes its subdomains.
     """
-    given = [*NOBODYS, *addresses]
-    domains = "|".join(re.escape(item[1:]) for item in given if item.startswith("@"))
-    whole = "|".join(re.escape(item) for item in given if not item.startswith("@"))
-    but = f"(?!(?:{whole})(?![{LETTER}.-]))" if whole else ""
+    allowed = [*NOBODYS, *addresses]
+    domains = "|".join(re.escape(item[1:]) for item in allowed if item.startswith("@"))
+    complete = "|".join(re.escape(item) for item in allowed if not item.startswith("@"))
+    exclusion = f"(?!(?:{complete})(?![{LETTER}.-]))" if complete else ""
     return (
-        f"(?i)(?<![{LETTER}._+'-]){but}[{LETTER}._+'-]++(?:@|%40)"
+        f"(?i)(?<![{LETTER}._+'-]){exclusion}[{LETTER}._+'-]++(?:@|%40)"
         f"(?!(?:[{LETTER}-]+\\.)*(?:{domains})(?![{LETTER}-]))"
         f"(?:[{LETTER}-]+\\.)+(?!(?:{ENDINGS})(?![{LETTER}-]))\\p{{L}}{{2,}}"
     )
 
 
 def in_name(name: str, addresses: Iterable[str]) -> bool:
-    """Whether the name of a file has an e-mail address in it.
-
-    Args:
-        addresses: which may stay, as in :func:`pattern`.
-    """
-    # What PCRE2 calls letters and digits, in Python's words.
+    """Return whether a file name contains an e-mail address. ``addresses`` are exceptions, as in :func:`pattern`."""
+    # Python's re has no \p{...} classes.
     expression = pattern(addresses).replace(LETTER, r"\w").replace(r"\p{L}", r"[^\W\d_]")
     return re.search(expression, name) is not None
 
 
 def may_have(column: str) -> str:
-    """A condition that is quick, and true where a column may have an address.
-
-    Args:
-        column: its name, quoted.
-    """
+    """Return a cheap SQL prefilter for rows in which the quoted column may contain an address."""
     return f"({column} LIKE '%@%' OR {column} LIKE '%\\%40%')"
 
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """Asks a table how many rows have an address, column by column.
-
-    Attributes:
-        columns: their names, in the order of the answer's one row.
-    """
+    """A query that counts, for each of a table's ``columns``, the rows that contain an address."""
 
     table: str
     columns: tuple[str, ...]
     sql: str
 
     def found(self, answer: str) -> Iterator[tuple[str, int]]:
-        """Columns that have addresses, and in how many rows."""
+        """Yield each column that contains addresses, with its row count, from the query's output."""
         counts = map(int, answer.split())
         return ((name, count) for name, count in zip(self.columns, counts, strict=True) if count)
 
 
 def questions(schema: Schema, addresses: Iterable[str]) -> Iterator[Question]:
-    """A question for each table that can have text; one pass over it is enough for all of its columns."""
+    """Yield one query per table with text columns. It checks all of them in a single scan."""
     expression = literal(pattern(addresses))
     for table, columns in schema.items():
         names = tuple(column.name for column in columns.values() if column.type in TEXTS | BINARIES)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Puts a database in the place of another one: by the names of all tables, in one statement. Pure.
+"""Build the SQL that swaps the tables of two databases in one ``RENAME TABLE``.
 
-The accounts, their rights, and routines belong to the name of the database, and stay. A trigger keeps its table from
-leaving (MariaDB: error 1435), and a view cannot leave at all: both are made anew.
+Accounts, grants and routines are tied to the database name and stay. A table with a trigger cannot move to another
+database (MariaDB error 1435), nor can a view, so triggers and views are dropped and created again.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from trivet.node.services.database.tables import ALL
 
 LONGEST_NAME = 64
 NEXT, BEFORE = "__next", "__before"
-"""What the names of the new and of the old database end with, beside the one that serves."""
+"""Suffixes for the names of the incoming and the outgoing database."""
 LOCK_SECONDS = 30
-"""How long the exchange waits for transactions that have one of the tables."""
+"""How long the swap waits for transactions that use one of the tables."""
 SESSION = f"SET SESSION lock_wait_timeout = {LOCK_SECONDS}, foreign_key_checks = 0;"
 
 
 @dataclass(frozen=True, slots=True)
 class Contents:
-    """What a database has by name."""
+    """The names of a database's tables, views and triggers."""
 
     tables: tuple[str, ...] = ()
     views: tuple[str, ...] = ()
@@ -33,16 +33,16 @@ class Contents:
 
     @classmethod
     def read(cls, rows: str) -> Contents:
-        """The answer to :func:`contents_question`."""
-        found: dict[str, list[str]] = {"table": [], "view": [], "trigger": []}
+        """Parse the output of :func:`contents_query`."""
+        names: dict[str, list[str]] = {"table": [], "view": [], "trigger": []}
         for row in rows.splitlines():
             kind, name = row.split("\t", 1)
-            found[kind].append(name)
-        return cls(tuple(found["table"]), tuple(found["view"]), tuple(found["trigger"]))
+            names[kind].append(name)
+        return cls(tuple(names["table"]), tuple(names["view"]), tuple(names["trigger"]))
 
 
 def contents_question(database: str) -> str:
-    """Asks what a database has; nothing where there is none."""
+    """Return a query that lists a database's contents. It returns no rows if the database does not exist."""
     name = literal(database)
     return (
         "SELECT IF(TABLE_TYPE = 'VIEW', 'view', 'table'), TABLE_NAME FROM information_schema.TABLES"
@@ -52,33 +52,30 @@ def contents_question(database: str) -> str:
 
 
 def names_beside(database: str) -> tuple[str, str]:
-    """Names of the new and of the old database beside the one that serves."""
-    begin = database[: LONGEST_NAME - len(BEFORE)]
-    return begin + NEXT, begin + BEFORE
+    """Return the names of the incoming and the outgoing database for a live one."""
+    stem = database[: LONGEST_NAME - len(BEFORE)]
+    return stem + NEXT, stem + BEFORE
 
 
 def make_empty(name: str) -> str:
-    """SQL that makes a database without anything in it, whatever was there."""
+    """Return SQL that creates an empty database, dropping any existing one."""
     return f"{drop(name)}; CREATE DATABASE {identifier(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci"
 
 
 def drop(name: str) -> str:
-    """SQL that removes a database. Harmless when there is none."""
     return f"DROP DATABASE IF EXISTS {identifier(name)}"
 
 
 def exchange(
     serving: str, old: Contents, away: str, new: Sequence[str], source: str, keys: Sequence[MovedKey] = ()
 ) -> str:
-    """A script after which a database has the tables of another one, without triggers and views.
+    """Return a script that swaps tables into the live database. The caller must recreate triggers and views.
 
     Args:
-        serving: the database.
-        old: what leaves it.
-        away: the empty database that its tables go to.
-        new: tables that come.
-        source: the database that they come from.
-        keys: foreign keys that would otherwise refer to another database afterwards.
+        old: what leaves the live database.
+        outgoing: the empty database that receives the old tables.
+        new: the tables to move in from the database ``source``.
+        keys: foreign keys that would otherwise end up referring to another database.
     """
     moves = [
         f"{identifier(serving)}.{identifier(name)} TO {identifier(away)}.{identifier(name)}" for name in old.tables

@@ -23,11 +23,11 @@ class ForeignKey:
     definition: str
 
     def drop(self, database: str) -> str:
-        """SQL that drops it if it exists."""
+        """Return SQL that drops the key if it exists."""
         return f"{self._alter(database)} DROP FOREIGN KEY IF EXISTS {identifier(self.name)};"
 
     def add(self, database: str) -> str:
-        """SQL that adds it unless it exists."""
+        """Return SQL that adds the key unless it exists."""
         constraint = f"CONSTRAINT {identifier(self.name)} FOREIGN KEY IF NOT EXISTS"
         return f"{self._alter(database)} ADD {constraint} {self.definition};"
 
@@ -44,12 +44,12 @@ class MovedKey:
     after: str
 
     def reversed(self) -> MovedKey:
-        """The same key when the move is undone."""
+        """Return the same key for undoing the move."""
         return MovedKey(self.key, self.after, self.before)
 
 
 def split_keys(server: Server, database: str, moving: Collection[str], destination: str) -> list[MovedKey]:
-    """The keys of a database that have exactly one of their two tables among the moving ones."""
+    """Return the foreign keys that link a moving table to one that stays."""
     schema, moves = literal(database), set(moving)
     columns: dict[tuple[str, str], list[list[str]]] = defaultdict(list)
     for table, name, *pair in server.rows(
@@ -64,10 +64,12 @@ def split_keys(server: Server, database: str, moving: Collection[str], destinati
         f"information_schema.REFERENTIAL_CONSTRAINTS WHERE CONSTRAINT_SCHEMA = {schema}",
     ):
         if (table, name) in columns and (table in moves) != (parent in moves):
-            own, referenced = (", ".join(map(identifier, side)) for side in zip(*columns[table, name], strict=True))
+            key_columns, referenced = (
+                ", ".join(map(identifier, side)) for side in zip(*columns[table, name], strict=True)
+            )
             # RESTRICT is the default. Written out, ALTER TABLE stores it as NO ACTION.
             actions = {"UPDATE": on_update, "DELETE": on_delete}
             rules = " ".join(f"ON {event} {action}" for event, action in actions.items() if action != "RESTRICT")
-            key = ForeignKey(table, name, f"({own}) REFERENCES {identifier(parent)} ({referenced}) {rules}")
+            key = ForeignKey(table, name, f"({key_columns}) REFERENCES {identifier(parent)} ({referenced}) {rules}")
             keys.append(MovedKey(key, database, destination if table in moves else database))
     return keys

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a sync would bring where, and what refuses it. Nothing is touched."""
+"""Plan a sync and check its preconditions."""
 
 from __future__ import annotations
 
@@ -21,22 +21,22 @@ from trivet.release.project.cleaning import Rules
 SIZE = "SELECT COALESCE(SUM(DATA_LENGTH), 0) FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()"
 NEWEST = "latest"
 MOUNTS = ("pub/media",)
-"""Whose files are brought where the rules name none."""
+"""The mounts to copy if the rules name none."""
 
 
 @dataclass(frozen=True, slots=True)
 class SyncPlan:
-    """What would be brought where.
+    """The plan of a sync.
 
     Attributes:
-        rules: of the project.
-        cleaned: whether personal data are cleaned.
-        database: whether the database is brought.
-        mounts: paths of those whose files are.
-        size_bytes: of the source's rows.
-        steps: what is done to each table, in words.
-        unruled: columns that no rule has, though their names sound personal.
-        backup: whose database is brought; None for the one that serves.
+        rules: the project's sanitization rules.
+        cleaned: whether personal data is sanitized.
+        database: whether the database is copied.
+        mounts: paths of the mounts whose files are copied.
+        size_bytes: size of the source's rows.
+        steps: each table with a description of how it is sanitized.
+        unruled: columns whose names suggest personal data but that have no rule.
+        backup: the backup to copy the database from; None for the live database.
     """
 
     source: ApplicationClient
@@ -53,14 +53,14 @@ class SyncPlan:
 
     @property
     def purpose(self) -> str:
-        """In one line, for another operator."""
+        """A description of the sync for operators."""
         what = [*(["database"] if self.database else []), *self.mounts]
-        cleaned = "" if self.cleaned else ", not cleaned"
+        cleaned = "" if self.cleaned else ", not sanitized"
         backup = f", backup {self.backup.id}" if self.backup else ""
         return f"sync {' and '.join(what)} from {self.source.environment.name}{backup}{cleaned}"
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return the plan as JSON data."""
         return {
             "source": self.source.environment.name,
             "target": self.target.environment.name,
@@ -86,46 +86,46 @@ def plan_sync(
     relationship: str = "database",
     backup: str = "",
 ) -> SyncPlan:
-    """Look whether data can be brought, and what would be done to them. Nothing is touched.
+    """Check and plan a sync without changing anything.
 
     Args:
-        rules: what becomes of personal data, and what the target keeps of its own.
-        cleaned: whether personal data are cleaned; else they all reach the target.
-        media: whether the files of the mounts that the rules name are brought, too.
-        relationship: which database, as both applications call it.
-        backup: bring the database as it was in this backup of the source; ``latest`` for the newest.
+        rules: how to sanitize personal data, and which of the target's data to preserve.
+        cleaned: whether to sanitize. If False, all personal data reaches the target.
+        media: whether to also copy the files of the mounts that the rules name.
+        relationship: the database's relationship name in both applications.
+        backup: copy the database from this backup of the source; ``latest`` for the newest.
 
     Raises:
-        InputError: a rule does not fit the database, or data would go where they must not.
-        RemoteError: an environment does not answer.
+        InputError: a rule does not match the database, or the target is not allowed.
+        RemoteError: an environment is unreachable.
     """
     if source.inventory == target.inventory:
         raise InputError(f"{source.name} is both source and target", "trivet sync TARGET --from SOURCE")
     if is_production(target):
-        raise InputError(f"{target.name} is production: data go down from there, and never up", "trivet db load --help")
+        raise InputError(f"cannot sync into {target.name}: it is a production environment", "trivet db load --help")
     if backup and (media or not database):
-        raise InputError("a backup gives its database alone: leave --media out", "trivet restore --help")
-    from_there, to_there = enter(source), enter(target)
+        raise InputError("only the database can be synced from a backup: omit --media", "trivet restore --help")
+    source_client, target_client = enter(source), enter(target)
     mounts = (rules.mounts or MOUNTS) if media else ()
-    for inside in (from_there, to_there):
-        inside.client(relationship, terminal=False)
+    for client in (source_client, target_client):
+        client.client(relationship, terminal=False)
         for mount in mounts:
-            inside.need_mount(mount)
+            client.need_mount(mount)
     if not database:
-        return SyncPlan(from_there, to_there, relationship, rules, cleaned, False, mounts)
-    schema = read(from_there.ask(relationship, QUESTION))
+        return SyncPlan(source_client, target_client, relationship, rules, cleaned, False, mounts)
+    schema = read(source_client.ask(relationship, QUESTION))
     rules = with_prefixes(rules, schema)
-    found = steps(rules, schema) if cleaned else ()
+    sanitize_steps = steps(rules, schema) if cleaned else ()
     return SyncPlan(
-        source=from_there,
-        target=to_there,
+        source=source_client,
+        target=target_client,
         relationship=relationship,
         rules=rules,
         cleaned=cleaned,
         database=True,
         mounts=mounts,
-        size_bytes=int(from_there.ask(relationship, SIZE)),
-        steps=tuple((step.table, step.what) for step in found),
+        size_bytes=int(source_client.ask(relationship, SIZE)),
+        steps=tuple((step.table, step.what) for step in sanitize_steps),
         unruled=unruled(rules, schema) if cleaned else (),
         backup=_backup(source, backup) if backup else None,
     )

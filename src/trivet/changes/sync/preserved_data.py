@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the target keeps of its own: rows such as its addresses and payment modes, and settings by the rules. Pure."""
+"""Build the SQL that preserves the target's own rows and settings, such as its URLs and payment modes."""
 
 from __future__ import annotations
 
@@ -13,36 +13,35 @@ from trivet.node.magento.database import CONFIG_TABLE
 from trivet.release.project.cleaning import FILE
 
 ALL = "all"
-"""In the place of a condition."""
+"""Used instead of a condition to select every row."""
 NO_CHECKS = "SET SESSION foreign_key_checks = OFF"
 
 
 def condition(said: str) -> str:
-    """The SQL condition that a rule means."""
     return "TRUE" if said == ALL else said
 
 
 def leave(table: str, said: str) -> str:
-    """SQL for a table that the target does not have yet: what would have been replaced goes all the same.
+    """Return SQL for a table that the target lacks: delete the rows that the target's would have replaced.
 
-    Whole tables stay as they came: a shop without administrators would be nobody's.
+    With ``all`` the source's rows stay, since the shop would otherwise have no administrators, for example.
     """
     return "DO 0" if said == ALL else f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(said)}"
 
 
 def merge(table: str, said: str, data: Schema, own: Schema, source: str) -> str:
-    """SQL that puts rows of the target in the place of those that came.
+    """Return SQL that replaces the copied rows with the target's.
 
-    Where only some rows are taken, the database numbers them anew: their numbers may be taken.
+    If only some rows are preserved, they get new auto-increment ids, since their old ones may be taken.
 
     Args:
-        said: the rule: a condition, or ``all``.
-        data: what came.
-        own: what the target has.
-        source: database with the target's rows.
+        rule: a condition, or ``all``.
+        data: the schema of the copied data.
+        target_schema: the schema of the target's rows.
+        source: the database that holds the target's rows.
     """
-    both = [column for name, column in data[table].items() if name in own[table] and not column.generated]
-    names = ", ".join(identifier(column.name) for column in both if said == ALL or not column.counted)
+    common_columns = [column for name, column in data[table].items() if name in own[table] and not column.generated]
+    names = ", ".join(identifier(column.name) for column in common_columns if said == ALL or not column.counted)
     return (
         f"{NO_CHECKS}; DELETE FROM {identifier(table)} WHERE {condition(said)};"
         f" INSERT INTO {identifier(table)} ({names}) SELECT {names} FROM {identifier(source)}.{identifier(table)}"
@@ -50,22 +49,14 @@ def merge(table: str, said: str, data: Schema, own: Schema, source: str) -> str:
 
 
 def settings(values: Mapping[str, str], url: str, data: Schema) -> str:
-    """SQL that sets values of Magento's settings for the whole shop.
-
-    Args:
-        values: by path; ``{url}`` in them is the target's main address.
-        url: that address.
-
-    Raises:
-        InputError: the database has no such table.
-    """
-    if not (found := prefixes(data)):
-        raise InputError(f"{FILE}: target.settings: the database has no table `{CONFIG_TABLE}`: it is no Magento")
+    """Return SQL that sets Magento configuration values by path in the default scope, replacing ``{url}``."""
+    if not (table_prefixes := prefixes(data)):
+        raise InputError(f"{FILE}: target.settings needs a Magento database, but there is no table `{CONFIG_TABLE}`")
     rows = ", ".join(
         f"('default', 0, {literal(path)}, {literal(value.replace('{url}', url))})" for path, value in values.items()
     )
     return "; ".join(
         f"INSERT INTO {identifier(prefix + CONFIG_TABLE)} (scope, scope_id, path, value) VALUES {rows}"
         " ON DUPLICATE KEY UPDATE value = VALUES(value)"
-        for prefix in found
+        for prefix in table_prefixes
     )

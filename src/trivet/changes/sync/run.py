@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings the data of an environment to another one, such as production's to Staging, without personal data."""
+"""Run a sync, for example from Production to Staging."""
 
 from __future__ import annotations
 
@@ -43,32 +43,26 @@ DUMP = (
     "--max-allowed-packet=1G",
 )
 DATA, OWN = "data", "own"
-"""Databases of the scratch server: what came, and rows that the target keeps."""
+"""Databases on the scratch server: the source's data, and the target's preserved rows."""
 MEMORY_MIB = 2048
 UNPACK = """
 rm -rf "$1"/*
 mbstream --extract --directory "$1"
 mariadb-backup --prepare --target-dir="$1" 2>/tmp/prepare || { tail -n 3 /tmp/prepare >&2; exit 1; }
 """
-"""Has the database of a backup in the folder of a server."""
+"""Unpacks and prepares a database backup in a server's data directory."""
 
 Tell = Callable[[str], None]
-"""Takes a line of progress."""
+"""Receives a progress message."""
 
 
 def sync(plan: SyncPlan, tell: Tell) -> dict[str, Any]:
-    """Bring the data, under the lease of the target. What fails leaves its database as it was.
+    """Run a sync under the target's lease and return its statistics. A failure leaves its database unchanged.
 
-    Files come first: they are added, or replace those of the same name, and none is removed.
-
-    Returns:
-        What was done: seconds, bytes, files.
-
-    Raises:
-        TrivetError: it failed, or was refused.
+    Files are copied first. They overwrite files of the same name, and none is deleted.
     """
     environment = plan.target.environment
-    began = time.monotonic()
+    started = time.monotonic()
     with (
         Nodes(environment) as nodes,
         recorded(nodes, "sync", plan.purpose, mode=LeaseMode.NO_CHANGE) as run,
@@ -78,22 +72,22 @@ def sync(plan: SyncPlan, tell: Tell) -> dict[str, Any]:
             run.lease.check()
         if plan.database:
             _Sync(plan, run, TargetDatabase(OnNode(nodes, writer_of(nodes)), _name(plan.target, plan)), tell).do()
-        return {**run.result, "seconds": round(time.monotonic() - began, 1)}
+        return {**run.result, "seconds": round(time.monotonic() - started, 1)}
 
 
 def _copy_files(plan: SyncPlan, mount: str, tell: Tell) -> int:
     tell(f"copying the files of {mount}")
 
-    def wanted(name: str) -> bool:
+    def should_copy(name: str) -> bool:
         return not (plan.cleaned and in_name(name, plan.rules.addresses))
 
-    number = plan.source.copy_mount(mount, plan.target, plan.rules.left_out, wanted)
-    tell(f"{number} files of {mount} copied")
-    return number
+    count = plan.source.copy_mount(mount, plan.target, plan.rules.left_out, should_copy)
+    tell(f"copied {count} files of {mount}")
+    return count
 
 
 def writer_of(nodes: Nodes) -> Node:
-    """The node that takes the writes; any that answers where the proxies do not agree on one."""
+    """Return the database writer, or any reachable node if the proxies do not agree on one."""
     name = writer(observe(nodes).facts)
     return nodes.environment.node(name) if name else first(nodes)
 
@@ -103,7 +97,7 @@ def _name(inside: ApplicationClient, plan: SyncPlan) -> str:
 
 
 class _Sync:
-    """The way of a database: out of the source, through a scratch database, into the place of the target's."""
+    """Copies the source's database through a scratch database and swaps it into the target."""
 
     def __init__(self, plan: SyncPlan, run: Recorded, database: TargetDatabase, tell: Tell) -> None:
         self._plan = plan
@@ -113,11 +107,7 @@ class _Sync:
         self._tell = tell
 
     def do(self) -> None:
-        """Bring it.
-
-        Raises:
-            TrivetError: it failed; the target has its old database.
-        """
+        """Run the copy. On failure, the target keeps its old database."""
         try:
             target = self._plan.target.environment
             image = image_of(target.terms[DEBIAN_RELEASE], target.database_source)
@@ -132,120 +122,121 @@ class _Sync:
             self._lease.check()
             self._replace(extras)
         except LeaseHeld:
-            # What is beside the database by now may be another run's.
+            # The temporary databases may now belong to another run.
             raise
         except BaseException:
             if self._database.kept:
                 self._tell(f"the old database is kept as {self._database.kept} until the next sync")
             else:
-                # Without an answer now, the next run removes what is left beside the database.
+                # If this fails too, the next run removes the temporary databases.
                 with suppress(TrivetError):
                     self._database.forget()
             raise
         self._database.forget()
 
     def _fetch(self, server: ScratchDatabase) -> str:
-        """Read the source; SQL of its triggers, which have nobody's data."""
+        """Copy the source into the scratch database, and return the SQL of its triggers."""
         if self._plan.backup is not None:
             return self._restore(server, self._plan.backup)
         source, relationship = self._plan.source, self._plan.relationship
         self._tell(f"reading {self._plan.size_bytes / MIB:.0f} MiB from {source.environment.name}")
         server.sql(f"CREATE DATABASE {DATA} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci; CREATE DATABASE {OWN}")
         name = _name(source, self._plan)
-        without = self._without_broken(source.ask(relationship, broken_views(name)), name)
+        ignore_options = self._without_broken(source.ask(relationship, broken_views(name)), name)
         with _into(server, DATA) as stream:
-            choice = DumpChoice(options=("--skip-triggers", *without))
+            choice = DumpChoice(options=("--skip-triggers", *ignore_options))
             source.dump(relationship, stream, self._progress("MiB read"), choice)
         triggers = io.BytesIO()
-        choice = DumpChoice(options=("--no-create-info", "--triggers", *without), schema_only=True)
+        choice = DumpChoice(options=("--no-create-info", "--triggers", *ignore_options), schema_only=True)
         source.dump(relationship, triggers, lambda _count: None, choice)
         return _undefined(triggers.getvalue())
 
     def _restore(self, server: ScratchDatabase, backup: Backup) -> str:
-        """The same out of a backup of the source."""
+        """Like :meth:`_fetch`, but read from a backup of the source."""
         self._tell(f"restoring the database of {backup.id}")
         server.stop()
-        folder = server.data_directory
+        directory = server.data_directory
         with Nodes(self._plan.source.environment) as nodes, reading(some_node(nodes), backup, "database") as stream:
-            server.run(["sh", "-ec", UNPACK, "sh", folder], stdin=stream, timeout=STATEMENT_SECONDS)
+            server.run(["sh", "-ec", UNPACK, "sh", directory], stdin=stream, timeout=STATEMENT_SECONDS)
         server.start()
         name = _name(self._plan.source, self._plan)
         server.sql(f"CREATE DATABASE {DATA} CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci; CREATE DATABASE {OWN}")
-        without = self._without_broken(server.sql(broken_views(name)), name)
-        dump = ["mariadb-dump", *DUMP, "--skip-triggers", *without, name]
+        ignore_options = self._without_broken(server.sql(broken_views(name)), name)
+        dump = ["mariadb-dump", *DUMP, "--skip-triggers", *ignore_options, name]
         with server.stream(dump) as process, _into(server, DATA) as stream:
             assert process.stdout is not None
             while block := process.stdout.read(BLOCK_BYTES):
                 stream.write(block)
-        return _undefined(server.run(["mariadb-dump", *DUMP, "--no-data", "--no-create-info", *without, name]).encode())
+        return _undefined(
+            server.run(["mariadb-dump", *DUMP, "--no-data", "--no-create-info", *ignore_options, name]).encode()
+        )
 
     def _without_broken(self, views: str, database: str) -> list[str]:
-        """Options of a dump that leave views out, which are told."""
+        """Log the broken views and return the dump options that skip them."""
         for view in views.splitlines():
-            self._tell(f"the view {view} is left out: it rests on something that the database does not have")
+            self._tell(f"skipping the view {view}: it refers to something that does not exist")
         return [f"--ignore-table={database}.{view}" for view in views.splitlines()]
 
     def _clean(self, server: ScratchDatabase) -> None:
         rules = self._plan.rules
-        self._tell("cleaning them")
+        self._tell("sanitizing the data")
         clean(server, DATA, rules, self._tell)
-        number = check_addresses(server, DATA, rules)
-        self._run.result["columns_searched"] = number
-        self._tell(f"no e-mail address is left in {number} columns")
+        count = check_addresses(server, DATA, rules)
+        self._run.result["columns_searched"] = count
+        self._tell(f"checked {count} columns: no e-mail addresses remain")
 
     def _keep_own(self, server: ScratchDatabase) -> None:
-        """Have rows and settings that are the target's."""
+        """Apply the target's preserved rows and settings to the scratch database."""
         rules = self._plan.rules
         target, relationship = self._plan.target, self._plan.relationship
-        data, known = schema_of(server, DATA), target.tables(relationship)
-        for table, (said, _place) in rules.kept.items():
+        data, target_tables = schema_of(server, DATA), target.tables(relationship)
+        for table, (rule, _place) in rules.kept.items():
             if table not in data:
                 continue
-            if table not in known:
-                server.sql(leave(table, said), DATA, timeout=STATEMENT_SECONDS)
+            if table not in target_tables:
+                server.sql(leave(table, rule), DATA, timeout=STATEMENT_SECONDS)
                 continue
-            choice = DumpChoice((table,), options=("--skip-triggers", f"--where={condition(said)}"))
+            choice = DumpChoice((table,), options=("--skip-triggers", f"--where={condition(rule)}"))
             with _into(server, OWN) as stream:
                 target.dump(relationship, stream, lambda _count: None, choice)
-            server.sql(merge(table, said, data, schema_of(server, OWN), OWN), DATA, timeout=STATEMENT_SECONDS)
-            self._tell(f"{table}: {'all' if said == 'all' else 'some'} rows stay as {target.environment.name} has them")
+            server.sql(merge(table, rule, data, schema_of(server, OWN), OWN), DATA, timeout=STATEMENT_SECONDS)
+            self._tell(f"{table}: preserved {'all' if rule == 'all' else 'some'} rows of {target.environment.name}")
         if rules.settings:
             server.sql(settings(rules.settings, f"https://{target.environment.domain}/", data), DATA)
 
     def _place(self, server: ScratchDatabase) -> None:
-        """Put the tables beside the target's database."""
+        """Load the tables into a temporary database on the target."""
         self._lease.check()
-        self._tell(f"writing them to {self._plan.target.environment.name}")
-        without = [f"--ignore-table={DATA}.{view}" for view in self._view_names(server)]
-        words = ["mariadb-dump", *DUMP, "--skip-triggers", *without, DATA]
-        with server.stream(words) as process:
+        self._tell(f"writing the data to {self._plan.target.environment.name}")
+        ignore_options = [f"--ignore-table={DATA}.{view}" for view in self._view_names(server)]
+        argv = ["mariadb-dump", *DUMP, "--skip-triggers", *ignore_options, DATA]
+        with server.stream(argv) as process:
             assert process.stdout is not None
             self._database.load(self._counted(process.stdout))
 
     def _verify(self, server: ScratchDatabase) -> None:
-        """Compare the row counts of what was sent and what has arrived."""
         self._tell("verifying the row counts")
         sent = row_counts(lambda sql: server.sql(sql, timeout=STATEMENT_SECONDS), DATA)
         arrived = row_counts(self._database.server.sql, self._database.source)
-        if wrong := count_differences(sent, arrived):
-            raise RemoteError(f"the copy is incomplete: {wrong}", "the database is unchanged; run it again")
+        if differences := count_differences(sent, arrived):
+            raise RemoteError(f"the copy is incomplete: {differences}", "the database is unchanged; run it again")
 
     def _views(self, server: ScratchDatabase) -> str:
         names = self._view_names(server)
         if not names:
             return ""
-        said = server.run(["mariadb-dump", *DUMP, "--no-data", "--skip-triggers", DATA, *names])
-        return _undefined(said.encode())
+        dump = server.run(["mariadb-dump", *DUMP, "--no-data", "--skip-triggers", DATA, *names])
+        return _undefined(dump.encode())
 
     @staticmethod
     def _view_names(server: ScratchDatabase) -> list[str]:
-        question = "SELECT TABLE_NAME FROM information_schema.VIEWS WHERE TABLE_SCHEMA = DATABASE()"
-        return server.sql(question, DATA).split()
+        query = "SELECT TABLE_NAME FROM information_schema.VIEWS WHERE TABLE_SCHEMA = DATABASE()"
+        return server.sql(query, DATA).split()
 
     def _replace(self, extras: str) -> None:
-        """Have the target use the new database, and run what follows there; when that fails, the old one is back."""
+        """Swap the new database in and run the ``after`` commands. Restore the old database if that fails."""
         target = self._plan.target
-        self._tell("putting them in the place of the old ones")
+        self._tell("swapping in the new database")
         try:
             with shielded():
                 self._database.exchange(extras)
@@ -254,36 +245,36 @@ class _Sync:
                 target.run(command, self._tell)
         except BaseException:
             if self._database.kept:
-                self._tell("taking the old database back")
+                self._tell("restoring the old database")
                 with shielded():
                     self._database.take_back()
             raise
 
     def _counted(self, stream: IO[bytes]) -> Iterator[bytes]:
-        tell, count = self._progress("MiB written"), 0
+        log, count = self._progress("MiB written"), 0
         while block := stream.read(BLOCK_BYTES):
             yield block
             count += len(block)
-            tell(count)
+            log(count)
         self._run.result["bytes"] = count
 
     def _progress(self, unit: str) -> Callable[[int], None]:
-        told = time.monotonic()
+        last_logged = time.monotonic()
 
-        def tell(count: int) -> None:
-            nonlocal told
-            if time.monotonic() - told > TOLD_EVERY_SECONDS:
-                told = time.monotonic()
+        def log(count: int) -> None:
+            nonlocal last_logged
+            if time.monotonic() - last_logged > TOLD_EVERY_SECONDS:
+                last_logged = time.monotonic()
                 self._tell(f"{count // MIB} {unit}")
 
-        return tell
+        return log
 
 
 @contextmanager
 def _into(server: ScratchDatabase, database: str) -> Iterator[Sink]:
-    """Takes SQL for a database of the scratch server."""
-    words = ["mariadb", "--binary-mode", "--max-allowed-packet=1G", database]
-    with server.stream(words, stdin=subprocess.PIPE) as process:
+    """Yield a sink that runs SQL in a database of the scratch server."""
+    argv = ["mariadb", "--binary-mode", "--max-allowed-packet=1G", database]
+    with server.stream(argv, stdin=subprocess.PIPE) as process:
         assert process.stdin is not None
         sink = DefinersRemoved(process.stdin)
         yield sink

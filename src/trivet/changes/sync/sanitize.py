@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cleans a database of personal data, in a scratch database, and looks whether an e-mail address is left."""
+"""Sanitize personal data in a scratch database, and check that no e-mail addresses remain."""
 
 from __future__ import annotations
 
@@ -16,60 +16,59 @@ from trivet.release.project.cleaning import FILE, Rules
 
 STATEMENT_SECONDS = 7200.0
 AT_ONCE = 50
-"""How many tables are searched by one client: to start it takes longer than most of them."""
+"""Tables scanned per client process, since starting one takes longer than scanning most tables."""
 
 Tell = Callable[[str], None]
-"""Takes a line of progress."""
+"""Receives a progress message."""
 
 
 class Server(Protocol):
-    """What is needed of a scratch database."""
+    """The interface of a scratch database."""
 
     def sql(self, statement: str, database: str = "", *, timeout: float = STATEMENT_SECONDS) -> str:
-        """Rows that statements give."""
+        """Run statements and return their rows."""
 
 
 def schema_of(server: Server, database: str) -> Schema:
-    """Tables and columns of a database."""
     return read(server.sql(QUESTION, database))
 
 
 def clean(server: Server, database: str, rules: Rules, tell: Tell) -> None:
-    """Do to a database what the rules say.
+    """Apply the sanitization rules to a database.
 
     Raises:
-        InputError: a rule does not fit the database: nothing was done.
-        GridError: a statement failed, such as one with a condition of the rules.
+        InputError: a rule does not match the database. Nothing was changed.
+        GridError: a statement failed, for example because of an invalid condition in a rule.
     """
-    begin = f"SET {SALT} = {literal(secrets.token_hex(32))}, SESSION foreign_key_checks = OFF"
-    found = steps(rules, schema_of(server, database))
-    emptied = [step for step in found if step.what == EMPTIED]
+    setup = f"SET {SALT} = {literal(secrets.token_hex(32))}, SESSION foreign_key_checks = OFF"
+    all_steps = steps(rules, schema_of(server, database))
+    emptied = [step for step in all_steps if step.what == EMPTIED]
     if emptied:
         tell(f"emptied: {', '.join(step.table for step in emptied)}")
-        server.sql("; ".join([begin, *(step.sql for step in emptied)]), database, timeout=STATEMENT_SECONDS)
-    for step in found[len(emptied) :]:
+        server.sql("; ".join([setup, *(step.sql for step in emptied)]), database, timeout=STATEMENT_SECONDS)
+    for step in all_steps[len(emptied) :]:
         tell(f"{step.table}: {step.what}")
-        # Rows that hang on one that goes, go with it.
+        # Enable foreign keys, so that deletions cascade.
         checks = "SET SESSION foreign_key_checks = ON; " if step.sql.startswith("DELETE") else ""
-        server.sql(f"{begin}; {checks}{step.sql}", database, timeout=STATEMENT_SECONDS)
+        server.sql(f"{setup}; {checks}{step.sql}", database, timeout=STATEMENT_SECONDS)
 
 
 def check_addresses(server: Server, database: str, rules: Rules) -> int:
-    """Look for e-mail addresses in every column that can have text; how many columns were looked through.
+    """Scan every text column for e-mail addresses, and return the number of columns scanned.
 
     Raises:
-        InputError: there are some: names the columns, and not the addresses.
+        InputError: addresses remain. The message names the columns but not the addresses.
     """
-    left = []
-    asked = list(questions(schema_of(server, database), rules.addresses))
-    for first in range(0, len(asked), AT_ONCE):
-        some = asked[first : first + AT_ONCE]
-        answers = server.sql("; ".join(question.sql for question in some), database, timeout=STATEMENT_SECONDS)
-        for question, answer in zip(some, answers.splitlines(), strict=True):
-            left += [f"{question.table}.{column} ({count} rows)" for column, count in question.found(answer)]
-    if left:
+    remaining = []
+    queries = list(questions(schema_of(server, database), rules.addresses))
+    for first in range(0, len(queries), AT_ONCE):
+        batch = queries[first : first + AT_ONCE]
+        output = server.sql("; ".join(query.sql for query in batch), database, timeout=STATEMENT_SECONDS)
+        for query, row in zip(batch, output.splitlines(), strict=True):
+            remaining += [f"{query.table}.{column} ({count} rows)" for column, count in query.found(row)]
+    if remaining:
         raise InputError(
-            f"the cleaned data still have e-mail addresses, and went nowhere: {', '.join(left)}",
-            f"give these columns a method in {FILE}, such as `text`, or name the addresses that may stay: `addresses`",
+            f"the sanitized data still contains e-mail addresses and was not copied: {', '.join(remaining)}",
+            f"add a method such as `text` for these columns in {FILE}, or list the allowed addresses under `addresses`",
         )
-    return sum(len(question.columns) for question in asked)
+    return sum(len(query.columns) for query in queries)

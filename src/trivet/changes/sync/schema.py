@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a database has: its tables and their columns. Pure."""
+"""Query and parse a database's tables and columns."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ SELECT c.TABLE_NAME, c.COLUMN_NAME, c.DATA_TYPE, COALESCE(c.CHARACTER_MAXIMUM_LE
  FROM information_schema.COLUMNS c JOIN information_schema.TABLES t USING (TABLE_SCHEMA, TABLE_NAME)
  WHERE c.TABLE_SCHEMA = DATABASE() AND {WITH_ROWS} ORDER BY c.TABLE_NAME, c.ORDINAL_POSITION
 """.replace("\n", " ")
-"""Asks for them; :func:`read` takes the rows."""
+"""Lists all columns. :func:`parse_schema` parses its output."""
 TEXTS = frozenset({"char", "varchar", "tinytext", "text", "mediumtext", "longtext"})
 BINARIES = frozenset({"binary", "varbinary", "tinyblob", "blob", "mediumblob", "longblob"})
 NUMBERS = frozenset({"int", "bigint"})
-"""Those that have room for an IPv4 address."""
+"""Integer types that can hold an IPv4 address."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,10 +28,9 @@ class Column:
 
     Attributes:
         type: such as ``varchar``.
-        length: how many characters fit; 0 where it has none.
-        generated: the database computes it.
-        counted: the database numbers the rows by it.
-        versioned: its table keeps rows of before.
+        length: the maximum number of characters; 0 for types without one.
+        counted: whether it is the auto-increment column.
+        versioned: whether its table is system-versioned.
     """
 
     name: str
@@ -44,23 +43,20 @@ class Column:
 
 
 Schema = Mapping[str, Mapping[str, Column]]
-"""Columns by table and by name, in their order."""
+"""Columns by table and column name, in table order."""
 
 
 def broken_views(database: str) -> str:
-    """SQL that asks for views that rest on something that is gone: a dump ends at the first one.
-
-    They are those whose columns nobody knows.
-    """
+    """Return a query for views that refer to missing objects, which would abort a dump. They list no columns."""
     where = f"WHERE TABLE_SCHEMA = {literal(database)}"
     known = f"SELECT TABLE_NAME FROM information_schema.COLUMNS {where}"
     return f"SELECT TABLE_NAME FROM information_schema.VIEWS {where} AND TABLE_NAME NOT IN ({known})"
 
 
 def read(rows: str) -> Schema:
-    """The answer to :data:`QUESTION`: a line for each column, its values separated by tabs."""
-    found: dict[str, dict[str, Column]] = {}
+    """Parse the output of :data:`SCHEMA_QUERY`: one tab-separated line per column."""
+    schema: dict[str, dict[str, Column]] = {}
     for row in rows.splitlines():
         table, name, kind, length, *flags = row.split("\t")
-        found.setdefault(table, {})[name] = Column(name, kind, int(length), *(flag == "1" for flag in flags))
-    return found
+        schema.setdefault(table, {})[name] = Column(name, kind, int(length), *(flag == "1" for flag in flags))
+    return schema

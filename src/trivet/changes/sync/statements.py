@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Turns a project's rules into SQL, and refuses those that do not fit the database. Pure."""
+"""Translate a project's sanitization rules into SQL, and reject rules that do not match the database."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from trivet.release.project.cleaning import FILE, Method, Place, Rules, TableRul
 from trivet.release.project.findings import ProjectFinding, near
 
 SALT = "@trivet_salt"
-"""A variable of the session; another one each time, so that nobody can compute whose address became which."""
+"""A session variable with a new random value for each run, so that replacements cannot be traced to the originals."""
 HIDDEN = "hidden@example.com"
 NAMES = (
     *("Ada", "Alan", "Anna", "Ben", "Clara", "Dora", "Emil", "Emma", "Erik", "Fay", "Finn", "Greta", "Hugo", "Ida"),
@@ -31,21 +31,15 @@ PERSONAL = re.compile(
     r"|iban|passport|ssn|vat_id|taxvat|remote_ip|remote_addr|ip_addr(ess)?|ip)(_|$)",
     re.IGNORECASE,
 )
-"""What columns with personal data are called."""
+"""Matches column names that suggest personal data."""
 EMPTIED = "emptied"
-"""What a step does to a whole table."""
+"""The description of a step that empties a table."""
 PERSONAL_TYPES = TEXTS | BINARIES | {"date", "datetime"}
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """What is done to a table.
-
-    Attributes:
-        table: its name.
-        sql: the statement.
-        what: it does, in words.
-    """
+    """One SQL statement for a table, with its description in ``what``."""
 
     table: str
     sql: str
@@ -53,33 +47,33 @@ class Step:
 
 
 def steps(rules: Rules, schema: Schema) -> tuple[Step, ...]:
-    """The statements that clean a database; they need :data:`SALT`.
+    """Return the statements that sanitize a database. They require :data:`SALT` to be set.
 
     Raises:
-        InputError: a rule does not fit the database; each one is named with its file, line and key.
+        InputError: rules do not match the database. Each is listed with its file, line and key.
     """
     problems = sorted(_problems(rules, schema))
     if problems:
         raise InputError("\n".join(finding.text for finding in problems))
     present = [(name, rule) for name, rule in rules.tables.items() if name in schema]
-    # Whole tables first: fewer rows are left for the rest.
-    found = [Step(name, _emptying(name, schema[name]), EMPTIED) for name, rule in present if rule.truncate]
+    # Empty tables first, which leaves fewer rows for the other steps.
+    result = [Step(name, _emptying(name, schema[name]), EMPTIED) for name, rule in present if rule.truncate]
     for name, rule in present:
         if rule.keep:
             sql = f"DELETE FROM {identifier(name)} WHERE ({rule.keep}) IS NOT TRUE"
-            found.append(Step(name, sql, f"rows kept where {rule.keep}"))
-    found += [step for name, rule in present if (step := _update(name, rule, schema[name], rules.addresses))]
-    return tuple(found)
+            result.append(Step(name, sql, f"rows kept where {rule.keep}"))
+    result += [step for name, rule in present if (step := _update(name, rule, schema[name], rules.addresses))]
+    return tuple(result)
 
 
 def _emptying(name: str, columns: Mapping[str, Column]) -> str:
-    """SQL that empties a table. One that keeps its old rows cannot be truncated; no dump has those."""
+    """Return SQL that empties a table. A system-versioned one cannot be truncated, but dumps omit its history."""
     versioned = any(column.versioned for column in columns.values())
     return f"DELETE FROM {identifier(name)}" if versioned else f"TRUNCATE TABLE {identifier(name)}"
 
 
 def unruled(rules: Rules, schema: Schema) -> tuple[str, ...]:
-    """Columns whose names sound personal, and that no rule has: nothing else would find a name that is left there."""
+    """Return the columns that look personal but have no rule. The e-mail scan would miss a name left in them."""
     return tuple(
         f"{table}.{name}"
         for table, columns in schema.items()
@@ -91,8 +85,8 @@ def unruled(rules: Rules, schema: Schema) -> tuple[str, ...]:
 
 
 def _problems(rules: Rules, schema: Schema) -> Iterator[ProjectFinding]:
-    of_preset = [name for name, rule in rules.tables.items() if rule.place.optional]
-    if of_preset and not schema.keys() & rules.tables.keys():
+    preset_tables = [name for name, rule in rules.tables.items() if rule.place.optional]
+    if preset_tables and not schema.keys() & rules.tables.keys():
         yield ProjectFinding(FILE, 1, "like", "no rule matches a table of this database, so nothing would be sanitized")
     for name, rule in rules.tables.items():
         if name not in schema:
@@ -115,9 +109,9 @@ def _missing(place: Place, message: str) -> Iterator[ProjectFinding]:
 
 
 def _misfit(method: Method, column: Column) -> str:
-    """Why a method cannot be used for a column; empty when it can."""
+    """Return why a method cannot be applied to a column, or an empty string."""
     if column.generated:
-        return "the database computes this column: name those that it is made of"
+        return "this column is generated: sanitize the columns that it is computed from"
     if method is Method.KEEP or (method is Method.NULL and (column.nullable or column.type in TEXTS)):
         return ""
     if method is Method.NULL:
@@ -125,13 +119,15 @@ def _misfit(method: Method, column: Column) -> str:
     if method is Method.IP and column.type in NUMBERS:
         return ""
     if column.type not in TEXTS:
-        return f"`{method}` is for text, and this column is {column.type}"
-    least = {Method.EMAIL: 28, Method.IP: 11, Method.TEXT: len(HIDDEN)}.get(method, 0)
-    return f"`{method}` needs {least} characters, and this column has {column.length}" if column.length < least else ""
+        return f"`{method}` needs a text column, but this column is {column.type}"
+    minimum = {Method.EMAIL: 28, Method.IP: 11, Method.TEXT: len(HIDDEN)}.get(method, 0)
+    return (
+        f"`{method}` needs {minimum} characters, but this column has {column.length}" if column.length < minimum else ""
+    )
 
 
 def _update(name: str, rule: TableRule, columns: Mapping[str, Column], addresses: Collection[str]) -> Step | None:
-    """One pass over the table for all of its columns."""
+    """Return one UPDATE for all of a table's columns, or None if there is nothing to change."""
     methods = {column: method for column, (method, _place) in rule.columns.items() if column in columns}
     methods = {column: method for column, method in methods.items() if method is not Method.KEEP}
     if rule.truncate or not methods:
@@ -140,18 +136,18 @@ def _update(name: str, rule: TableRule, columns: Mapping[str, Column], addresses
         f"{identifier(column)} = {replacement(method, columns[column], addresses)}"
         for column, method in methods.items()
     ]
-    # Free text is read for each row, and changed in few.
-    only = " OR ".join(may_have(identifier(column)) for column in methods)
-    where = f" WHERE {only}" if set(methods.values()) == {Method.TEXT} else ""
+    # Few free-text values contain an address, so filter the rows first.
+    prefilter = " OR ".join(may_have(identifier(column)) for column in methods)
+    where = f" WHERE {prefilter}" if set(methods.values()) == {Method.TEXT} else ""
     what = ", ".join(f"{column}: {method}" for column, method in methods.items())
     return Step(name, f"UPDATE {identifier(name)} SET {', '.join(changes)}{where}", what)
 
 
 def replacement(method: Method, column: Column, addresses: Collection[str] = ()) -> str:
-    """The SQL expression for a value. What is null or empty stays so.
+    """Return the SQL expression that replaces a value. NULL and empty values stay unchanged.
 
     Args:
-        addresses: e-mail addresses that may stay in free text.
+        addresses: e-mail addresses that may remain in free text.
     """
     name = identifier(column.name)
     if method is Method.NULL:
@@ -162,8 +158,8 @@ def replacement(method: Method, column: Column, addresses: Collection[str] = ())
     number = f"CONV(LEFT({digest}, 7), 16, 10)"
     if method is Method.IP and column.type in NUMBERS:
         return f"IF({name} IS NULL, NULL, {FIRST_TEST_ADDRESS + 1} + {number} % 254)"
-    made = _MADE[method](digest, number)
-    return f"IF({name} = '', '', LEFT({made}, {column.length}))"
+    expression = _MADE[method](digest, number)
+    return f"IF({name} = '', '', LEFT({expression}, {column.length}))"
 
 
 _MADE: Mapping[Method, Callable[[str, str], str]] = {

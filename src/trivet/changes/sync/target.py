@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Swaps tables of a live database with those of a scratch database on the same server, and undoes that."""
+"""Swap tables between a live database and a scratch database on the same server, and undo the swap."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from trivet.node.services.application.shell import IN_FRAGMENTS
 
 @dataclass(frozen=True, slots=True)
 class Swap:
-    """What is needed to undo an exchange.
+    """The data needed to undo a swap.
 
     Attributes:
         outgoing: The tables that left the live database.
-        incoming: Those that entered it.
-        definitions: SQL that creates its triggers, views, routines and events as they were.
-        broken_views: Views that cannot be dumped, and so not restored.
+        incoming: The tables that entered it.
+        definitions: SQL that recreates its previous triggers, views, routines and events.
+        broken_views: Views that cannot be dumped, and therefore cannot be restored.
     """
 
     outgoing: tuple[str, ...] = ()
@@ -37,15 +37,15 @@ class Swap:
 
 
 class TargetDatabase:
-    """A live database, and the two databases that an exchange needs.
+    """A live database, and the two temporary databases that a swap needs.
 
     Args:
         machine: Where its server runs.
-        others: The databases that tables come from and go to; by default those of :func:`names_beside`.
+        others: The databases for the incoming and the outgoing tables; by default :func:`swap_database_names`.
 
     Attributes:
-        kept: The database that has the outgoing tables, after an exchange; else empty.
-        was_undone: The tables of the scratch database were live for a time, and may have writes.
+        kept: After a swap, the database that holds the outgoing tables; otherwise empty.
+        was_undone: Whether the incoming tables were briefly live, and so may contain new writes.
     """
 
     def __init__(self, machine: Machine, name: str, others: tuple[str, str] | None = None) -> None:
@@ -59,8 +59,8 @@ class TargetDatabase:
     def load(self, blocks: Iterable[bytes]) -> None:
         """Fill the scratch database with trusted SQL, as the administrator."""
         self.server.sql(make_empty(self.source))
-        words = [*CLIENT, f"--init-command={IN_FRAGMENTS}", self.source]
-        with self.server.machine.stream(words, stdin=subprocess.PIPE) as process:
+        argv = [*CLIENT, f"--init-command={IN_FRAGMENTS}", self.source]
+        with self.server.machine.stream(argv, stdin=subprocess.PIPE) as process:
             assert process.stdin is not None
             # The client's own error explains a broken pipe.
             with suppress(BrokenPipeError):
@@ -102,40 +102,40 @@ class TargetDatabase:
             raise
 
     def take_back(self) -> None:
-        """Restore the live database, after an exchange or a part of one."""
-        swap, now = self.swap, self.contents(self.name)
-        now = replace(now, tables=swap.incoming, views=tuple(set(now.views) - set(swap.broken_views)))
+        """Restore the live database after a complete or partial swap."""
+        swap, current = self.swap, self.contents(self.name)
+        current = replace(current, tables=swap.incoming, views=tuple(set(current.views) - set(swap.broken_views)))
         if self.contents(self._away).tables or set(swap.incoming) - set(self.contents(self.source).tables):
             self.was_undone = True
             keys = [key.reversed() for key in swap.keys]
-            self.server.script(exchange(self.name, now, self.source, swap.outgoing, self._away, keys))
+            self.server.script(exchange(self.name, current, self.source, swap.outgoing, self._away, keys))
         else:
             # No table has moved, but some triggers, views and foreign keys may be gone.
-            drops = [f"DROP TRIGGER {identifier(name)};" for name in now.triggers]
+            drops = [f"DROP TRIGGER {identifier(name)};" for name in current.triggers]
             self.server.script("\n".join([SESSION, *drops, *(key.key.add(key.before) for key in swap.keys)]), self.name)
         self.server.script(f"{self.drop_routines()}\n{swap.definitions}", self.name)
         self.server.sql(drop(self._away))
         self.kept = ""
 
     def drop_routines(self) -> str:
-        """SQL that drops the routines and events of the live database."""
+        """Return SQL that drops the routines and events of the live database."""
         name = literal(self.name)
-        found = self.server.rows(
+        routines = self.server.rows(
             "ROUTINE_TYPE, ROUTINE_NAME", f"information_schema.ROUTINES WHERE ROUTINE_SCHEMA = {name}"
         )
-        found += self.server.rows("'EVENT', EVENT_NAME", f"information_schema.EVENTS WHERE EVENT_SCHEMA = {name}")
-        return "\n".join(f"DROP {kind} IF EXISTS {identifier(routine)};" for kind, routine in found)
+        routines += self.server.rows("'EVENT', EVENT_NAME", f"information_schema.EVENTS WHERE EVENT_SCHEMA = {name}")
+        return "\n".join(f"DROP {kind} IF EXISTS {identifier(routine)};" for kind, routine in routines)
 
     def forget(self) -> None:
-        """Drop the two other databases, if they exist."""
+        """Drop the two temporary databases, if they exist."""
         self.server.sql(f"{drop(self.source)}; {drop(self._away)}")
 
     def contents(self, database: str) -> Contents:
-        """The tables, views and triggers of a database."""
+        """Return the tables, views and triggers of a database."""
         return Contents.read(self.server.sql(contents_question(database)))
 
     def definitions(self, database: str, views: Sequence[str]) -> str:
-        """SQL that creates the triggers, routines and events of a database, and some of its views."""
+        """Return SQL that creates a database's triggers, routines and events, and the given views."""
         run, dump = self.server.machine.run, ["mariadb-dump", *ROOT, "--no-data", "--skip-lock-tables"]
         commands = [[*dump, "--no-create-info", "--triggers", "--routines", "--events", database]]
         commands += [[*dump, "--skip-triggers", "--", database, *views]] if views else []
