@@ -1,6 +1,6 @@
 ---
-# Integration: everything on one node, for development. No redundancy: nothing here survives the loss of the node.
-# The addresses are documentation addresses (RFC 5737): put your machine's own here.
+# Integration: all services on one node, for development. There is no redundancy.
+# Replace the example addresses (RFC 5737) with your machine's.
 all:
   vars:
     trivet_environment: integration

@@ -1,7 +1,7 @@
 ---
-# Staging: production's topology on nodes of its own, so that its load never hurts production. The nodes may be system
-# containers or virtual machines that live on the same hosts as production's.
-# The addresses are documentation addresses (RFC 5737): put your machines' own here.
+# Staging: production's topology on separate nodes, so that its load never affects production. The nodes may be system
+# containers or virtual machines on the same hosts as production's.
+# Replace the example addresses (RFC 5737) with your machines'.
 all:
   vars:
     trivet_environment: staging

@@ -1,18 +1,18 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# An edge, from bare Debian. Run by site.yml after all else: one that is away fails the run, and holds nothing up.
+# Sets up the edges, starting from plain Debian. site.yml runs it last, so an unreachable edge fails the run but delays nothing else.
 
-- name: Bring every edge to what the inventory says
+- name: Converge the edges
   hosts: trivet_edge
   become: true
   gather_facts: false
   pre_tasks:
-    - name: Look at what the edge has
+    - name: Gather node facts
       trivet.commerce.node_facts:
         packages: true
       tags: edge
   tasks:
-    - name: Bring proxy and cache to what the inventory says
+    - name: Converge the edge proxy and cache
       ansible.builtin.import_role:
         name: trivet.commerce.edge
       tags: edge

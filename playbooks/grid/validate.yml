@@ -1,18 +1,18 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The input of the grid machine's role. Changes nothing.
+# Validates the variables of the grid role. Changes nothing.
 
-- name: Check the grid machine
+- name: Validate the grid machine
   tags: grid
   hosts: trivet_grid
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look at what the machine has
+    - name: Gather node facts
       trivet.commerce.node_facts:
 
-    - name: Check the input of its role
+    - name: Validate the grid variables
       ansible.builtin.include_role:
         name: trivet.commerce.grid
         tasks_from: validate

@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The template of applications of Integration: what a node has of the agent, PHP-FPM and nginx, by the same roles. The container
-# has no network and serves nobody; environments are copied from it.
+# Configures the template container from which the application containers of branch environments are copied. It uses the same
+# agent, PHP-FPM and nginx roles as a node. The template has no network and serves no requests.
 
-- name: Configure the template of applications
+- name: Configure the application template container
   hosts: trivet_nodes
   gather_facts: false
   any_errors_fatal: true
@@ -14,7 +14,7 @@
     trivet_interface: eth0
     trivet_gateway_addresses: []
     trivet_secrets: {redis_password: "", agent_channel_secret: "{{ application_secret }}"}
-    # A release brings its own pool: that of the inventory is masked below.
+    # Each release has its own PHP-FPM pool; the inventory's pool is masked below.
     trivet_application:
       name: "{{ application_user }}"
       user: "{{ application_user }}"
@@ -24,16 +24,16 @@
       front_controller: index
       entry_points: [index]
     trivet_sizing: "{{ {'cpus': 1, 'memory_mib': 1024, 'nodes': 1} | trivet.commerce.sizing }}"
-    # A few children, and none while nobody asks: eight environments share a machine.
+    # Eight environments share a machine, so keep the number of idle children low.
     php_fpm_process_manager: dynamic
     php_fpm_max_children: 8
     php_fpm_opcache_mib: 96
-    # A branch has the extensions of its release only, and no profiler.
+    # A branch environment has only its release's extensions, and no profiler.
     php_fpm_extensions: []
     php_fpm_profiler_packages: []
     agent_heal: false
   tasks:
-    - name: Look at what the container has
+    - name: Gather node facts
       trivet.commerce.node_facts:
         packages: true
 
@@ -55,7 +55,7 @@
         tasks_from: configure
         rolespec_validate: false
 
-    - name: Have a folder of the container in the place of the shared volume
+    - name: Replace the shared volume with a local directory
       trivet.commerce.files:
         directories:
           - {path: "{{ __application_shared }}"}

@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Launches an instance with the tags Name and trivet-environment, or starts the one that has them. Run by provider aws
-# on the controller, which then waits for SSH.
+# Launches an instance with the tags Name and trivet-environment, or starts the existing one. The aws provider runs this on the
+# controller and then waits for SSH.
 
-- name: Make an instance of Amazon EC2
+- name: Create an EC2 instance
   hosts: localhost
   gather_facts: false
   module_defaults:
@@ -12,23 +12,23 @@
       endpoint_url: "{{ trivet_aws_endpoint | default(omit, true) }}"
       profile: "{{ trivet_aws_profile | default(omit, true) }}"
   tasks:
-    # By the tags alone. By itself the module also compares subnet and image, and would make a second machine of the
-    # same name as soon as there is a newer image.
-    - name: Look for an instance of this name
+    # Match by tags only. The module also compares subnet and image by default, and would launch a duplicate as soon as a newer
+    # image exists.
+    - name: Find existing instances with this name
       amazon.aws.ec2_instance_info:
         filters: "{{ trivet_aws_own }}"
       register: trivet_aws_found
 
-    - name: Refuse a name that is taken by another machine
+    - name: Check that the name is not used by a different instance
       ansible.builtin.assert:
         that:
           - trivet_aws_found.instances | length <= 1
           - trivet_aws_found.instances | map(attribute='instance_type') | difference([trivet_aws_instance_type]) | length == 0
         fail_msg: >-
-          {{ trivet_aws_name }} is there already:
+          {{ trivet_aws_name }} already exists:
           {{ trivet_aws_found.instances | map(attribute='instance_id') | join(', ') }} of type
           {{ trivet_aws_found.instances | map(attribute='instance_type') | join(', ') }};
-          wanted is one of type {{ trivet_aws_instance_type }}
+          expected one instance of type {{ trivet_aws_instance_type }}
         quiet: true
 
     - name: Read the root device of the image
@@ -37,7 +37,7 @@
       register: trivet_aws_images
       when: trivet_aws_found.instances | length == 0
 
-    # RunInstances takes the tags with it, so that an instance without them is never left behind.
+    # RunInstances sets the tags atomically, so a failure never leaves an untagged instance.
     - name: Launch the instance
       amazon.aws.ec2_instance:
         filters: "{{ trivet_aws_own }}"
@@ -55,7 +55,7 @@
                 {{ (trivet_aws_images.images[0].block_device_mappings | default([])
                     | selectattr('device_name', 'eq', trivet_aws_images.images[0].root_device_name)
                     | map(attribute='ebs.volume_size') | list + [trivet_aws_disk_gb | default(1) | int]) | max }}
-        # Images for clouds let root in by no key unless they are told to.
+        # Cloud images disable root login by default.
         user_data: "{{ trivet_aws_root_login | ternary('#cloud-config\ndisable_root: false\n', omit) }}"
         metadata_options:
           http_endpoint: enabled
@@ -66,7 +66,7 @@
       register: trivet_aws_launched
       when: trivet_aws_found.instances | length == 0
 
-    - name: Start the instance that is there
+    - name: Start the existing instance
       amazon.aws.ec2_instance:
         filters:
           instance-id: "{{ trivet_aws_found.instances[0].instance_id }}"
@@ -75,7 +75,7 @@
         wait_timeout: 600
       when: trivet_aws_found.instances | length == 1
 
-    - name: See that it runs
+    - name: Wait for the instance to run
       ansible.builtin.include_tasks:
         file: ../tasks/aws_settled.yml
       vars:

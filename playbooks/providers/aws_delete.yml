@@ -1,9 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Terminates the instance trivet_aws_instance_id with the volumes that came with it. Run by provider aws on the
-# controller.
+# Terminates the instance trivet_aws_instance_id and the volumes created with it. The aws provider runs this on the controller.
 
-- name: Terminate an instance of Amazon EC2
+- name: Terminate an EC2 instance
   hosts: localhost
   gather_facts: false
   module_defaults:
@@ -21,7 +20,7 @@
         wait: true
         wait_timeout: 600
 
-    - name: Wait until nothing of it runs
+    - name: Wait for the instance to terminate
       amazon.aws.ec2_instance_info:
         filters:
           instance-id: "{{ trivet_aws_instance_id }}"

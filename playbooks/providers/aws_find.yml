@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Hands the instances back that match trivet_aws_filters. Changes nothing. Run by provider aws on the controller.
+# Returns the instances that match trivet_aws_filters. Changes nothing. The aws provider runs this on the controller.
 
-- name: Find instances of Amazon EC2
+- name: Find EC2 instances
   hosts: localhost
   gather_facts: false
   module_defaults:
@@ -11,12 +11,12 @@
       endpoint_url: "{{ trivet_aws_endpoint | default(omit, true) }}"
       profile: "{{ trivet_aws_profile | default(omit, true) }}"
   tasks:
-    - name: Ask EC2 for the instances
+    - name: Query EC2 for the instances
       amazon.aws.ec2_instance_info:
         filters: "{{ trivet_aws_filters }}"
       register: trivet_aws_found
 
-    - name: Hand them back
+    - name: Return the instances
       ansible.builtin.set_stats:
         data:
           instances: "{{ trivet_aws_found.instances }}"

@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Gives the stopped instance trivet_aws_instance_id the type trivet_aws_instance_type. Run by provider aws on the
-# controller. One that runs is refused, unless it has the type: amazon.aws.ec2_instance would stop it without asking.
+# Changes the stopped instance trivet_aws_instance_id to trivet_aws_instance_type. The aws provider runs this on the controller.
+# Fails for a running instance of another type, which amazon.aws.ec2_instance would stop without warning.
 
-- name: Change the type of an instance of Amazon EC2
+- name: Resize an EC2 instance
   hosts: localhost
   gather_facts: false
   module_defaults:
@@ -12,20 +12,20 @@
       endpoint_url: "{{ trivet_aws_endpoint | default(omit, true) }}"
       profile: "{{ trivet_aws_profile | default(omit, true) }}"
   tasks:
-    - name: Look at the instance before anything is changed
+    - name: Read the instance before the change
       ansible.builtin.include_tasks:
         file: ../tasks/aws_instance.yml
 
-    - name: Refuse an instance that is not stopped
+    - name: Check that the instance is stopped
       ansible.builtin.assert:
         that: >-
           trivet_aws_instance.instance_type == trivet_aws_instance_type or trivet_aws_instance.state.name == 'stopped'
         fail_msg: >-
           the instance is {{ trivet_aws_instance.state.name }} and of type {{ trivet_aws_instance.instance_type }};
-          only a stopped instance becomes {{ trivet_aws_instance_type }}
+          it must be stopped before it can be changed to {{ trivet_aws_instance_type }}
         quiet: true
 
-    - name: Change the type of the instance
+    - name: Change the instance type
       amazon.aws.ec2_instance:
         filters:
           instance-id: "{{ trivet_aws_instance_id }}"
@@ -34,18 +34,18 @@
         state: stopped
       when: trivet_aws_instance.instance_type != trivet_aws_instance_type
 
-    - name: Look at the instance again
+    - name: Read the instance after the change
       ansible.builtin.include_tasks:
         file: ../tasks/aws_instance.yml
 
-    - name: See that it has the type
+    - name: Verify the instance type
       ansible.builtin.assert:
         that: trivet_aws_instance.instance_type == trivet_aws_instance_type
         fail_msg: >-
           the instance is still of type {{ trivet_aws_instance.instance_type }}, not {{ trivet_aws_instance_type }}
         quiet: true
 
-    - name: Hand the instance back
+    - name: Return the instance
       ansible.builtin.set_stats:
         data:
           instance: "{{ trivet_aws_instance }}"

@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Starts the instance trivet_aws_instance_id. Run by provider aws on the controller, which then waits for SSH.
+# Starts the instance trivet_aws_instance_id. The aws provider runs this on the controller and then waits for SSH.
 
-- name: Start an instance of Amazon EC2
+- name: Start an EC2 instance
   hosts: localhost
   gather_facts: false
   module_defaults:
@@ -11,7 +11,7 @@
       endpoint_url: "{{ trivet_aws_endpoint | default(omit, true) }}"
       profile: "{{ trivet_aws_profile | default(omit, true) }}"
   tasks:
-    - name: Look at the instance before anything is changed
+    - name: Read the instance before the change
       ansible.builtin.include_tasks:
         file: ../tasks/aws_instance.yml
 
@@ -19,12 +19,12 @@
       amazon.aws.ec2_instance:
         filters:
           instance-id: "{{ trivet_aws_instance_id }}"
-        # Not "started", which waits minutes longer, for EC2's own checks: SSH says more and sooner.
+        # "started" would wait several more minutes for EC2's status checks. SSH is a faster and better test.
         state: running
         wait: true
         wait_timeout: 600
 
-    - name: See that it runs
+    - name: Wait for the instance to run
       ansible.builtin.include_tasks:
         file: ../tasks/aws_settled.yml
       vars:

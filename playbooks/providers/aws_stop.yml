@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Stops the instance trivet_aws_instance_id by its operating system. Run by provider aws on the controller.
+# Shuts down the instance trivet_aws_instance_id cleanly. The aws provider runs this on the controller.
 
-- name: Stop an instance of Amazon EC2
+- name: Stop an EC2 instance
   hosts: localhost
   gather_facts: false
   module_defaults:
@@ -11,7 +11,7 @@
       endpoint_url: "{{ trivet_aws_endpoint | default(omit, true) }}"
       profile: "{{ trivet_aws_profile | default(omit, true) }}"
   tasks:
-    - name: Look at the instance before anything is changed
+    - name: Read the instance before the change
       ansible.builtin.include_tasks:
         file: ../tasks/aws_instance.yml
 
@@ -23,7 +23,7 @@
         wait: true
         wait_timeout: 600
 
-    - name: See that it is stopped
+    - name: Wait for the instance to stop
       ansible.builtin.include_tasks:
         file: ../tasks/aws_settled.yml
       vars:

@@ -1,17 +1,17 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The accounts of a restored database are those of the machines that it was saved from. Run by `trivet restore`.
+# A restored database contains the accounts of the machines that were backed up. `trivet restore` runs this to correct them.
 
-- name: Have the accounts of the database as this environment needs them
+- name: Update the database accounts for this environment
   hosts: trivet_nodes
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
 
-    - name: Keep the accounts of MariaDB
+    - name: Update the MariaDB accounts
       ansible.builtin.include_role:
         name: trivet.commerce.database
         tasks_from: accounts

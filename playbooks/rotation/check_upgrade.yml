@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Has apt try on every node that is to be upgraded whether it could be, before one is taken out. It fetches the lists of the new
-# release into a folder of their own, and installs nothing.
+# Simulates the Debian upgrade with apt on every affected node before any is drained. Downloads the new release's package lists
+# into a separate directory and installs nothing.
 
-- name: Check what the controller has for the new release
+- name: Check the search engine packages for the new release
   hosts: trivet_nodes
   gather_facts: false
   vars:
@@ -18,24 +18,24 @@
         name: trivet.commerce.search
         tasks_from: check_vendor_release
 
-    - name: Check that there is the search engine that goes with it
+    - name: Check that the search engine package is available
       ansible.builtin.include_role:
         name: trivet.commerce.search
         tasks_from: package_there
 
-- name: Try the upgrade
+- name: Simulate the upgrade
   hosts: trivet_nodes
   become: true
   gather_facts: false
   vars:
     next_sources: /var/lib/trivet/next-sources
-    # What the packages of a new release take at most beside those of the old one.
+    # Maximum extra disk space that the packages of the new release need.
     room_mib: 3072
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
 
-    - name: Check that the sources of PHP and MariaDB support the new release
+    - name: Check that the PHP and MariaDB sources support the new release
       ansible.builtin.include_role:
         name: trivet.commerce.base
         tasks_from: check_sources
@@ -45,21 +45,21 @@
     - name: Write the package sources of the new release
       ansible.builtin.include_tasks: ../tasks/next_sources.yml
 
-    - name: Have apt try the upgrade
+    - name: Simulate the upgrade with apt
       trivet.commerce.command:
         script: |
           export LC_ALL=C DEBIAN_FRONTEND=noninteractive
           try() {
-            said=$(apt-get -o Dir::Etc::SourceList={{ next_sources }}/sources.list -o Dir::Etc::SourceParts={{ next_sources }}/sources.list.d \
+            output=$(apt-get -o Dir::Etc::SourceList={{ next_sources }}/sources.list -o Dir::Etc::SourceParts={{ next_sources }}/sources.list.d \
               -o Dir::State::Lists={{ next_sources }}/lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= "$@" 2>&1) && return
-            echo "$said" | grep -E '^(E|Err):|unmet|Depends' >&2 || echo "$said" | tail -n 5 >&2
+            echo "$output" | grep -E '^(E|Err):|unmet|Depends' >&2 || echo "$output" | tail -n 5 >&2
             exit 1
           }
           room=$(df --output=avail --block-size=1M /usr /var | sort -n | sed -n '/[0-9]/{p;q}')
-          test "$room" -ge {{ room_mib }} || { echo "$room MiB are free, and an upgrade needs {{ room_mib }}" >&2; exit 1; }
+          test "$room" -ge {{ room_mib }} || { echo "only $room MiB of disk space is free; an upgrade needs {{ room_mib }} MiB" >&2; exit 1; }
           try --quiet --error-on=any update
           try --quiet --simulate full-upgrade
-          echo "$said" | grep -q '^Inst base-files .*({{ rotation_version }}' ||
-            { echo "its package sources do not lead to Debian {{ rotation_version }}" >&2; exit 1; }
+          echo "$output" | grep -q '^Inst base-files .*({{ rotation_version }}' ||
+            { echo "the package sources do not provide Debian {{ rotation_version }}" >&2; exit 1; }
           rm -rf {{ next_sources }}
       changed_when: false

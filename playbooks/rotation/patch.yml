@@ -1,15 +1,15 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Upgrades the packages of one node whose services are stopped. Run by the rotation with --limit; no package starts or
-# restarts a service (policy-rc.d of role base), and the step start follows.
+# Upgrades the packages of one node while its services are stopped. The rollout runs this with --limit, followed by start.yml.
+# The base role's policy-rc.d prevents packages from starting or restarting services.
 
-- name: Upgrade the packages of the node
+- name: Patch the node
   hosts: trivet_nodes
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Upgrade every package, and remove those that nothing needs any more
+    - name: Upgrade all packages and remove unused ones
       ansible.builtin.apt:
         update_cache: true
         upgrade: dist

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Configures one node for the size it now has and starts its services. Run by the rotation with --limit.
-# The rotation names in rotation_behind the roles whose start it does not wait for here, but in join.yml.
+# Configures one node for its current size and starts its services. The rollout runs this with --limit.
+# rotation_behind lists the roles that join.yml waits for instead.
 
 - name: Configure the node for its size and start its services
   hosts: trivet_nodes
@@ -9,36 +9,36 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    # A task that is skipped costs nearly as much as one that runs.
+    # A skipped task takes almost as long as one that runs, so skip disabled roles as a whole.
     rotation_has_role: "{{ lookup('trivet.commerce.contract').get(rotation_role ~ '_enabled', true) | bool }}"
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
         packages: true
 
-    # Their start takes as long as that of the others together, so it goes on beside them; the search engine's longest. Now that
-    # it is down, its program can be exchanged.
-    - name: Bring the search engine to the version and the configuration that are wanted
+    # The search engine and MariaDB take as long to start as all other services together, so they start in the background, slowest
+    # first. The engine's package can be replaced now that it is stopped.
+    - name: Install and configure the search engine
       ansible.builtin.include_role:
         name: trivet.commerce.search
         tasks_from: install_and_configure
 
-    - name: Begin to start the search engine
+    - name: Start the search engine without waiting
       ansible.builtin.include_role:
         name: trivet.commerce.search
         tasks_from: start_async
 
-    - name: Write the configuration of MariaDB
+    - name: Configure MariaDB
       ansible.builtin.include_role:
         name: trivet.commerce.database
         tasks_from: configure
 
-    - name: Begin to start MariaDB
+    - name: Start MariaDB without waiting
       ansible.builtin.include_role:
         name: trivet.commerce.database
         tasks_from: start_async
 
-    - name: Write the configuration of everything else
+    - name: Configure the other services
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: configure
@@ -53,7 +53,7 @@
         tasks_from: start_async
       when: lookup('trivet.commerce.contract', 'rabbitmq_enabled')
 
-    - name: Start one service after the other
+    - name: Start each service in order
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: start
@@ -64,7 +64,7 @@
         - rotation_has_role
         - rotation_role not in rotation_behind | default([])
 
-    - name: Let the node repair itself again
+    - name: Start the healer
       ansible.builtin.include_role:
         name: trivet.commerce.agent
         tasks_from: heal

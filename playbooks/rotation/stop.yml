@@ -1,33 +1,33 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Stops the services of one drained node. Run by the rotation with --limit.
-# The units whose configuration follows from the node's size are also disabled: after the boot the rotation configures
-# them for what the node then has, and starts them only once.
+# Stops the services of one drained node. The rollout runs this with --limit.
+# Units whose configuration depends on the node's size are also disabled. After the reboot, the rollout reconfigures them
+# first, so they start only once.
 
-- name: Stop the services of the node
+- name: Stop the node's services
   hosts: trivet_nodes
   become: true
   gather_facts: false
   any_errors_fatal: true
   vars:
-    # A task that is skipped costs nearly as much as one that runs.
+    # A skipped task takes almost as long as one that runs, so skip disabled roles as a whole.
     rotation_has_role: "{{ lookup('trivet.commerce.contract').get(rotation_role ~ '_enabled', true) | bool }}"
-    # The rotation names itself, so that what it disables is known as its own.
+    # Record the rollout as the owner of the units that it disables.
     database_disable_owner: "{{ rotation_owner | default('ansible') }}"
     search_disable_owner: "{{ rotation_owner | default('ansible') }}"
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
         packages: true
 
-    - name: Check that the next start can have the search engine that is wanted
+    - name: Check that the search engine package is available for the next start
       ansible.builtin.include_role:
         name: trivet.commerce.search
         tasks_from: package_there
 
-    # Redis refuses when one of its primaries came back to the node: then nothing else was stopped yet. nginx and PHP-FPM end
-    # their last health check, which asks the other services, also those of this node.
-    - name: Stop what must be down before the rest
+    # Redis goes first: it fails if a primary has moved back to this node, and nothing else should be stopped by then. nginx and
+    # PHP-FPM must finish their last health check, which queries the other services, including the local ones.
+    - name: Stop Redis, nginx and PHP-FPM
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: stop
@@ -35,9 +35,9 @@
       loop_control:
         loop_var: rotation_role
 
-    # On a drained node HAProxy has nothing but connections that end with their next response, whose requests go to other nodes.
-    # systemd itself has keepalived down before HAProxy.
-    - name: Begin to stop the rest, which takes its time beside each other
+    # On a drained node, HAProxy forwards requests to other nodes and closes each connection after its next response.
+    # systemd stops keepalived before HAProxy.
+    - name: Stop the slow services in parallel without waiting
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: stop_async
@@ -46,7 +46,7 @@
         loop_var: rotation_role
       when: rotation_has_role
 
-    - name: Keep what is configured by the size of the node from starting with the machine
+    - name: Disable the services that are configured by node size
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: disable
@@ -54,7 +54,7 @@
       loop_control:
         loop_var: rotation_role
 
-    - name: Wait until every service is down, the volume's last
+    - name: Wait for all services to stop, the shared volume last
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: stop

@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Brings one node, whose services are stopped, to another release of Debian. Run by the rotation with --limit; the provider
-# restarts the machine afterwards, and the step start configures its services for the versions that it has then.
+# Upgrades one node to another Debian release while its services are stopped. The rollout runs this with --limit. The provider
+# then reboots the machine, and start.yml configures the services for their new versions.
 
-- name: Bring the node to its next release of Debian
+- name: Upgrade the node to the next Debian release
   hosts: trivet_nodes
   become: true
   gather_facts: false
@@ -11,13 +11,13 @@
   vars:
     next_sources: /var/lib/trivet/next-sources
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
 
     - name: Write the package sources of the new release
       ansible.builtin.include_tasks: ../tasks/next_sources.yml
 
-    - name: Put them in their place
+    - name: Activate the new package sources
       trivet.commerce.command:
         script: |
           set -eu
@@ -28,8 +28,8 @@
           rm -rf {{ next_sources }}
       changed_when: true
 
-    # The inventory's settings may be newer than the last converge, and decide which PHP and MariaDB the upgrade keeps.
-    - name: Write the sources of PHP and MariaDB for the new release
+    # These settings decide which PHP and MariaDB the upgrade keeps, and may have changed since the last converge.
+    - name: Write the PHP and MariaDB sources for the new release
       trivet.commerce.files:
         directories: [{path: /etc/apt/keyrings}]
         files: "{{ rotation_sources.files }}"
@@ -37,10 +37,10 @@
       vars:
         rotation_sources: "{{ lookup('trivet.commerce.package_sources', release=rotation_release) }}"
 
-    # What it says goes to a file: it goes on when the runner dies, and a resumption waits for it, and does what is left.
-    # An SSH daemon whose program was exchanged takes no new login until it is restarted, which no package may do here.
+    # Output goes to a file so that apt survives if the runner dies. A resumed rollout waits for it and finishes the rest.
+    # An upgraded SSH daemon accepts no logins until it is restarted, and packages may not restart services here.
     # Source: release notes of Debian 13, "Things to be aware of while upgrading".
-    - name: Upgrade every package
+    - name: Upgrade all packages
       trivet.commerce.command:
         script: |
           set -u
@@ -62,13 +62,13 @@
           apt full-upgrade
       changed_when: true
 
-- name: Set the node up for its new release
+- name: Set up the node for the new release
   hosts: trivet_nodes
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Install and configure what the new release has under other names
+    - name: Install and configure the base system for the new release
       ansible.builtin.include_role:
         name: trivet.commerce.base
         tasks_from: "{{ rotation_tasks }}"
@@ -84,7 +84,7 @@
       loop_control:
         loop_var: rotation_role
 
-    - name: Let go of what only the old release had
+    - name: Remove leftovers of the previous release
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: leave_former
@@ -92,8 +92,8 @@
       loop_control:
         loop_var: rotation_role
 
-    # The machine is about to start with them: what the packages bring must not, and the agent has to know what the node runs.
-    - name: Configure what has other units now
+    # Before the reboot: the packages' own units must not start, and the agent must know the new unit names.
+    - name: Configure the services whose units have changed
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ rotation_role }}"
         tasks_from: configure
@@ -101,7 +101,7 @@
       loop_control:
         loop_var: rotation_role
 
-    - name: Have the agent ready for the Python of the new release
+    - name: Compile the agent for the new Python version
       trivet.commerce.command:
         argv: [python3, -I, -S, /usr/local/lib/trivet/agent.pyz, compile]
       changed_when: true

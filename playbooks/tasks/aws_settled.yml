@@ -1,8 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Waits until the instance trivet_aws_instance_id is in the state trivet_aws_wanted_state, and hands it back.
-# amazon.aws.ec2_instance does not wait for an instance that is on its way already, and only warns when it has waited
-# in vain: the state is looked at here.
+# Waits for the instance trivet_aws_instance_id to reach trivet_aws_wanted_state, and returns it.
+# amazon.aws.ec2_instance does not wait for an instance that is already changing state, and only warns on a timeout.
 
 - name: "Wait until the instance is {{ trivet_aws_wanted_state }}"
   amazon.aws.ec2_instance_info:
@@ -13,7 +12,7 @@
   retries: 60
   delay: 5
 
-- name: Hand the instance back
+- name: Return the instance
   ansible.builtin.set_stats:
     data:
       instance: "{{ trivet_aws_found.instances[0] }}"

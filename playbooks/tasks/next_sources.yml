@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The node's package sources as they are for rotation_release, in a folder of their own. They are asked there before anything is
-# touched, and put in their place by the upgrade. php_source and database_source are checked and written from the inventory instead.
+# Writes the node's package sources for rotation_release into a separate directory. check_upgrade.yml tests them there, and
+# upgrade.yml activates them. php_source and database_source are checked and written from the inventory instead.
 - name: Write the package sources of the new release
   trivet.commerce.command:
     script: |

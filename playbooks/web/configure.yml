@@ -1,15 +1,15 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A web node, from bare Debian to a serving nginx: the web tier, the client of the shared files, and a local HAProxy for the
-# application. Run by site.yml after the service nodes, and by `trivet web scale-out` with --limit.
+# Sets up web nodes, starting from plain Debian: nginx, PHP-FPM, the shared files client and a local HAProxy for the
+# application. site.yml runs this after the service nodes, and `trivet web scale-out` runs it with --limit.
 
-- name: Bring every web node to what the inventory says
+- name: Converge the web nodes
   hosts: trivet_web
   become: true
   gather_facts: false
   any_errors_fatal: true
   pre_tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
       tags: always
   vars:
@@ -18,49 +18,49 @@
           + ((metrics_enabled | bool) | ternary(php_fpm_profiler_packages, []))
           + ((mesh_enabled | bool) | ternary(mesh_packages, []))) | unique | sort }}
   tasks:
-    - name: Bring the system itself to what the inventory says
+    - name: Converge the base system
       ansible.builtin.import_role:
         name: trivet.commerce.base
       tags: base
 
-    - name: Bring the way from node to node to what the inventory says
+    - name: Converge the WireGuard mesh
       ansible.builtin.import_role:
         name: trivet.commerce.mesh
       tags: mesh
 
-    - name: Bring the agent to what the inventory says
+    - name: Converge the agent
       ansible.builtin.import_role:
         name: trivet.commerce.agent
       tags: agent
 
-    - name: Bring the proxy to what the inventory says
+    - name: Converge HAProxy
       ansible.builtin.import_role:
         name: trivet.commerce.haproxy
       tags: haproxy
 
-    - name: Bring the client of the shared files to what the inventory says
+    - name: Converge the shared files client
       ansible.builtin.import_role:
         name: trivet.commerce.files
       tags: files
 
-    - name: Bring the application to what the inventory says
+    - name: Converge the application
       ansible.builtin.include_role:
         name: "{{ trivet_application.role }}"
         apply: {tags: application}
       tags: application
       when: trivet_application.role is defined
 
-    - name: Bring the application's processes to what the inventory says
+    - name: Converge PHP-FPM
       ansible.builtin.import_role:
         name: trivet.commerce.php_fpm
       tags: php_fpm
 
-    - name: Bring the web server to what the inventory says
+    - name: Converge nginx
       ansible.builtin.import_role:
         name: trivet.commerce.nginx
       tags: nginx
 
-    - name: Bring metrics to what the inventory says
+    - name: Converge metrics
       ansible.builtin.import_role:
         name: trivet.commerce.metrics
       tags: metrics

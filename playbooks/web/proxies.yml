@@ -1,17 +1,17 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Tells every HAProxy which web nodes there are. A reload cuts nobody off and keeps what was set at run time.
+# Updates the list of web nodes in every HAProxy. A reload keeps open connections and runtime state.
 
-- name: Use the web nodes that are in service, and no others
+- name: Route requests to the web nodes that are in service
   hosts: trivet_nodes:trivet_web:!trivet_web_joining:!trivet_web_leaving
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
 
-    - name: Write the configuration of HAProxy
+    - name: Configure HAProxy
       ansible.builtin.include_role:
         name: trivet.commerce.haproxy
         tasks_from: configure

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Stops the web tier of a drained web node that stays with its owner, and keeps it from starting with the machine.
-# Run by `trivet web scale-in` with --limit.
+# Stops and disables the services of a drained web node whose machine is not deleted.
+# `trivet web scale-in` runs this with --limit.
 
 - name: Stop the web node
   hosts: trivet_web
@@ -9,10 +9,10 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
 
-    - name: Stop one service after the other
+    - name: Stop each service in order
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ web_role }}"
         tasks_from: stop
@@ -20,7 +20,7 @@
       loop_control:
         loop_var: web_role
 
-    - name: Keep the services from starting with the machine
+    - name: Disable the services
       trivet.commerce.unit:
         name:
           - nginx.service
@@ -30,7 +30,7 @@
           - trivet-agent.service
         enabled: false
 
-    - name: Keep the recorder of metrics from starting with the machine
+    - name: Disable the metrics recorder
       trivet.commerce.unit:
         name: trivet-metrics.service
         enabled: false

@@ -1,18 +1,18 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The input of every role that a web node has. Changes nothing.
+# Validates the variables of every role of a web node. Changes nothing.
 
-- name: Check every web node
+- name: Validate the web nodes
   tags: always
   hosts: trivet_web
   become: true
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look at what the node has
+    - name: Gather node facts
       trivet.commerce.node_facts:
 
-    - name: Check the input of every role
+    - name: Validate the variables of every role
       ansible.builtin.include_role:
         name: "trivet.commerce.{{ web_role }}"
         tasks_from: validate
@@ -20,7 +20,7 @@
       loop_control:
         loop_var: web_role
 
-    - name: Check the input of the application's role
+    - name: Validate the variables of the application role
       ansible.builtin.include_role:
         name: "{{ trivet_application.role }}"
         tasks_from: validate

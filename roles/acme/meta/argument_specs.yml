@@ -2,12 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: A certificate by ACME, renewed by any node and shown by all
+    short_description: Order and renew the TLS certificate with ACME
     description:
-      - Only where C(acme_enabled) is true; elsewhere every verb does nothing.
+      - Does nothing unless C(acme_enabled) is true.
     options: &options
       acme_enabled:
-        description: Whether the nodes order and renew their certificate. By this you accept the terms of the authority.
+        description: Order and renew the certificate. Enabling this accepts the CA's terms.
         type: bool
         default: false
       acme_packages:
@@ -16,40 +16,40 @@ argument_specs:
         elements: str
         default: [lego]
       acme_email:
-        description: Your address, for the account at the authority.
+        description: Contact address of the ACME account.
         type: str
         default: ""
       acme_domains:
-        description: Names of the certificate, at most 100. A wildcard needs O(acme_dns_provider).
+        description: Certificate names, at most 100. Wildcards need O(acme_dns_provider).
         type: list
         elements: str
         default: "{{ trivet_domains }}"
       acme_directory:
-        description: Address of the authority's directory.
+        description: URL of the ACME directory.
         type: str
         default: https://acme-v02.api.letsencrypt.org/directory
       acme_ca_certificate:
-        description: PEM by which an authority of your own is known. Without it a lab orders nothing.
+        description: PEM certificate of a private CA. A lab orders nothing without it.
         type: str
         default: ""
       acme_dns_provider:
-        description: A provider of C(lego dnshelp), to prove the names by DNS; or V(gdnsd), the nodes' own. Empty means by HTTP on port 80.
+        description: Provider for DNS challenges, from C(lego dnshelp), or V(gdnsd) for the nodes. Empty uses HTTP on port 80.
         type: str
         default: ""
       acme_dns_environment:
-        description: The variables of that provider, such as its token. Keep them in a vault file.
+        description: Environment variables of the DNS provider. Keep them in the vault.
         type: dict
         no_log: true
         default: {}
       acme_dns_resolvers:
-        description: Name servers that know the public zone, where those of the nodes do not.
+        description: Resolvers for the public zone, if the nodes' own cannot resolve it.
         type: list
         elements: str
         default: []
       acme_dns_wait:
-        description: Whether to wait until every name server of the zone has the proof. Turn it off where the nodes cannot reach these.
+        description: Wait for the challenge on all authoritative name servers. Disable if the nodes cannot reach them.
         type: bool
         default: true
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: acme
   author: Trivet
-  description: A certificate by ACME, renewed by any node and shown by all
+  description: Order and renew the TLS certificate with ACME
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

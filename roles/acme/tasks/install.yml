@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of ACME
+- name: Install the ACME packages
   ansible.builtin.apt:
     name: "{{ acme_packages }}"
     install_recommends: false

@@ -1,19 +1,19 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of ACME
+- name: Validate the ACME settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
 - name: Install lego
   ansible.builtin.import_tasks: install.yml
 
-- name: Configure the renewal
+- name: Configure certificate renewal
   ansible.builtin.import_tasks: configure.yml
 
-- name: Start the renewal
+- name: Start certificate renewal
   ansible.builtin.import_tasks: start.yml
 
-- name: End the renewal that the environment has no more
+- name: Remove certificate renewal if disabled
   trivet.commerce.command:
     script: |
       set -e

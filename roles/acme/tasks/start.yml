@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# An order that fails ends no converge: the names may not lead here yet. `trivet status` tells of it, or `trivet grid certificate`.
-- name: Show the certificate of the environment, and order one if it is due
+# A failed order does not fail the converge, because DNS may not point here yet. `trivet status` or `trivet grid certificate` reports it.
+- name: Install the current certificate and renew it if due
   trivet.commerce.command:
     cmd: "{{ __acme_renew }}"
   register: __acme_renewed
@@ -9,7 +9,7 @@
   failed_when: __acme_renewed.rc != 0 and '"failure"' not in __acme_renewed.stdout
   when: acme_enabled | bool
 
-- name: Start the timer of the renewal
+- name: Start the renewal timer
   trivet.commerce.unit:
     name: trivet-acme.timer
     state: started

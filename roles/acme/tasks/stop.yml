@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Stop the renewal, which would keep the shared volume busy
+- name: Stop certificate renewal to release the shared volume
   trivet.commerce.unit:
     name: [trivet-acme.timer, trivet-acme.service]
     state: stopped

@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of ACME
+- name: Validate the ACME settings
   ansible.builtin.assert:
     that: __acme_complaints == []
-    fail_msg: "With {{ __acme_switch }}: {{ __acme_complaints | join('; ') }}"
+    fail_msg: "invalid settings for {{ __acme_switch }}: {{ __acme_complaints | join('; ') }}"
     quiet: true
   when: acme_enabled | bool

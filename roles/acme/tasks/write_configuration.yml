@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write what is to be ordered, and the timer
+- name: Write the ACME settings and units
   trivet.commerce.files:
     files:
       - {content: "{{ __acme_settings | to_nice_json }}\n", dest: "{{ __acme_settings_file }}", mode: "0600"}
@@ -9,6 +9,6 @@
     pending: [{reload: trivet-acme, path: ^/etc/systemd/}]
   no_log: true
 
-- name: Let systemd read the changed units of the renewal
+- name: Reload systemd for the renewal units
   trivet.commerce.reload:
     services: [{name: trivet-acme, script: systemctl daemon-reload}]

@@ -13,9 +13,9 @@
     files: "{{ __agent_files + (__agent_observer_files if agent_observer_keys else []) }}"
     links:
       - {path: /run/trivet/drain, target: /var/lib/trivet/drain}
-    # Without a key nobody logs in.
+    # Remove the observer login when it has no keys.
     absent: "{{ [] if agent_observer_keys else __agent_observer_files | map(attribute='dest') | list }}"
-    # Both read all of these; the healer is brought back by heal.yml, when the other services are configured.
+    # Both services read all of these files. heal.yml restarts the healer once the other services are configured.
     pending:
       - {reload: trivet-agent-modules, path: /agent\.pyz$}
       - {reload: trivet-agent}
@@ -24,7 +24,7 @@
       - reload: "{{ 'trivet-heal' if __agent_heals else '' }}"
   no_log: true
 
-- name: Have the node ready for what has changed
+- name: Compile the agent and create the observer user
   trivet.commerce.reload:
     services:
       - {name: trivet-agent-modules, script: python3 -I -S /usr/local/lib/trivet/agent.pyz compile}

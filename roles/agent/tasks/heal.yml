@@ -1,13 +1,13 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Called when all services of the node are configured: it would start what it finds stopped.
-- name: Have the healer take the changes that wait
+# Call this after all services are configured, because the healer starts any service that is stopped.
+- name: Apply pending changes to the healer
   trivet.commerce.reload:
     services:
       - {name: trivet-heal, verb: restart}
   when: __agent_heals
 
-- name: Start the healer of a service node
+- name: Start or stop the healer
   trivet.commerce.unit:
     name: trivet-heal.service
     state: "{{ 'started' if __agent_heals else 'stopped' }}"

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of the agent
+- name: Install the agent packages
   ansible.builtin.apt:
     name: "{{ agent_packages }}"
     install_recommends: false

@@ -1,10 +1,10 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of the agent
+- name: Validate the agent settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
-- name: Install what the agent needs
+- name: Install the agent's dependencies
   ansible.builtin.import_tasks: install.yml
 
 - name: Configure the agent

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Have the agent take the changes that wait
+- name: Apply pending changes to the agent
   trivet.commerce.reload:
     services:
       - {name: trivet-agent, verb: restart}

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The healer first: it would start the other again.
+# Stop the healer first, or it would restart the agent.
 - name: Stop the agent
   trivet.commerce.unit:
     name: [trivet-heal.service, trivet-agent.service]

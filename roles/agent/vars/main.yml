@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A web node is a member of no cluster, and has nobody to ask whether a rotation runs.
+# Web nodes run no healer: they belong to no cluster and cannot tell whether a rollout is running.
 __agent_heals: "{{ agent_heal | bool and inventory_hostname in groups['trivet_nodes'] }}"
 
 __agent_files:
@@ -16,9 +16,9 @@ __agent_files:
   - {src: heal.json.j2, dest: /etc/trivet/heal.json, mode: "0600", validate: python3 -m json.tool %s /dev/null}
   - {src: trivet-heal.service.j2, dest: /etc/systemd/system/trivet-heal.service}
 
-# A login that may ask the agent, and nothing else: its shell takes no other word, and sudo says which questions.
+# A read-only login. Its shell runs only trivet-agent, and sudo restricts the arguments.
 __agent_observer_home: /var/lib/trivet/observer
-# What `trivet status` and `trivet activity events` ask.
+# The queries of `trivet status` and `trivet activity events`.
 __agent_observer_questions: [collect, collect --without-heal, events --since *, journal list, journal read *]
 __agent_observer_files:
   - {src: observer.sh.j2, dest: /usr/local/lib/trivet/observer, mode: "0755"}

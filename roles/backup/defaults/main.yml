@@ -3,7 +3,7 @@
 backup_enabled: "{{ lookup('trivet.commerce.contract', 'backup_enabled') }}"
 backup_packages: [openssh-client, restic]
 
-# Where backups go. Empty: to the machine of the group trivet_backup.
+# Empty: back up to the machine in the trivet_backup group.
 backup_repository: ""
 backup_variables: {}
 backup_options: []

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: backup
   author: Trivet
-  description: Backups of database and shared files, encrypted, with every minute between them
+  description: Back up the database and shared files, with point-in-time recovery
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

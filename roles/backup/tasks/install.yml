@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of backups
+- name: Install the backup packages
   ansible.builtin.apt:
     name: "{{ backup_packages }}"
     install_recommends: false

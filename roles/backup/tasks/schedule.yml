@@ -1,14 +1,14 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Have backups begin when they are due
+- name: Start the backup timers
   trivet.commerce.unit:
     name: [trivet-backup.timer, trivet-binlog.timer]
     state: started
     enabled: true
   when: backup_enabled | bool
 
-# What was made stays in the store.
-- name: End the backups that the environment has no more
+# Existing backups stay in the repository.
+- name: Remove the backup timers if backups are disabled
   trivet.commerce.command:
     script: |
       test -e /etc/systemd/system/trivet-backup.timer || exit 0

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# On the machine of the group trivet_backup: an account for the environment that has SFTP and nothing else, in a folder of its own.
-- name: Have an SSH key on each node, and read its public half
+# Creates a chrooted, SFTP-only account for the environment on the machine in the trivet_backup group.
+- name: Create an SSH key on each node and read the public key
   trivet.commerce.command:
     script: |
       set -eu
@@ -17,7 +17,7 @@
   changed_when: "'made' in __backup_public.stderr"
   run_once: true
 
-- name: Write what the nodes may do on the machine that takes the backups
+- name: Write the backup account and its SSH access
   trivet.commerce.files:
     directories:
       - {path: /etc/sysusers.d}
@@ -35,7 +35,7 @@
   delegate_to: "{{ __backup_machine }}"
   run_once: true
 
-- name: Make effective what waits on the machine that takes the backups
+- name: Apply pending changes on the backup machine
   trivet.commerce.reload:
     services:
       - {name: systemd-sysusers, script: "systemd-sysusers /etc/sysusers.d/trivet-{{ __backup_account }}.conf"}
@@ -43,7 +43,7 @@
   delegate_to: "{{ __backup_machine }}"
   run_once: true
 
-- name: Have a folder for the store
+- name: Create the repository directory
   trivet.commerce.files:
     directories:
       - path: "{{ __backup_root }}/{{ __backup_account }}/store"

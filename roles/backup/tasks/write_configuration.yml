@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Read the host key of the machine that takes the backups
+- name: Read the backup machine's host key
   trivet.commerce.command:
     argv: [cat, /etc/ssh/ssh_host_ed25519_key.pub]
-  # Ansible wants a host here, also where the task is passed over.
+  # Ansible needs a host here even if the task is skipped.
   delegate_to: "{{ __backup_machine or inventory_hostname }}"
   register: __backup_host_key
   changed_when: false
@@ -11,11 +11,11 @@
   run_once: true
   when: __backup_own_machine
 
-- name: Write where backups go, and when
+- name: Write the backup settings and units
   trivet.commerce.files:
     directories:
       - {path: "{{ __backup_folder }}", mode: "0700"}
-      # MariaDB's account goes through it to a database that is made of a backup.
+      # The mysql user must traverse it to reach a database restored from a backup.
       - {path: "{{ __backup_contract.backup_directory }}", mode: "0711"}
     files:
       - content: "{{ __backup_file | to_nice_json(sort_keys=true) }}\n"
@@ -30,7 +30,7 @@
       - {src: binlog.timer.j2, dest: /etc/systemd/system/trivet-binlog.timer}
   no_log: true
 
-- name: Have the store
+- name: Initialize the repository
   trivet.commerce.command:
     argv: [trivet-agent, backup, store]
   register: __backup_store
@@ -38,8 +38,8 @@
   run_once: true
   when: not ansible_check_mode
 
-# On the shared volume, so it is backed up with it. The vault file stays encrypted.
-- name: Keep the inventory beside the data
+# Stored on the shared volume so that backups include it. The vault stays encrypted.
+- name: Copy the inventory to the shared volume
   trivet.commerce.files:
     directories: "{{ __backup_inventory_folders }}"
     files: "{{ query('trivet.commerce.inventory_files', __backup_inventory) }}"

@@ -6,7 +6,7 @@ __backup_folder: "{{ __backup_settings }}/backup"
 __backup_key: "{{ __backup_folder }}/id_ed25519"
 __backup_known_hosts: "{{ __backup_folder }}/known_hosts"
 
-# The machine of the inventory that takes them. An account of its own for each environment: none can read another's.
+# The backup machine has one account per environment, so environments cannot read each other's backups.
 __backup_machine: "{{ groups['trivet_backup'] | default([]) | first | default('') }}"
 __backup_root: /srv/trivet-backup
 __backup_account: "{{ ('backup-' ~ trivet_environment | lower | regex_replace('[^a-z0-9-]', '-'))[:31] }}"
@@ -27,7 +27,7 @@ __backup_file:
   point_in_time_days: "{{ backup_point_in_time_days | float }}"
   proof_hours: "{{ backup_proof_hours | float }}"
 
-# restic takes the whole command: it knows no other way to name a key.
+# restic can select an SSH key only through the full command.
 __backup_ssh_options:
   - >-
     sftp.command=ssh -i {{ __backup_key }} -o UserKnownHostsFile={{ __backup_known_hosts }} -o StrictHostKeyChecking=yes
@@ -35,7 +35,7 @@ __backup_ssh_options:
     {{ __backup_account }}@{{ __backup_address }} -s sftp
 
 __backup_inventory: "{{ __backup_contract.files_mount }}/.trivet/inventory"
-# Parents before what lies in them.
+# Sorted so that parent directories come first.
 __backup_inventory_folders: >-
   {{ ([__backup_contract.files_mount ~ '/.trivet', __backup_inventory, __backup_inventory ~ '/group_vars', __backup_inventory ~ '/host_vars']
       + (query('trivet.commerce.inventory_files', __backup_inventory) | map(attribute='dest') | map('dirname') | list))

@@ -1,11 +1,11 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look at the node
+- name: Inspect the node
   ansible.builtin.include_tasks: look.yml
   when: __base_look is not defined
 
-# sudo looks its machine's name up, and waits for DNS where /etc/hosts has another one.
-- name: Have the machine know itself by its name
+# sudo resolves the host name, and waits for DNS if /etc/hosts does not list it.
+- name: Set the host name
   trivet.commerce.command:
     script: |
       getent -s files hosts {{ inventory_hostname }} >/dev/null || echo '127.0.1.1 {{ inventory_hostname }}' >>/etc/hosts
@@ -13,7 +13,7 @@
   changed_when: true
   when: "'name ' ~ inventory_hostname not in __base_look.stdout_lines"
 
-- name: Stop the queue of a relay that is named no more
+- name: Stop Postfix if no remote relay is configured
   trivet.commerce.command:
     argv: [systemctl, disable, --now, --quiet, postfix.service]
   changed_when: true
@@ -21,7 +21,7 @@
     - not __base_mail_queued
     - "'queue' in __base_look.stdout_lines"
 
-- name: Write the configuration of the host
+- name: Write the host configuration
   trivet.commerce.files:
     directories: "{{ __base_directories }}"
     files: "{{ __base_package_policy + __base_files + __base_member_files + __base_ntp_files + __base_hardening_files + __base_networkd_files }}"
@@ -32,17 +32,17 @@
          + __base_hardening_absent }}
     pending: "{{ __base_pending }}"
 
-- name: Write how messages reach the relay
+- name: Write the mail relay configuration
   trivet.commerce.files:
     files: "{{ __base_mail_files }}"
     pending: "{{ __base_pending }}"
   no_log: "{{ base_mail_relay_password | length > 0 }}"
 
-- name: Make effective what waits
+- name: Apply pending changes to the host
   trivet.commerce.reload:
     services: "{{ __base_reloads }}"
 
-- name: Start the clock's daemon
+- name: Start chrony
   trivet.commerce.unit:
     name: chrony.service
     state: started

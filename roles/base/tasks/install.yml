@@ -1,16 +1,16 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look at the node
+- name: Inspect the node
   ansible.builtin.include_tasks: look.yml
   when: __base_look is not defined
 
-# Before Postfix brings its own: a process of the application that calls that one never ends.
-- name: Keep the name of sendmail from Postfix
+# Must precede the Postfix package: an application process that calls Postfix's sendmail hangs forever.
+- name: Replace Postfix's sendmail
   when:
     - __base_mail_queued
     - "'diverted' not in __base_look.stdout_lines"
   block:
-    - name: Have Postfix's sendmail under another name
+    - name: Divert Postfix's sendmail
       trivet.commerce.command:
         script: |
           set -e
@@ -18,7 +18,7 @@
           test ! -e {{ __base_sendmail.dest }} || cp --archive {{ __base_sendmail.dest }} {{ __base_sendmail_of_postfix }}
       changed_when: true
 
-    - name: Write the sendmail of the application
+    - name: Write the sendmail wrapper
       trivet.commerce.files:
         files: ["{{ __base_sendmail }}"]
 
@@ -36,16 +36,16 @@
       ansible.builtin.include_tasks: update_lists.yml
       when: __base_sources_written is changed
 
-- name: Install what is missing
+- name: Install missing packages
   when: __base_missing_packages | length + __base_missing_package_files | length > 0
   block:
-    - name: Keep packages from starting services by themselves
+    - name: Prevent packages from starting services
       trivet.commerce.files:
         directories:
           - {path: "{{ __base_package_cache }}"}
         files: "{{ __base_package_policy }}"
 
-    - name: Copy the packages that no repository has
+    - name: Copy the local package files
       ansible.builtin.copy:
         src: "{{ item }}"
         dest: "{{ __base_package_cache }}/"
@@ -55,17 +55,17 @@
     - name: Fetch the package lists
       ansible.builtin.import_tasks: update_lists.yml
 
-    # Ansible's module cannot install by name and from a file in one transaction.
+    # The apt module cannot install named packages and files in one transaction.
     - name: Install the packages of every role in one transaction
       trivet.commerce.command:
         script: |
           set -u
           export DEBIAN_FRONTEND=noninteractive LC_ALL=C
-          said=$(mktemp)
-          apt-get --quiet=2 --yes --option DPkg::Lock::Timeout=300 install {{ __base_transaction | map('quote') | join(' ') }} >"$said" 2>&1
+          output=$(mktemp)
+          apt-get --quiet=2 --yes --option DPkg::Lock::Timeout=300 install {{ __base_transaction | map('quote') | join(' ') }} >"$output" 2>&1
           code=$?
-          test $code = 0 || tail -n 25 "$said" >&2
-          rm -f "$said"
+          test $code = 0 || tail -n 25 "$output" >&2
+          rm -f "$output"
           exit $code
       changed_when: true
       vars:
@@ -73,11 +73,11 @@
           {{ __base_missing_packages
              + __base_missing_package_files | map('basename') | map('regex_replace', '^', __base_package_cache ~ '/') | list }}
 
-    - name: Tell which packages would be installed
+    - name: Report the packages that would be installed
       ansible.builtin.debug:
         msg: "{{ (__base_missing_packages + __base_missing_package_files) | join(', ') }}"
       changed_when: true
       when: ansible_check_mode
 
-    - name: Look again
+    - name: Inspect the node again
       ansible.builtin.include_tasks: look.yml

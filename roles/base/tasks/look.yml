@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Everything that this role has to know of a node, in two executions: cheaper than package_facts and three fact subsets.
-- name: Look at addresses and running parts of the node
+# Collects everything the role needs in two executions, which is faster than package_facts and three fact subsets.
+- name: Read the node's addresses and service states
   trivet.commerce.command:
     script: |
       ip -4 -oneline address show | awk '{split($4, address, "/"); print "address", address[1]}'
@@ -23,6 +23,6 @@
   changed_when: false
   check_mode: false
 
-- name: Look at system, cores, memory, network and packages of the node
+- name: Gather node facts
   trivet.commerce.node_facts:
     packages: true

@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The lists are always fetched: it is rare, and the age of a fresh image's empty lists says nothing. apt waits for no lock of
-# them, which a machine that has just booted may hold for its own timers, and calls a mirror that is away a success.
-- name: Fetch the lists of packages
+# Always fetches: this runs rarely, and a fresh image has recent but empty lists. apt does not wait for the lists lock, which
+# its timers may hold just after boot, and by default ignores an unreachable mirror.
+- name: Update the apt package lists
   trivet.commerce.command:
     argv: [env, LC_ALL=C, apt-get, --quiet=2, --error-on=any, --option, Acquire::Retries=3, update]
   register: __base_lists

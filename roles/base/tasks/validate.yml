@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look at the node
+- name: Inspect the node
   ansible.builtin.include_tasks: look.yml
 
 - name: Check the inventory and the node

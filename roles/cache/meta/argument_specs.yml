@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: A page cache, one Varnish on each node
+    short_description: Run a Varnish page cache on each node
     description:
-      - Varnish between two passes of HAProxy, and a relay that brings each purge to every node.
-      - Only where C(cache_enabled) is true; elsewhere every verb does nothing.
+      - Varnish runs between two HAProxy passes. A relay sends each purge to every node.
+      - Does nothing unless C(cache_enabled) is true.
     options: &options
       cache_enabled:
-        description: Whether the environment has a page cache. Set it in the inventory, for all nodes alike.
+        description: Enable the page cache. Set it for all nodes.
         type: bool
         default: false
       cache_packages:
@@ -17,48 +17,48 @@ argument_specs:
         elements: str
         default: [varnish, varnish-modules]
       cache_memory_mib:
-        description: Memory of each node for compressed pages. Answers that pass through may take half as much again. A change waits for a rotation.
+        description: MiB per node for compressed pages; uncached responses may use 50% more. Changes need a rollout.
         type: int
         default: "{{ trivet_sizing.cache_memory_mib }}"
       cache_warm_pages:
-        description: How many of its most wanted pages each node has made again after a deploy or a purge of all pages; 0 to 5000.
+        description: Most requested pages that each node warms after a deploy or full purge, 0 to 5000.
         type: int
         default: 200
       cache_cdn:
-        description: The CDN that may keep guests' pages, and gets the purges. It needs C(haproxy_cdn_networks).
+        description: CDN that caches guest pages and receives purges. Needs C(haproxy_cdn_networks).
         type: str
         choices: ["", fastly, cloudflare]
         default: ""
       cache_cdn_id:
-        description: The id of Fastly's service, or of Cloudflare's zone.
+        description: Fastly service ID or Cloudflare zone ID.
         type: str
         default: ""
       cache_cdn_token:
-        description: A token of its API that may purge. Keep it in a vault file.
+        description: API token with purge permission. Keep it in the vault.
         type: str
         default: ""
       cache_cdn_api:
-        description: The address of the API, where it is not the vendor's. Without it a lab sends no purges.
+        description: Custom API URL. A lab sends no purges without it.
         type: str
         default: ""
       cache_cdn_seconds:
-        description: How long the CDN may keep a page; at least 10. A part of a page, such as a menu, may be old there for so long.
+        description: CDN page TTL in seconds, at least 10. Fragments such as menus may be stale for this long.
         type: int
         default: 300
       cache_stale_seconds:
-        description: How long a purged or expired page may stand in for one that cannot be made; at least 60.
+        description: Seconds that a purged or expired page may be served if rendering fails, at least 60.
         type: int
         default: 259200
       cache_uncached_paths:
-        description: Beginnings of paths whose pages are never kept, whatever the application says.
+        description: Path prefixes that are never cached.
         type: list
         elements: str
         default: [/checkout/, /customer/]
       cache_ignored_parameters:
-        description: Parameters of a query that make no other page. The application does not get them. A C(*) at the end stands for any rest.
+        description: Query parameters to strip before the cache and the application. A trailing C(*) is a wildcard.
         type: list
         elements: str
         default: [utm_*, gclid, gclsrc, gbraid, wbraid, dclid, gad_*, srsltid, _ga, _gl, fbclid, msclkid, ttclid, mc_cid, mc_eid, _kx]
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: cache
   author: Trivet
-  description: A page cache, one Varnish on each node
+  description: Run a Varnish page cache on each node
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

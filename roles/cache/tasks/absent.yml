@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A Varnish that this role has not set up is somebody else's.
-- name: Stop the page cache that the environment has no more
+# Leaves Varnish alone unless this role set it up.
+- name: Stop the page cache if disabled
   trivet.commerce.command:
     script: |
       set -e

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of the page cache
+- name: Install the page cache packages
   ansible.builtin.apt:
     name: "{{ cache_packages }}"
     install_recommends: false

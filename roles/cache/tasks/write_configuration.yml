@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the configuration of the page cache
+- name: Write the page cache configuration
   trivet.commerce.files:
     directories:
       - {path: "{{ __cache_drop_in | dirname }}"}
@@ -18,7 +18,7 @@
       - {reload: trivet-purge, path: /trivet-purge.service$}
   register: __cache_files
 
-- name: Write the settings of the relay
+- name: Write the purge relay settings
   trivet.commerce.files:
     files:
       - content: "{{ ({} if __cache_on_edge else __cache_relay_settings) | to_nice_json }}\n"
@@ -27,12 +27,12 @@
     pending: [{reload: trivet-purge}]
   no_log: true
 
-- name: Let systemd read the changed units of the page cache # noqa: no-handler
+- name: Reload systemd for the page cache units # noqa: no-handler
   trivet.commerce.unit:
     daemon_reload: true
   when: __cache_files is changed
 
-- name: Have the page cache take the changes that wait
+- name: Apply pending changes to the page cache
   trivet.commerce.reload:
     services:
       - {name: varnish, timeout_seconds: 90}

@@ -5,7 +5,7 @@ database_series: "{{ lookup('trivet.commerce.contract', 'database_series') }}"
 database_port: "{{ lookup('trivet.commerce.contract', 'database_port') }}"
 database_cluster_name: "trivet-{{ trivet_environment }}"
 
-# Set live with SET GLOBAL when they change.
+# Changes are applied live with SET GLOBAL.
 database_buffer_pool_mib: "{{ trivet_sizing.mariadb_buffer_pool_mib }}"
 database_max_connections: "{{ trivet_sizing.mariadb_max_connections }}"
 database_applier_threads: "{{ [4, trivet_sizing.cpus * 2] | max }}"
@@ -15,7 +15,7 @@ database_sync_commits: "{{ hostvars[inventory_hostname].database_flush_log_at_co
 database_flush_log_at_commit: 2
 database_slow_statement_seconds: 0.25
 
-# A change waits for the next rotation.
+# Changes take effect at the next rollout.
 database_gcache_mib: "{{ trivet_sizing.mariadb_gcache_mib }}"
 database_redo_log_mib: 256
 database_keepalive_period: PT0.1S

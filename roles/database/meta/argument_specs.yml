@@ -2,11 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: MariaDB with Galera, one member on each node
+    short_description: Run a MariaDB Galera member on each node
     description:
-      - One member of the Galera cluster on each of the nodes, or a cluster of one where there is one node.
-      - Listens on the node's own address and on 127.0.0.1; the application reaches the elected writer through the local HAProxy.
-      - How a node starts is decided from the state of all nodes. With data on disk and no primary member it fails with the evidence.
+      - The application reaches the elected writer through the local HAProxy.
+      - The state of all nodes decides how a member starts. If data exists but no member is primary, the role fails and reports each state.
     options: &options
       database_packages:
         description: Packages to install.
@@ -14,111 +13,101 @@ argument_specs:
         elements: str
         default: [mariadb-server, mariadb-backup, galera-4, socat]
       database_series:
-        description:
-          - MariaDB series, by default that of the nodes' Debian. Another one needs C(database_source).
-          - It cannot be changed after the first converge.
+        description: MariaDB series, fixed after the first converge. Any but Debian's needs C(database_source).
         type: str
         default: "11.8"
       database_port:
-        description: Port of the node's own server.
+        description: Port of the local server.
         type: int
         default: 3307
       database_cluster_name:
-        description: Name of the cluster. All members share it; it cannot be changed in a rotation.
+        description: Galera cluster name. A rollout cannot change it.
         type: str
         default: "trivet-{{ trivet_environment }}"
       database_buffer_pool_mib:
-        description: InnoDB buffer pool in MiB. Set live.
+        description: InnoDB buffer pool size in MiB. Applied live.
         type: int
         default: "{{ trivet_sizing.mariadb_buffer_pool_mib }}"
       database_max_connections:
-        description: Connections a member takes. Every PHP-FPM child of every node may hold one to the writer. Set live.
+        description: Connection limit per member. Every PHP-FPM child of every node may use one. Applied live.
         type: int
         default: "{{ trivet_sizing.mariadb_max_connections }}"
       database_applier_threads:
-        description: Threads that apply the other members' transactions. Set live.
+        description: Replication applier threads. Applied live.
         type: int
         default: "{{ [4, trivet_sizing.cpus * 2] | max }}"
       database_max_allowed_packet_mib:
-        description: Largest packet in MiB. Set live.
+        description: Maximum packet size in MiB. Applied live.
         type: int
         default: 64
       database_max_transaction_mib:
         description:
-          - Largest transaction in MiB (C(wsrep_max_ws_size)); 0 is no limit. Set live.
-          - With any limit MariaDB 10.11 refuses every UPDATE that joins a derived table, a view with GROUP BY, a UNION or a MEMORY table
-            (error 4165, MDEV-28750). Magento changes the price of a product by one. C(trivet status) tells of a limit.
-          - A huge transaction holds the writes of all back. The agent tells of it by an event that names the connection.
+          - Maximum transaction size in MiB, up to 2047; 0 is unlimited. Applied live. A huge transaction blocks all writes.
+          - With any limit, MariaDB 10.11 rejects some joined UPDATEs, including Magento's price update (error 4165, MDEV-28750).
         type: int
         default: 0
       database_sync_commits:
-        description:
-          - Whether a commit is on the disk before it is acknowledged, in InnoDB's log and in the binary log. Then a power cut of all nodes loses none.
-          - True unless your inventory sets O(database_flush_log_at_commit) to V(0) or V(2). Set live.
+        description: Flush commits to disk before acknowledging them. True unless the inventory sets O(database_flush_log_at_commit) to 0 or 2. Applied live.
         type: bool
         default: "{{ hostvars[inventory_hostname].database_flush_log_at_commit | default(1) | int == 1 }}"
       database_slow_statement_seconds:
-        description: With C(metrics_enabled), a statement that takes longer is recorded without its values. Set live.
+        description: Slow query threshold in seconds, with C(metrics_enabled); values are not recorded. Applied live.
         type: float
         default: 0.25
       database_flush_log_at_commit:
         description:
-          - When InnoDB writes its log to disk without O(database_sync_commits). C(2) writes at commit and flushes once a second; C(0) does both once a second.
-          - A member that loses power gets its last second back from the others. When all lose it together, acknowledged transactions are lost. Set live.
+          - InnoDB flush mode without O(database_sync_commits). Applied live.
+          - With 0 or 2, a power loss on all nodes loses about a second of commits.
         type: int
         default: 2
       database_gcache_mib:
-        description:
-          - Writesets kept for members that were away, in MiB.
-          - An absence that fits ends with an incremental transfer (IST), a longer one with a full copy (SST).
+        description: Galera cache size in MiB. An absent member that missed more needs a full transfer (SST).
         type: int
         default: "{{ trivet_sizing.mariadb_gcache_mib }}"
       database_redo_log_mib:
-        description: InnoDB redo log in MiB.
+        description: InnoDB redo log size in MiB.
         type: int
         default: 256
       database_keepalive_period:
-        description: How often members make sure that the others are there (ISO 8601 duration, 0.1 s at least).
+        description: Keepalive interval (ISO 8601, at least 0.1 s).
         type: str
         default: PT0.1S
       database_join_retransmit_period:
-        description:
-          - How often members say again who is in the group while one joins or leaves (ISO 8601 duration, 0.1 s at least).
-          - Writes wait meanwhile, and what Galera decides on is what it has heard by the next of these beats.
+        description: Retransmit interval during membership changes, while writes wait (ISO 8601, at least 0.1 s).
         type: str
         default: PT0.1S
       database_suspect_timeout:
-        description: Silence after which a member is suspected, and removed when all others agree. Writes wait for it (ISO 8601 duration).
+        description: Time until an unresponsive member is evicted by consensus, while writes wait (ISO 8601).
         type: str
         default: PT3S
       database_inactive_timeout:
-        description: Silence after which a member is removed even when not all agree (ISO 8601 duration).
+        description: Time until an unresponsive member is evicted without consensus (ISO 8601).
         type: str
         default: PT10S
       database_binary_log_keep_seconds:
-        description: Seconds that binary logs stay on the node. They are written where C(backup_enabled) is true; the store of backups has them longer.
+        description: Seconds that binary logs stay on the node. They are written with C(backup_enabled).
         type: int
         default: 172800
       database_extra_settings:
-        description: More settings of the server, by name. They need a restart.
+        description: Extra server settings. Changes need a restart.
         type: dict
         default: {}
       database_start_timeout_seconds:
-        description: How long a start may take, a full state transfer included.
+        description: Start timeout in seconds, including a full state transfer.
         type: int
         default: 3600
       database_stop_timeout_seconds:
-        description: How long a clean stop may take.
+        description: Shutdown timeout in seconds.
         type: int
         default: 900
       database_disable_owner:
-        description: Who keeps MariaDB from starting with the machine, for the flag that says so.
+        description: Owner recorded when MariaDB is disabled.
         type: str
         default: ansible
       database_disable_expires_seconds:
-        description: Seconds after which a MariaDB that was disabled and forgotten is enabled again.
+        description: Seconds until a disabled MariaDB is enabled automatically.
         type: int
         default: 3600
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

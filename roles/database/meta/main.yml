@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: database
   author: Trivet
-  description: MariaDB with Galera, one member on each node
+  description: Run a MariaDB Galera member on each node
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

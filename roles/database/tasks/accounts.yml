@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Accounts replicate, so one member is enough.
-- name: Keep the accounts and databases of MariaDB
+- name: Update the MariaDB accounts and privileges
   trivet.commerce.command:
     cmd: mariadb --socket {{ __database_socket }} --batch --skip-column-names
     stdin: "{{ lookup('ansible.builtin.template', 'accounts.sql.j2') }}"

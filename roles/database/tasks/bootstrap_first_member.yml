@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Refuse to form a cluster without its first node
+- name: Check that the first node is in the play
   ansible.builtin.assert:
     that: __database_first in ansible_play_hosts
-    fail_msg: A new cluster is formed on {{ __database_first }}, which is not part of this run.
+    fail_msg: a new cluster must be formed on {{ __database_first }}, which is not part of this run
     quiet: true
   run_once: true
 
@@ -16,7 +16,7 @@
   changed_when: true
   when: inventory_hostname == __database_first
 
-# The joiners' state transfer needs its account before the first of them starts.
-- name: Make the accounts of MariaDB on the first member
+# The state transfer account must exist before any other member starts.
+- name: Create the MariaDB accounts on the first member
   ansible.builtin.import_tasks: accounts.yml
   delegate_to: "{{ __database_first }}"

@@ -6,26 +6,26 @@
 - name: Read the state of every member
   ansible.builtin.import_tasks: members.yml
 
-# No customer has anything in a new cluster: its members need not spare the donor, and the second waits for the first by itself.
-# Whatever has data, or was started without its configuration, is left to the role.
-- name: Form a new cluster and begin to start its members
+# A new cluster has no traffic, so members may join at once; Galera queues the transfers. Members that have data, or were
+# started unconfigured, are left to main.yml.
+- name: Form a new cluster and start its members without waiting
   when:
     - __database_members.results | selectattr('uuid') | length == 0
     - __database_members.results | selectattr('databases') | length == 0
     - not (__database_members.results | map(attribute='view_saved') | select | list)
     - not (__database_members.results | map(attribute='standalone') | select | list)
   block:
-    - name: Decide how the cluster comes up
+    - name: Decide how to start the cluster
       ansible.builtin.import_tasks: decide.yml
 
-    - name: Remember that the start is to be finished
+    - name: Mark the start as incomplete
       ansible.builtin.import_tasks: unfinished.yml
 
     - name: Form a new cluster on the first node
       ansible.builtin.include_tasks: bootstrap_first_member.yml
       when: __database_plan.formation == 'bootstrap'
 
-    - name: Begin to start MariaDB
+    - name: Start MariaDB without waiting
       ansible.builtin.include_tasks: start_async.yml
       vars:
         __database_tables_copied: "{{ hostvars[__database_first].__database_bootstrapped.stdout }}"

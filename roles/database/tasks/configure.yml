@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the configuration of MariaDB
+- name: Write the MariaDB configuration
   trivet.commerce.files:
     directories:
       - {path: /etc/systemd/system/mariadb.service.d, mode: "0755"}
@@ -18,12 +18,12 @@
       - {reload: database, path: /91-trivet-live.cnf$}
   register: __database_files
 
-- name: Let systemd read the changed unit of MariaDB # noqa: no-handler
+- name: Reload systemd for the MariaDB unit # noqa: no-handler
   trivet.commerce.unit:
     daemon_reload: true
   when: "'/etc/systemd/system/mariadb.service.d/trivet.conf' in __database_files.changed_files"
 
-- name: Give the running MariaDB the changed settings that wait
+- name: Apply pending live settings to MariaDB
   trivet.commerce.reload:
     services:
       - {name: database, script: "{{ __database_live_script }}"}

@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What is due on a member that has come into step.
-# A copy of the tables of a new cluster's first member has their version, and mostly wants nothing more.
-- name: Bring the system tables to the version of the server
+# Final steps for a member that has synced.
+# Tables copied from the first member of a new cluster have its version, and usually need no upgrade.
+- name: Upgrade the system tables
   trivet.commerce.command:
     script: |
       if test -s {{ __database_unfinished }} && ! test -e {{ __database_tables_version }}; then
@@ -12,8 +12,8 @@
   register: __database_upgrade
   changed_when: "'already upgraded' not in __database_upgrade.stdout"
 
-# Last: a member that starts with the machine, and has no mark, counts as done.
-- name: Let MariaDB start with the machine, also where tasks/disable.yml kept it from that
+# Must be last: a member that is enabled and has no marker file counts as fully started.
+- name: Enable MariaDB and clear the start marker
   trivet.commerce.command:
     script: |
       test ! -e {{ __database_disabled_mark }} || trivet-agent units enable mariadb || exit 1

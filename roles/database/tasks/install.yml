@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of MariaDB
+- name: Install the MariaDB packages
   ansible.builtin.apt:
     name: "{{ database_packages + __database_packages_of_series }}"
     install_recommends: false

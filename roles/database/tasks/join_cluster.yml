@@ -3,19 +3,19 @@
 - name: Read the state of every member
   ansible.builtin.import_tasks: members.yml
 
-- name: Decide how the cluster comes up
+- name: Decide how to start the cluster
   ansible.builtin.import_tasks: decide.yml
 
-- name: Remember that the start is to be finished
+- name: Mark the start as incomplete
   ansible.builtin.import_tasks: unfinished.yml
 
 - name: Form a new cluster on the first node
   ansible.builtin.include_tasks: bootstrap_first_member.yml
   when: __database_plan.formation == 'bootstrap'
 
-# Waits for a start that was begun (start_async.yml, bootstrap.yml). A server that the package started before it was configured serves nobody; any
-# other is never restarted here.
-# systemctl returns when the member has its state: one transfer at a time spares the donor.
+# Also waits for a start from start_async.yml or bootstrap.yml. Only an unconfigured server that the package started is
+# restarted, since it has no clients.
+# systemctl returns after the state transfer, so throttling limits the donor to one transfer at a time.
 - name: Start MariaDB and join the cluster
   trivet.commerce.unit:
     name: mariadb
@@ -25,7 +25,7 @@
   timeout: "{{ database_start_timeout_seconds | int }}"
   when: __database_plan.formation != 'recover'
 
-# After a power loss the primary component comes back by itself, once all of its members are there.
+# After a power loss, Galera restores the primary component once all its members are back.
 - name: Start MariaDB and wait for the other members
   trivet.commerce.unit:
     name: mariadb
@@ -34,12 +34,12 @@
     no_block: true
   when: __database_plan.formation == 'recover'
 
-- name: Wait until MariaDB is in step with its cluster
+- name: Wait for MariaDB to sync with the cluster
   trivet.commerce.galera_state:
   register: __database_state
   until: __database_state.synced
   delay: 1
   retries: "{{ database_start_timeout_seconds | int }}"
 
-- name: Finish the start
+- name: Complete the MariaDB start
   ansible.builtin.import_tasks: finish_start.yml

@@ -1,15 +1,15 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of MariaDB
+- name: Validate the MariaDB settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
-- name: Install and configure MariaDB, unless bootstrap.yml did it a moment ago
+- name: Install and configure MariaDB unless bootstrap.yml already did
   ansible.builtin.include_tasks: install_and_configure.yml
   when: __database_files is not defined
 
 - name: Start MariaDB
   ansible.builtin.import_tasks: start.yml
 
-- name: Keep the accounts of MariaDB
+- name: Update the MariaDB accounts
   ansible.builtin.import_tasks: accounts.yml

@@ -4,8 +4,8 @@
   trivet.commerce.galera_state:
   register: __database_state
 
-# Where the start was begun (start_async.yml, bootstrap.yml), or broken off, a member may be in step already and not done.
-- name: Read whether a start of MariaDB is to be finished
+# After an asynchronous or interrupted start, a member may be synced without finish_start.yml having run.
+- name: Check for an incomplete MariaDB start
   trivet.commerce.command:
     script: |
       test ! -e {{ __database_unfinished }} && test ! -e {{ __database_disabled_mark }} &&
@@ -14,14 +14,14 @@
   changed_when: false
   check_mode: false
 
-- name: Finish the start of a member that has come into step by itself
+- name: Complete the start of a member that is already synced
   ansible.builtin.include_tasks: finish_start.yml
   when:
     - __database_state.synced
     - __database_look.stdout == 'unfinished'
     - not ansible_check_mode
 
-- name: Bring this node into the cluster
+- name: Join this node to the cluster
   ansible.builtin.include_tasks: join_cluster.yml
   when:
     - not __database_state.synced

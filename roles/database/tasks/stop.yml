@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Stop MariaDB and wait until it is down
+- name: Stop MariaDB and wait for it
   trivet.commerce.unit:
     name: mariadb
     state: stopped

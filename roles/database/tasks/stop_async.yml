@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Begins the stop and does not wait for it. Whoever calls this calls stop afterwards.
-- name: Begin to stop MariaDB
+# The caller must run stop afterwards.
+- name: Stop MariaDB without waiting
   trivet.commerce.unit:
     name: mariadb
     state: stopped

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of MariaDB
+- name: Validate the MariaDB settings
   ansible.builtin.assert:
     that:
       - __database_nodes | length in [1, 3]
@@ -9,8 +9,8 @@
       - database_flush_log_at_commit | int in [0, 1, 2]
       - database_max_transaction_mib | int in range(0, 2048)
     fail_msg: >-
-      MariaDB needs one or three nodes with ids from 1, an address of its own for each, database_flush_log_at_commit
-      of 0, 1 or 2, and database_max_transaction_mib of 0 (no limit) to 2047.
+      MariaDB needs one or three nodes with IDs from 1 and unique addresses; database_flush_log_at_commit must be 0, 1 or 2,
+      and database_max_transaction_mib between 0 (unlimited) and 2047
     quiet: true
 
 - name: Check that the installed MariaDB has the inventory's series

@@ -3,17 +3,17 @@
 __database_series: "{{ lookup('trivet.commerce.contract', 'database_series') }}"
 # From 12.3 on, the server package has no Galera support.
 __database_packages_of_series: "{{ ['mariadb-server-galera'] if __database_series is version('12.3', '>=') else [] }}"
-# Empty if there is none.
+# Empty if MariaDB is not installed.
 __database_installed_series: >-
   {{ (ansible_facts['packages'] | default({})).get('mariadb-server', '') | string | regex_findall('^(?:[0-9]+:)?([0-9]+[.][0-9]+)') | join }}
 __database_nodes: "{{ groups['trivet_nodes'] }}"
 __database_first: "{{ groups['trivet_nodes'] | first }}"
 __database_addresses: "{{ groups['trivet_nodes'] | map('extract', hostvars, 'trivet_address') | list }}"
-# The agent's mark of tasks/disable.yml: to be enabled again, by whom it says.
+# The agent's flag from tasks/disable.yml. It records who must enable the unit again.
 __database_disabled_mark: /var/lib/trivet/disabled-units/mariadb
-# There from before a start until tasks/finish_start.yml is through.
+# Exists from before a start until tasks/finish_start.yml completes.
 __database_unfinished: /var/lib/trivet/mariadb.unfinished
-# Which version the system tables have, as mariadb-upgrade writes it. No state transfer brings it along.
+# The version of the system tables, written by mariadb-upgrade. State transfers do not copy it.
 __database_tables_version: >-
   /var/lib/mysql/{{ 'mysql' if __database_series is version('11.0', '<') else 'mariadb' }}_upgrade_info
 __database_marks: /etc/trivet/pending-restart/database /etc/trivet/pending-reload/database
@@ -22,7 +22,7 @@ __database_socket: /run/mysqld/mysqld.sock
 __database_binary_log: "{{ lookup('trivet.commerce.contract', 'backup_binary_log') }}"
 __database_folder: /etc/mysql/mariadb.conf.d
 
-# System variables that a running server takes over: one list for the file and for SET GLOBAL.
+# Dynamic system variables, used for both the configuration file and SET GLOBAL.
 __database_live: >-
   {{ __database_live_of_all
      | combine({} if __database_series is version('11.2', '<') else __database_live_of_11,
@@ -33,8 +33,8 @@ __database_live_of_all:
   sync_binlog: "{{ database_extra_settings.sync_binlog | default(database_sync_commits | bool) | int }}"
   max_allowed_packet: "{{ database_max_allowed_packet_mib | int * 1048576 }}"
   max_connections: "{{ database_max_connections | int }}"
-  # Binary logging asks for the privilege SUPER to create a trigger; with rows logged and not statements it protects nothing. Magento's
-  # indexers go without their triggers otherwise (error 1419), and its installation says nothing.
+  # With binary logging, creating a trigger needs SUPER, which protects nothing with row-based logs. Without this setting,
+  # Magento's indexer triggers fail (error 1419) and its installer does not report it.
   log_bin_trust_function_creators: "ON"
   # 2147483647, the maximum, is no limit; see database_max_transaction_mib.
   wsrep_max_ws_size: "{{ 2147483647 if database_max_transaction_mib | int == 0 else database_max_transaction_mib | int * 1048576 }}"
@@ -45,10 +45,10 @@ __database_live_of_metrics:
   long_query_time: "{{ database_slow_statement_seconds | float }}"
   log_slow_verbosity: "'query_plan'"
   slow_query_log: "ON"
-# MariaDB 10.11 does not know these.
+# MariaDB 10.11 does not support these.
 __database_live_of_11:
-  # The collation of a table that names only its character set. By default it is another one than in 10.11: new tables could not be joined with
-  # old ones, and members of both versions would make different tables of one statement. Empty, it is what 10.11 takes.
+  # The collation of a table that specifies only a character set. The default differs from 10.11: new tables could not be joined
+  # with old ones, and a mixed-version cluster would create different tables from one statement. Empty keeps 10.11's behaviour.
   character_set_collations: "'{{ database_extra_settings.character_set_collations | default('') }}'"
 
 __database_provider_options:
@@ -64,7 +64,7 @@ __database_provider_options:
   evs.suspect_timeout: "{{ database_suspect_timeout }}"
   evs.inactive_timeout: "{{ database_inactive_timeout }}"
 
-# Given to the running server; one that joins, or is just starting, takes them at the next run (75: not now).
+# Applies the settings to the running server. If it is still starting or joining, exit code 75 defers them to the next run.
 __database_live_script: |
   if ! systemctl is-active --quiet mariadb; then exit 0; fi
   mariadb --socket {{ __database_socket }} --execute "SELECT 1" >/dev/null 2>&1 || exit 75
@@ -81,7 +81,7 @@ __database_web_addresses: >-
      | map('extract', hostvars, 'trivet_address') | list }}
 __database_client_hosts: "{{ ['localhost', '127.0.0.1'] + __database_addresses + __database_web_addresses }}"
 __database_accounts:
-  # For state transfers: the system user mysql, by its socket.
+  # For state transfers: the system user mysql, with socket authentication.
   - {user: mysql, hosts: [localhost], privileges: [BINLOG MONITOR, LOCK TABLES, PROCESS, RELOAD]}
-  # For the checks of the proxies, which cannot give a password: it may do nothing.
+  # For HAProxy's health checks, which cannot send a password. It has no privileges.
   - {user: trivet_check, hosts: "{{ __database_client_hosts }}", password: "", privileges: []}

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: dns
   author: Trivet
-  description: The shop's names, with only those addresses that answer
+  description: Publish only healthy addresses in DNS
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of the names
+- name: Install the DNS packages
   ansible.builtin.apt:
     name: "{{ dns_packages }}"
     install_recommends: false

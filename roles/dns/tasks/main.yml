@@ -1,20 +1,20 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of the names
+- name: Validate the DNS settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
-- name: Install what publishes the names
+- name: Install the DNS publisher
   ansible.builtin.import_tasks: install.yml
 
-- name: Configure the names
+- name: Configure DNS publishing
   ansible.builtin.import_tasks: configure.yml
 
-- name: Start to publish the names
+- name: Start DNS publishing
   ansible.builtin.import_tasks: start.yml
 
-# A gdnsd that this role has not set up is somebody else's. Records at a provider stay as they are.
-- name: End what the environment has no more
+# Leaves gdnsd alone unless this role set it up. Records at a provider are not removed.
+- name: Remove disabled DNS services
   trivet.commerce.command:
     script: |
       set -e

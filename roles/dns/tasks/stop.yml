@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Stop the watcher, and gdnsd where the nodes serve the zone
+- name: Stop the DNS services
   trivet.commerce.unit:
     name: "{{ __dns_units }}"
     state: stopped

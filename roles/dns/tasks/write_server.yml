@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the configuration and the zone of gdnsd
+- name: Write the gdnsd configuration and zone
   trivet.commerce.files:
     directories:
       - {path: "{{ __dns_zones | dirname }}"}
@@ -14,8 +14,8 @@
       - {reload: gdnsd-unit, path: ^/etc/systemd/}
       - {reload: gdnsd, path: ^/etc/gdnsd/}
 
-# The configuration names the zone, so gdnsd is marked for a reload by now.
-- name: Remove the zone of a former dns_zone
+# The configuration file contains the zone name, so a reload of gdnsd is already pending.
+- name: Remove the zone file of a previous dns_zone
   trivet.commerce.command:
     script: |
       set -e
@@ -28,7 +28,7 @@
   register: __dns_removed
   changed_when: "'changed' in __dns_removed.stdout | default('')"
 
-- name: Have gdnsd take the changes that wait, without losing a query
+- name: Apply pending changes to gdnsd
   trivet.commerce.reload:
     services:
       - {name: gdnsd-unit, script: systemctl daemon-reload}

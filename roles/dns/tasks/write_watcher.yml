@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the settings and the unit of the watcher
+- name: Write the DNS watcher's settings and unit
   trivet.commerce.files:
     files:
       - {content: "{{ __dns_settings | to_nice_json }}\n", dest: "{{ __dns_settings_file }}", mode: "0600"}
@@ -10,7 +10,7 @@
       - {reload: trivet-dns}
   no_log: true
 
-- name: Have the watcher take the changes that wait
+- name: Apply pending changes to the DNS watcher
   trivet.commerce.reload:
     services:
       - {name: trivet-dns-unit, script: systemctl daemon-reload}

@@ -15,13 +15,13 @@ __dns_given_names: "{{ dns_names | trivet.commerce.host_names }}"
 __dns_names: "{{ (([__dns_zone] if dns_publisher == 'gdnsd' else []) + __dns_given_names) | unique }}"
 __dns_moving: "{{ [] if __dns_balanced else trivet_gateway_addresses | default([]) }}"
 __dns_fixed: "{{ (trivet_balancer_addresses | default([]) if __dns_balanced else []) + dns_further_addresses | list }}"
-# The addresses of edges, by the names that lead to them.
+# Edge addresses by DNS name.
 __dns_edges: "{{ groups['trivet_edge'] | default([]) | sort | map('extract', hostvars) | trivet.commerce.edges_by_name }}"
 __dns_run_files: "{{ [__dns_addresses_file] + __dns_edges | map('regex_replace', '^', __dns_addresses_file ~ '.') | list }}"
 __dns_servers: "{{ range(1, __dns_moving | length + 1) | map('regex_replace', '^', 'ns') | product([__dns_zone]) | map('join', '.') | list }}"
 
 __dns_settings:
-  # A lab has the inventory of a real shop, and must not lead that one's names to itself.
+  # A lab uses a real shop's inventory and must not point that shop's names at itself.
   publisher: "{{ '' if trivet_lab | default('') and dns_publisher != 'gdnsd' and not dns_write_from_lab | bool else dns_publisher }}"
   zone: "{{ __dns_zone }}"
   names: "{{ __dns_names }}"
@@ -38,7 +38,7 @@ __dns_settings:
   command: "{{ dns_command }}"
   command_environment: "{{ dns_command_environment }}"
 
-# gdnsd checks a whole folder only. What the zone includes may not be there yet, so one address stands in.
+# gdnsd can validate only a whole directory. The included address files may not exist yet, so use a placeholder.
 __dns_check: >-
   sh -ec 'folder=$(mktemp -d); trap "rm -r $folder" EXIT; mkdir $folder/zones;
   echo "@ A 127.0.0.1" > $folder/one; sed "s|{{ __dns_addresses_file }}[^ ]*|$folder/one|" "$0" > "$folder/$1";
@@ -68,28 +68,28 @@ __dns_checks:
       {{ dns_names is sequence and dns_names is not string and dns_names | length <= 50
          and __dns_given_names | reject('match', __dns_patterns.name) | list == []
          and (not __dns_has_zone or __dns_given_names | reject('match', __dns_patterns.in_zone) | list == []) }}
-    message: dns_names takes a list of at most 50 whole host names that lie in the zone
+    message: dns_names must be a list of at most 50 fully qualified host names in dns_zone
   - passes: "{{ dns_publisher == 'gdnsd' or dns_names | default([], true) | length + __dns_edges | length > 0 }}"
-    message: list in dns_names the names whose A records the nodes may replace
+    message: set dns_names to the names whose A records the nodes may replace
   - passes: "{{ dns_publisher != 'gdnsd' or dns_names is not sequence or __dns_given_names | intersect(__dns_servers) == [] }}"
-    message: remove the names of the name servers (ns1, ns2 …) from dns_names
+    message: remove the name servers (ns1, ns2 …) from dns_names
   - passes: >-
       {{ __dns_edges | reject('match', __dns_patterns.zone) | list == [] and __dns_edges | intersect(__dns_names + __dns_servers) == []
          and (not __dns_has_zone or __dns_edges | reject('match', __dns_patterns.in_zone) | list == []) }}
-    message: edge_names takes a list of host names that lie in dns_zone, and none of dns_names, a name server or the zone itself
+    message: edge_names must be a list of host names in dns_zone, other than dns_names, the name servers and the zone itself
   - passes: >-
       {{ __dns_edges.values() | flatten | reject('match', __dns_patterns.address) | list == []
          and __dns_edges.values() | flatten | intersect(__dns_moving + __dns_fixed) == [] }}
     message: set edge_address of each edge with edge_names to its public IPv4 address, and keep it out of dns_further_addresses
   - passes: "{{ dns_publisher != 'gdnsd' or not __dns_balanced }}"
-    message: behind a balancer the nodes have no gateway addresses for name servers, so set dns_publisher to rfc2136 or command
+    message: gdnsd needs gateway addresses, which nodes behind a load balancer do not have; set dns_publisher to rfc2136 or command
   - passes: "{{ dns_ttl_seconds | string is match('[0-9]+$') and 5 <= dns_ttl_seconds | int <= 3600 }}"
-    message: dns_ttl_seconds takes a number from 5 to 3600
+    message: dns_ttl_seconds must be between 5 and 3600
   - passes: >-
       {{ dns_further_addresses is sequence and dns_further_addresses is not string and dns_further_addresses | length <= 16
          and dns_further_addresses | map('string') | reject('match', __dns_patterns.address) | list == []
          and (__dns_moving + __dns_fixed) | unique | length == (__dns_moving + __dns_fixed) | length }}
-    message: dns_further_addresses takes a list of at most 16 IPv4 addresses, each once, and none of a gateway or the balancer
+    message: dns_further_addresses must be a list of at most 16 unique IPv4 addresses, excluding gateway and load balancer addresses
   - passes: "{{ dns_publisher != 'rfc2136' or (dns_update_server | string is match(__dns_patterns.server) and 0 < dns_update_port | int < 65536) }}"
     message: set dns_update_server to the name or address of the zone's primary server, and dns_update_port to its port
   - passes: "{{ dns_publisher != 'rfc2136' or dns_key_name | default('', true) | string is match(__dns_patterns.key_name) }}"
@@ -97,9 +97,9 @@ __dns_checks:
   - passes: "{{ dns_publisher != 'rfc2136' or (dns_key_secret is string and dns_key_secret is match(__dns_patterns.base64)) }}"
     message: set dns_key_secret to the secret of the TSIG key, in base64
   - passes: "{{ dns_publisher != 'command' or (dns_command is string and dns_command | trim != '') }}"
-    message: set dns_command to a shell script, as one text
+    message: set dns_command to a shell script, as a single string
   - passes: "{{ dns_command_environment is mapping and dns_command_environment | map('string') | reject('match', __dns_patterns.variable) | list == [] }}"
-    message: dns_command_environment takes variables by their names
+    message: dns_command_environment must be a mapping of environment variables
   - passes: "{{ trivet_secrets.dns_secret | default('') | length >= 16 }}"
-    message: trivet_secrets.dns_secret needs 16 characters or more; trivet converge generates it
+    message: trivet_secrets.dns_secret must have at least 16 characters; trivet converge generates it
 __dns_complaints: "{{ __dns_checks | rejectattr('passes') | map(attribute='message') | list }}"

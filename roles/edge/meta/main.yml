@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: edge
   author: Trivet
-  description: A cache in another place, in front of the nodes
+  description: Run a remote cache in front of the nodes
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

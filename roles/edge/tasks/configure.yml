@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the agent and the certificate of the link
+- name: Write the agent and the edge link certificate
   trivet.commerce.files:
     directories:
       - {path: /usr/local/lib/trivet}
@@ -14,7 +14,7 @@
       - {src: ../../agent/templates/trivet-agent.j2, dest: "{{ __edge_contract.agent_program }}", mode: "0755"}
       - {src: node.json.j2, dest: "{{ __edge_contract.node_file }}", mode: "0600"}
       - {content: "{{ __edge_link }}", dest: "{{ __edge_contract.edge_link_file }}", mode: "0600"}
-      # HAProxy needs one to start with. start.yml fetches the shop's.
+      # A placeholder that lets HAProxy start. start.yml fetches the shop's certificate.
       - {content: "{{ __edge_link }}", dest: "{{ __edge_contract.haproxy_certificate_file }}", mode: "0600", force: false}
     pending:
       - {reload: trivet-agent-modules, path: '/agent\.pyz$'}
@@ -22,7 +22,7 @@
       - {reload: haproxy, path: ^/etc/haproxy/}
   no_log: true
 
-- name: Write the configuration of HAProxy, and the timer of its certificate
+- name: Write the HAProxy configuration and the certificate timer
   trivet.commerce.files:
     files:
       - {src: haproxy.cfg.j2, dest: /etc/haproxy/haproxy.cfg, validate: haproxy -c -f %s}
@@ -33,14 +33,14 @@
       - {reload: systemd, path: ^/etc/systemd/}
       - {reload: haproxy, path: ^/etc/haproxy/}
 
-- name: Make effective what waits
+- name: Apply pending changes to the edge
   trivet.commerce.reload:
     services:
       - {name: trivet-agent-modules, script: trivet-agent compile}
       - {name: systemd, script: systemctl daemon-reload}
       - {name: haproxy, new_process: true}
 
-- name: Configure its Varnish and its relay
+- name: Configure Varnish and the purge relay
   ansible.builtin.include_role:
     name: trivet.commerce.cache
     tasks_from: configure

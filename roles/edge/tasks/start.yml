@@ -1,19 +1,19 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Start HAProxy and the timer of its certificate
+- name: Start HAProxy and the certificate timer
   trivet.commerce.unit:
     name: [haproxy.service, trivet-edge-certificate.timer]
     state: started
     enabled: true
 
-- name: Show the certificate of the shop
+- name: Install the shop's certificate
   trivet.commerce.command:
     argv: [trivet-agent, edge, certificate, --wait, "30"]
   register: __edge_certificate
   changed_when: "'true' in __edge_certificate.stdout | default('')"
 
-# No rotation comes here, and none is needed: HAProxy asks the nodes meanwhile.
-- name: Restart a Varnish whose settings have changed
+# Edges need no rollout: HAProxy sends requests to the nodes during the restart.
+- name: Restart Varnish if its settings changed
   trivet.commerce.command:
     script: |
       test -e /etc/trivet/pending-restart/cache || exit 0
@@ -21,7 +21,7 @@
   register: __edge_restarted
   changed_when: "'changed' in __edge_restarted.stdout | default('')"
 
-- name: Start its Varnish and its relay
+- name: Start Varnish and the purge relay
   ansible.builtin.include_role:
     name: trivet.commerce.cache
     tasks_from: start

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Without a connection: an edge that is away must not keep the nodes from being converged.
-- name: Check the settings of the edge
+# Needs no connection, so an unreachable edge does not block the converge of the nodes.
+- name: Validate the edge settings
   ansible.builtin.assert:
     that: __edge_complaints == []
     fail_msg: "{{ inventory_hostname }}: {{ __edge_complaints | join('; ') }}"

@@ -2,5 +2,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: The former name of the role search
+    short_description: Deprecated name of the search role
     options: {}

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Leave it to the role search
+- name: Run the search role
   ansible.builtin.import_role:
     name: trivet.commerce.search
     tasks_from: stop_async

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 galaxy_info:
   author: Trivet
-  description: One replicated volume on all nodes, mounted on each, that the loss of a node does not freeze
+  description: Replicate a GlusterFS volume and mount it on every node
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

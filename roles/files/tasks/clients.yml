@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Only who may mount the volume; run on the nodes with bricks when a web node comes or goes.
-- name: Let the nodes of the environment mount the volume, and nobody else
+# Updates only auth.allow. Runs on the nodes with bricks when a web node is added or removed.
+- name: Allow only the environment's nodes to mount the volume
   trivet.commerce.gluster_cluster:
     address: "{{ trivet_address }}"
     nodes: "{{ __files_addresses }}"

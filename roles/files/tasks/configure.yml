@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the files of GlusterFS
+- name: Write the GlusterFS configuration
   ansible.builtin.import_tasks: write.yml
 
-- name: Start the management daemon, which holds the volume's configuration
+- name: Start glusterd
   trivet.commerce.unit:
     name: glusterd.service
     state: started
@@ -11,7 +11,7 @@
     - __files_has_brick
     - not ansible_check_mode or 'glusterfs-server' in ansible_facts['packages']
 
-- name: Form the cluster and its volume
+- name: Create the GlusterFS cluster and volume
   trivet.commerce.gluster_cluster:
     address: "{{ trivet_address }}"
     nodes: "{{ __files_addresses }}"

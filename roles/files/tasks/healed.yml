@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Also false while a brick does not answer: it prints "-" instead of a number.
-- name: Wait until nothing is left to heal on any brick
+# Also keeps waiting while a brick is unreachable, for which gluster prints "-" instead of a count.
+- name: Wait for self-heal to finish on all bricks
   trivet.commerce.command:
     script: |
       systemctl is-active --quiet glusterd.service || exit 0

@@ -1,14 +1,14 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of GlusterFS
+- name: Install the GlusterFS packages
   ansible.builtin.apt:
     name: "{{ files_packages }}"
     install_recommends: false
   when: files_packages | difference(ansible_facts['packages'] | default({})) | length > 0
 
-# Nobody uses it, yet every gluster command starts this Python twice to ask for its version, and glusterd a dozen times at
-# its start. Where it is missing they do without. dpkg keeps it aside through upgrades of the package.
-- name: Set the program of geo-replication aside
+# gsyncd is unused, but every gluster command starts this Python program twice to read its version, and glusterd a dozen times
+# at startup. Both work without it. The dpkg diversion survives package upgrades.
+- name: Disable the geo-replication program
   trivet.commerce.command:
     script: "{{ __files_set_aside }}"
   register: __files_aside

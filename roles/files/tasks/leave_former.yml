@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# GlusterFS 11 knows fewer options of a volume than 10, so each has another checksum of it. Peers with the same version of the
-# volume compare that, and reject each other; from a peer with a newer version they take what they know.
+# GlusterFS 11 has fewer volume options than 10, so their volume checksums differ. Peers with the same volume version compare
+# checksums and reject each other. From a peer with a newer volume version, they import the options that they support.
 # Source: Gluster's documentation, "Upgrade procedure to Gluster 11", section "Major issues".
-- name: Read the volume as nodes of this release have it
+- name: Read the volume definition from already upgraded nodes
   trivet.commerce.command:
     script: |
       . /etc/os-release
@@ -14,7 +14,7 @@
   changed_when: false
   no_log: true
 
-- name: Give the nodes of the former release a newer version of the volume
+- name: Increase the volume version on the nodes with the old release
   trivet.commerce.command:
     argv: [gluster, --mode=script, volume, set, "{{ files_volume }}", network.ping-timeout, "{{ files_ping_timeout_seconds }}"]
   delegate_to: "{{ __files_peer }}"
@@ -23,8 +23,8 @@
   vars: &volume
     __files_volume_known: "{{ __files_volume_there.results | map(attribute='stdout') | select | list }}"
 
-# Taken from a peer while the daemons start, it may make glusterd forget its self-heal daemon (seen).
-- name: Have the volume as nodes of this release have it
+# If glusterd imports it from a peer during startup instead, it may not start its self-heal daemon.
+- name: Write the volume definition from an upgraded node
   trivet.commerce.files:
     files:
       - {dest: "{{ __files_volume_file }}", content: "{{ __files_volume_known | first | trim }}\n", mode: "0600"}

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A brick on the root file system fills it, or is written to while its own is not mounted.
-- name: Look where the brick would lie
+# A brick on the root file system can fill it, and usually means that the brick's own disk is not mounted.
+- name: Find the brick's file system
   trivet.commerce.command:
     script: |
       folder={{ files_brick | quote }}
@@ -10,9 +10,9 @@
   changed_when: false
   register: __files_place
 
-- name: Refuse a brick on the root file system
+- name: Check that the brick is not on the root file system
   ansible.builtin.assert:
     that: __files_place.stdout != 'root' or files_brick_on_root_filesystem | bool
     fail_msg: >-
-      {{ files_brick }} would lie on the root file system: mount one of its own there, or set files_brick_on_root_filesystem: true
+      {{ files_brick }} is on the root file system: mount a separate file system there, or set files_brick_on_root_filesystem: true
     quiet: true

@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Refuse to stop while a copy is missing somewhere
+- name: Check that all files are fully replicated
   ansible.builtin.import_tasks: healed.yml
 
-# One transaction: systemd unmounts first, ends the bricks, and then the management daemon.
+# One transaction: systemd unmounts the volume, stops the bricks, and then stops glusterd.
 - name: Unmount the volume and stop GlusterFS on this node
   trivet.commerce.command:
     script: |

@@ -1,19 +1,19 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A new machine in the place of one that its peers still know takes the identity that they have for it.
+# A replacement machine takes over the UUID that its peers have for the old one.
 # Source: GlusterFS administrator guide, "Replacing a host machine with the same hostname".
-# `reset-brick` takes any place; a volume that is created refuses the root file system.
-- name: Look at the place of the brick
+# Unlike `volume create`, `reset-brick` does not reject the root file system.
+- name: Check the brick's location
   ansible.builtin.include_tasks: place.yml
 
 - name: Install GlusterFS
   ansible.builtin.include_tasks: install.yml
 
-# Before its first brick: which ports a brick may have is told to the daemon, and the firewall knows no others.
-- name: Write the files of GlusterFS
+# Before the first brick starts: glusterd must know the brick port range, because the firewall allows no other ports.
+- name: Write the GlusterFS configuration
   ansible.builtin.include_tasks: write.yml
 
-- name: Ask a peer who the members of the pool are
+- name: Read the pool members from a peer
   trivet.commerce.command:
     argv:
       - python3
@@ -30,38 +30,38 @@
   changed_when: false
   register: __files_asked
 
-- name: See whom the peer knows in the place of this node
+- name: Find this node's entry in the peer's pool
   ansible.builtin.set_fact:
     __files_pool: "{{ __files_asked.stdout | from_json }}"
     __files_known: "{{ (__files_asked.stdout | from_json).peers | selectattr('hostname1', 'in', __files_known_as) | list }}"
   vars:
-    # The node that introduced the others is known to them by its host name.
+    # The other peers know the node that probed them by its host name.
     __files_known_as: ["{{ trivet_address }}", "{{ inventory_hostname }}"]
 
-- name: Refuse a node that the pool does not know
+- name: Check that this node is a pool member
   ansible.builtin.assert:
     that: __files_known | length == 1
     fail_msg: >-
-      {{ __files_peer }} knows no member of the pool at {{ trivet_address }};
-      see `gluster pool list` there: only the place of a member can be taken over
+      {{ __files_peer }} has no pool member at {{ trivet_address }}, and only an existing member can be replaced;
+      run `gluster pool list` there
 
-- name: Look for the identity that this node has
+- name: Read this node's UUID
   trivet.commerce.command:
     argv: [gluster, --mode=script, "system::", uuid, get]
   changed_when: false
-  # No answer is an answer: on a new machine the daemon does not run yet, and the node has no identity.
+  # Failure is expected on a new machine, where glusterd is not running and has no UUID yet.
   failed_when: false
   register: __files_own
 
-- name: Become the node that the peers know
+- name: Take over the old machine's UUID
   when: __files_known[0].uuid not in __files_own.stdout | default('')
   block:
-    - name: Stop the management daemon
+    - name: Stop glusterd
       trivet.commerce.unit:
         name: glusterd.service
         state: stopped
 
-    - name: Write the identity
+    - name: Write the UUID
       ansible.builtin.copy:
         dest: /var/lib/glusterd/glusterd.info
         content: |
@@ -71,7 +71,7 @@
         group: root
         mode: "0600"
 
-    - name: Make the folder of the peers
+    - name: Create the peers directory
       ansible.builtin.file:
         path: /var/lib/glusterd/peers
         state: directory
@@ -79,9 +79,9 @@
         group: root
         mode: "0755"
 
-    # Without them the daemon would turn away the peers that come to it first, and they would call this node rejected until
-    # they are restarted themselves.
-    - name: Write who the peers are
+    # Without these files, glusterd would refuse peers that connect first, and they would mark this node as rejected until
+    # they are restarted.
+    - name: Write the peer files
       ansible.builtin.copy:
         dest: /var/lib/glusterd/peers/{{ item.uuid }}
         content: |
@@ -97,12 +97,12 @@
       loop_control:
         label: "{{ item.hostname1 }}"
 
-    - name: Start the management daemon
+    - name: Start glusterd
       trivet.commerce.unit:
         name: glusterd.service
         state: started
 
-    - name: Wait until the peers have told it of the volume
+    - name: Wait for the volume definition from the peers
       trivet.commerce.command:
         argv: [gluster, --mode=script, volume, info, "{{ files_volume }}"]
       changed_when: false
@@ -111,7 +111,7 @@
       retries: 60
       delay: 1
 
-- name: Look whether the brick is one of the volume
+- name: Check whether the brick belongs to the volume
   trivet.commerce.command:
     argv:
       - python3
@@ -121,7 +121,7 @@
         try:
             os.getxattr(sys.argv[1], "trusted.glusterfs.volume-id")
         except OSError as problem:
-            # Any other trouble must not have a brick with data taken for an empty one: it fails the task.
+            # Fail on any other error, so that a brick with data is never treated as empty.
             if problem.errno not in (errno.ENOENT, errno.ENODATA):
                 raise
             print("new")
@@ -129,14 +129,14 @@
   changed_when: false
   register: __files_brick_known
 
-# A brick that is reset is marked as empty on the others: it is no source of a heal, and the index of the others leads to
-# everything that it lacks. Source: GlusterFS administrator guide, "Replace faulty brick".
-- name: Put an empty brick in the place of the lost one
+# The other bricks mark a reset brick as empty: it is never a heal source, and their indexes list everything that it lacks.
+# Source: GlusterFS administrator guide, "Replace faulty brick".
+- name: Replace the lost brick with an empty one
   when: __files_brick_known.stdout == 'new'
   vars:
     __files_own_brick: "{{ trivet_address }}:{{ files_brick }}"
   block:
-    - name: Make the folder of the brick
+    - name: Create the brick directory
       ansible.builtin.file:
         path: "{{ files_brick }}"
         state: directory
@@ -144,16 +144,16 @@
         group: root
         mode: "0755"
 
-    # It looks up where a brick's path leads when it reads its store, and not when it hears of the volume from a peer; until
-    # then it takes this one for a brick that is new to the volume, and refuses.
-    - name: Have the management daemon look the folder up
+    # glusterd resolves brick paths when it reads its store, not when it imports a volume from a peer. Until then it treats this
+    # brick as new to the volume and rejects it.
+    - name: Restart glusterd to resolve the brick path
       trivet.commerce.unit:
         name: glusterd.service
         state: restarted
 
-    # Both together until the second is done: peers that meet the restarted daemon only after the first one have it start the
-    # brick again, and the second is refused for good (seen).
-    - name: Take the lost brick out of the volume and put the empty one in
+    # Retry both commands together: a peer that reconnects between them makes glusterd start the brick again, after which the
+    # second command alone always fails.
+    - name: Reset the brick
       trivet.commerce.command:
         script: |
           volume={{ files_volume | quote }} brick={{ __files_own_brick | quote }}

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of GlusterFS
+- name: Validate the GlusterFS settings
   ansible.builtin.assert:
     quiet: true
     that:
@@ -8,4 +8,4 @@
       - files_brick is not match(files_mount ~ '(/|$)')
       - files_ping_timeout_seconds | int >= 2
     fail_msg: >-
-      GlusterFS takes one or three nodes, a brick outside of files_mount, and a ping timeout of two seconds or more
+      GlusterFS needs one or three nodes; files_brick must be outside files_mount, and files_ping_timeout_seconds at least 2

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the configuration of GlusterFS
+- name: Write the GlusterFS configuration and units
   trivet.commerce.files:
     directories: "{{ (__files_server_directories if __files_has_brick else []) + [{'path': '/usr/local/lib/trivet'}] }}"
     files: "{{ (__files_server_files if __files_has_brick else []) + __files_client_files }}"
@@ -8,7 +8,7 @@
     pending: "{{ __files_pending }}"
   register: __files_written
 
-- name: Tell systemd of changed units # noqa: no-handler
+- name: Reload systemd for the GlusterFS units # noqa: no-handler
   trivet.commerce.unit:
     daemon_reload: true
   when: __files_written.changed_files | select('match', '/etc/systemd/system/') | length > 0

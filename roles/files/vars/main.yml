@@ -2,19 +2,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 __files_nodes: "{{ groups['trivet_nodes'] | sort }}"
 __files_addresses: "{{ __files_nodes | map('extract', hostvars, 'trivet_address') | list }}"
-# A web node mounts the volume and has no brick; one that is being taken away may no longer.
+# Web nodes mount the volume but have no brick. Those that are being removed lose access.
 __files_has_brick: "{{ inventory_hostname in groups['trivet_nodes'] }}"
 __files_client_addresses: >-
   {{ groups['trivet_web'] | default([]) | difference(groups['trivet_web_leaving'] | default([])) | sort
      | map('extract', hostvars, 'trivet_address') | list }}
-# What glusterd knows of the volume.
+# glusterd's definition of the volume.
 __files_volume_file: "/var/lib/glusterd/vols/{{ files_volume }}/info"
 __files_quorum: "{{ __files_nodes | length // 2 + 1 }}"
-# Another node with a brick, which knows the cluster when this one does not yet.
+# Another node with a brick, to query for the cluster's state.
 __files_peer: "{{ groups['trivet_nodes'] | difference([inventory_hostname]) | first }}"
 __files_units: "{{ (['glusterd.service', 'trivet-glusterfs-bricks.service'] if __files_has_brick else []) + ['trivet-shared.service'] }}"
 
-# Says what it does when there is something to do. Where the program is depends on the package and the architecture.
+# Prints output only if it changes something. The path of gsyncd depends on the package and the architecture.
 __files_set_aside: |
   set -e
   for program in $(dpkg --listfiles glusterfs-common | grep '/glusterfs/gsyncd$'); do
@@ -23,7 +23,7 @@ __files_set_aside: |
     fi
   done
 
-# What a node with a brick has, and what every node has that mounts the volume.
+# "server" is for nodes with a brick, "client" for every node that mounts the volume.
 __files_server_directories:
   - {path: "{{ files_brick | dirname | dirname }}"}
   - {path: "{{ files_brick | dirname }}"}
@@ -39,8 +39,8 @@ __files_client_files:
 
 __files_base_options:
   auth.allow: "{{ (__files_addresses + __files_client_addresses) | join(',') }}"
-  # A node that dies is given up after so long; until then every client waits for it. Its locks go with its connection,
-  # so the bricks have to notice as fast as the clients.
+  # Clients block for this long when a node fails. Its locks are released with its connection, so the bricks must detect the
+  # failure as fast as the clients.
   network.ping-timeout: "{{ files_ping_timeout_seconds }}"
   client.tcp-user-timeout: "{{ files_ping_timeout_seconds }}"
   server.tcp-user-timeout: "{{ files_ping_timeout_seconds }}"
@@ -52,14 +52,13 @@ __files_base_options:
   server.keepalive-count: 3
   # A closed file is complete on every node.
   performance.flush-behind: "off"
-  # With it a file that another node has just replaced or removed fails with a stale handle (seen).
+  # With open-behind, a file that another node has just replaced or removed fails with ESTALE.
   performance.open-behind: "off"
-  # What a brick tells a client of a file that is being healed there makes the client believe it empty, and customers are
-  # served that until it asks again: seen in a rotation, and with 400 files in two trials of two.
+  # With invalidation, a brick that is healing a file makes clients cache it as empty, and serve it that way.
   features.cache-invalidation: "off"
   performance.cache-invalidation: "off"
-  # The kernel keeps names and attributes for a second, and asks again when a handle is stale. This second cache would repeat the
-  # stale answer: a file that another node has replaced could not be opened for up to a second.
+  # The kernel caches names and attributes for a second, and retries on a stale handle. This second cache would repeat the stale
+  # result, so a file that another node replaced could not be opened for up to a second.
   performance.md-cache-timeout: 0
   performance.stat-prefetch: "on"
   performance.readdir-ahead: "on"
@@ -68,8 +67,8 @@ __files_base_options:
   performance.io-thread-count: 8
 __files_replica_options:
   cluster.quorum-type: auto
-  # A node that is cut off while it writes leaves a half-done change in its copy of a directory. Names that the others
-  # replace meanwhile were then refused for good with EIO (seen); two of three bricks, the quorum's side, are right.
+  # A node that is partitioned while writing leaves a partial change in its copy of a directory. Names that the others replace
+  # in the meantime would then fail permanently with EIO. Resolve this in favour of the two bricks that had quorum.
   cluster.favorite-child-policy: majority
   cluster.self-heal-daemon: "on"
   cluster.heal-timeout: 60
@@ -78,7 +77,7 @@ __files_options: >-
   {{ __files_base_options
      | combine(__files_replica_options if __files_nodes | length > 1 else {}, files_volume_options) }}
 
-# The next rotation restarts the management daemon and the mount; a start of the daemon removes the mark.
+# The next rollout restarts glusterd and the mount. Starting glusterd clears the marker.
 __files_pending:
   - {restart: files, path: ^/etc/glusterfs/glusterd.vol$}
   - {restart: files, path: ^/etc/systemd/system/trivet-shared.service$}

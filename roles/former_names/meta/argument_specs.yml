@@ -2,5 +2,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: What plays need that were written for an earlier Trivet
+    short_description: Support plays written for earlier Trivet versions
     options: {}

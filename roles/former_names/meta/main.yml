@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: former_names
   author: Trivet
-  description: What plays need that were written for an earlier Trivet
+  description: Support plays written for earlier Trivet versions
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
 dependencies: []

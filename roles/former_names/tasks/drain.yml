@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Say what drains a node
+- name: Fail and name the replacement command
   ansible.builtin.fail:
     msg: >-
-      the verbs drain and undrain are `trivet-agent drain` and `trivet-agent undrain` now (docs/how-to/by-hand.md);
-      `trivet node restart ENV --node {{ inventory_hostname }}` also hands over what the node holds
+      the task files drain and undrain were replaced by `trivet-agent drain` and `trivet-agent undrain` (docs/how-to/by-hand.md);
+      `trivet node restart ENV --node {{ inventory_hostname }}` also switches the node's roles over to other nodes

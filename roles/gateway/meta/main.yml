@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 galaxy_info:
   author: Trivet
-  description: The fixed gateway addresses of a Trivet environment, by VRRP
+  description: Manage the gateway addresses with VRRP
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

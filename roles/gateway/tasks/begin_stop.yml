@@ -1,4 +1,4 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Take the former name of stop_async
+- name: Run stop_async under its deprecated name
   ansible.builtin.import_tasks: stop_async.yml

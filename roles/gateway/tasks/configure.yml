@@ -1,5 +1,5 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Configure the gateway addresses, where no balancer takes their place
+- name: Configure the gateway addresses unless a load balancer is used
   ansible.builtin.import_tasks: addresses.yml
   when: __gateway_by_arp

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of the gateway addresses
+- name: Install the gateway packages
   ansible.builtin.apt:
     name: "{{ gateway_packages }}"
     install_recommends: false

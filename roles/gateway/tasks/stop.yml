@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Stop keepalived, which gives up every address that this node still holds
+- name: Stop keepalived and release this node's addresses
   trivet.commerce.unit:
     name: keepalived.service
     state: stopped

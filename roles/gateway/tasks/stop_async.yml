@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Begins the stop and does not wait for it. Whoever calls this calls stop afterwards.
-- name: Begin to stop keepalived, which gives up every address that this node still holds
+# Releases all addresses that this node still holds. The caller must run stop afterwards.
+- name: Stop keepalived without waiting
   trivet.commerce.unit:
     name: keepalived.service
     state: stopped

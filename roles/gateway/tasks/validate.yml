@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Gateway addresses are distinct, at most one for each node, and not node addresses
+- name: Check the gateway addresses and priorities
   ansible.builtin.assert:
     that:
       - gateway_addresses | length > 0
@@ -10,7 +10,7 @@
       - gateway_priority_home <= 254
       - gateway_priority_home - gateway_priority_step * (groups['trivet_nodes'] | length - 1) > 0
     fail_msg: >-
-      trivet_gateway_addresses must have one to {{ groups['trivet_nodes'] | length }} distinct addresses that no node has as its own,
-      and the priorities must lie between 1 and 254
+      trivet_gateway_addresses must be 1 to {{ groups['trivet_nodes'] | length }} unique addresses that are not node addresses,
+      and all VRRP priorities must be between 1 and 254
     quiet: true
   when: __gateway_by_arp

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: glusterfs
   author: Trivet
-  description: The former name of the role files
+  description: Deprecated name of the files role
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
 dependencies: [{role: trivet.commerce.former_names}]

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Leave it to the role files
+- name: Run the files role
   ansible.builtin.import_role:
     name: trivet.commerce.files
     tasks_from: install

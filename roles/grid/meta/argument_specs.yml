@@ -2,107 +2,101 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: The machine that takes git push, builds releases and deploys them
+    short_description: Receive Git pushes, then build and deploy releases
     description:
-      - It is the first machine of the group C(trivet_grid). Which projects it keeps says C(trivet_projects).
-      - Further machines of the group have branch environments, and nothing else.
-      - Real Git behind OpenSSH with forced commands, and a hook that builds and deploys before a branch moves.
-      - It has Trivet of its own, the inventory of the environment, the vault password, and an SSH key that the nodes take.
+      - The first machine in C(trivet_grid) hosts C(trivet_projects) and deploys each push before its branch moves. Others only run branch environments.
+      - The first machine holds the inventory, the vault password and an SSH key for the nodes.
     options: &options
       grid_packages:
-        description: Packages of the role. What builds need beside them, Incus among it, C(trivet release build --prepare) installs.
+        description: Packages to install. C(trivet release build --prepare) adds Incus and other build tools.
         type: list
         elements: str
         default: [ca-certificates, git, openssh-server, python3-venv, sudo]
       grid_largest_push_mib:
-        description: Largest pack that a push may bring, in MiB.
+        description: Maximum pack size of a push in MiB.
         type: int
         default: 512
       grid_queue_seconds:
-        description: How long a push waits for another push, or a change, of the same environment.
+        description: Seconds that a push waits for another push or change of its environment.
         type: int
         default: 1800
       grid_domain:
-        description: Domain below which the hosts of branch environments are.
+        description: Parent domain of branch environments.
         type: str
         default: integration.internal
       grid_acme:
-        description: >-
-          Whether the machine orders and renews a wildcard certificate for O(grid_domain), with the settings of role C(acme).
-          It needs C(acme_dns_provider). By this you accept the terms of the authority.
+        description: Order a wildcard certificate for O(grid_domain) with the C(acme) role, accepting the CA's terms. Needs C(acme_dns_provider).
         type: bool
         default: false
       grid_idle_minutes:
-        description: A branch environment that nobody asks for sleeps after so many minutes, and wakes at the next request; 0 for never.
+        description: Idle minutes until a branch environment pauses; 0 disables it. A request resumes it.
         type: int
         default: 60
       grid_cron_minutes:
-        description: A branch environment that sleeps wakes for its crons when one is due, after so many minutes at the earliest; 0 for never.
+        description: Minimum pause in minutes before an environment resumes for a due cron job; 0 disables it.
         type: int
         default: 5
       grid_replicate_hours:
-        description: >-
-          Where the group has several machines, another one keeps a copy of the data of each branch environment, made anew after so many hours;
-          0 for never.
+        description: Hours between copies of branch data to another grid machine; 0 disables it.
         type: int
         default: 4
       grid_login:
-        description: Whether branch environments ask for a name and a password, before anything of them is seen. The name is C(trivet).
+        description: Require HTTP authentication, as user C(trivet), for branch environments.
         type: bool
         default: false
       grid_login_password:
-        description: That password, which belongs into the vault. Without it the machine makes one, which C(trivet environment info) tells.
+        description: Password for O(grid_login); keep it in the vault. If empty, C(trivet environment info) shows a generated one.
         type: str
         default: ""
       grid_console:
-        description: Whether the machine serves the console and its REST API, at the host C(console) below C(grid_domain).
+        description: Serve the console and REST API at the host C(console) under O(grid_domain).
         type: bool
         default: false
       grid_console_networks:
-        description: IPv4 networks that may reach the console, such as those of an office or a VPN.
+        description: IPv4 networks that may reach the console.
         type: list
         elements: str
         default: ["0.0.0.0/0"]
       grid_console_port:
-        description: Port of the machine itself, at which the router finds the console.
+        description: Local port of the console.
         type: int
         default: 8323
       grid_console_approval:
-        description: Whether a second operator has to agree to a restore or a recovery in the console.
+        description: Require a second operator's approval for a restore or recovery in the console.
         type: bool
         default: false
       grid_openid_issuer:
-        description: Issuer of OpenID Connect by which people sign in to the console, as it names itself; empty for none.
+        description: OpenID Connect issuer URL for the console; empty disables it.
         type: str
         default: ""
       grid_openid_client:
-        description: Id of the console at that provider.
+        description: OpenID Connect client ID.
         type: str
         default: ""
       grid_openid_secret:
-        description: Its secret, which belongs into the vault.
+        description: OpenID Connect client secret. Keep it in the vault.
         type: str
         default: ""
       grid_openid_scope:
-        description: What is asked of the provider. The scope C(groups) is added if the provider advertises it.
+        description: Requested scopes. C(groups) is added if the provider advertises it.
         type: str
         default: openid email
       grid_openid_groups:
-        description: For each group of the claim C(groups), its role by project.
+        description: Maps each value of the C(groups) claim to a role per project.
         type: dict
         default: {}
       grid_waker_port:
-        description: Port of the machine itself, at which the router finds what wakes environments.
+        description: Local port of the service that resumes environments.
         type: int
         default: 8321
       grid_webhook_port:
-        description: Port of the machine itself, at which the router finds what takes the pushes of other repositories.
+        description: Local port of the webhook receiver.
         type: int
         default: 8322
       grid_search_package_directory:
-        description: Directory of the controller with packages of OpenSearch, for branch environments. Without it the machine builds one.
+        description: Controller directory with OpenSearch packages for branch environments. If empty, the machine builds one.
         type: str
         default: "{{ search_repository_local_directory | default('') }}"
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 galaxy_info:
   author: Trivet
-  description: The machine that takes git push, builds releases and deploys them
+  description: Receive Git pushes, then build and deploy releases
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

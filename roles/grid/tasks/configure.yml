@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write what a push may do
+- name: Write the Git account, hooks and grid settings
   trivet.commerce.files:
     directories: "{{ __grid_directories }}"
     files: "{{ __grid_files }}"
@@ -8,17 +8,17 @@
       - {path: ^/etc/sysusers.d/, reload: systemd-sysusers}
       - {path: ^/etc/ssh/, reload: ssh}
 
-- name: Make effective what waits
+- name: Apply pending changes to users and SSH
   trivet.commerce.reload:
     services:
       - {name: systemd-sysusers, script: systemd-sysusers /etc/sysusers.d/trivet-grid.conf}
       - {name: ssh, script: systemctl reload ssh.service}
 
-- name: Have branch environments found by their hosts
+- name: Set up the router for branch environments
   ansible.builtin.include_tasks: router.yml
   when: __grid_has_router
 
-- name: Have the repositories
+- name: Create the Git repositories
   trivet.commerce.files:
     directories: >-
       {{ [{'path': __grid_repository, 'owner': __grid_account, 'group': __grid_account, 'mode': '0750'}]
@@ -33,6 +33,6 @@
   loop_control:
     loop_var: __grid_name
 
-- name: Have pushes to other repositories come here
+- name: Set up webhooks for external repositories
   ansible.builtin.include_tasks: webhook.yml
   when: __grid_followed | length > 0

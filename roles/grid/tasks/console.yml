@@ -1,12 +1,12 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the secret of OpenID Connect
+- name: Write the OpenID Connect secret
   trivet.commerce.files:
     files:
       - {content: "{{ grid_openid_secret }}\n", dest: "{{ __grid_settings }}/openid-secret", mode: "0600"}
   no_log: true
 
-- name: Write the two services of the console
+- name: Write the console units
   trivet.commerce.files:
     files:
       - {src: desk.service.j2, dest: /etc/systemd/system/trivet-desk.service}
@@ -15,12 +15,12 @@
       - {reload: trivet-console, path: /trivet-(desk|console)\.service$}
   register: __grid_console_files
 
-- name: Have them take what waits
+- name: Apply pending changes to the console
   trivet.commerce.reload:
     services:
       - {name: trivet-console, script: "systemctl daemon-reload && systemctl restart {{ __grid_console_units | join(' ') }}"}
 
-- name: Have them run
+- name: Start the console
   trivet.commerce.unit:
     name: "{{ __grid_console_units }}"
     state: started

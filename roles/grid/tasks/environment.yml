@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Each environment that has this machine in its group trivet_grid brings its own inventory.
-- name: Have an SSH key, and read its public half
+# Each environment that lists this machine in trivet_grid installs its own inventory here.
+- name: Create an SSH key and read the public key
   trivet.commerce.command:
     script: |
       set -eu
@@ -14,7 +14,7 @@
   changed_when: "'made' in __grid_public.stderr"
   when: not ansible_check_mode
 
-- name: Let the nodes and the other machines of the grid take it
+- name: Authorize the key on the nodes and the other grid machines
   ansible.builtin.lineinfile:
     path: "~{{ hostvars[item].ansible_user | default('root') }}/.ssh/authorized_keys"
     line: from="{{ trivet_address }}",restrict {{ __grid_public.stdout | trim }}
@@ -25,7 +25,7 @@
   loop: "{{ __grid_nodes + __grid_members }}"
   when: not ansible_check_mode
 
-- name: Read their host keys
+- name: Read the host keys of those machines
   trivet.commerce.command:
     argv: [cat, /etc/ssh/ssh_host_ed25519_key.pub]
   delegate_to: "{{ item }}"
@@ -34,12 +34,12 @@
   changed_when: false
   check_mode: false
 
-- name: Read the inventory and the vault password of the controller
+- name: Read the controller's inventory and vault password
   ansible.builtin.set_fact:
     __grid_inventory: "{{ lookup('trivet.commerce.grid_inventory', __grid_key, __grid_known_hosts ~ '-' ~ trivet_environment) }}"
   no_log: true
 
-- name: Copy the signing keys of the package sources, and further vault files
+- name: Copy the package signing keys and additional vault files
   trivet.commerce.files:
     directories:
       - {path: "{{ __grid_folder }}", mode: "0700"}
@@ -53,7 +53,7 @@
   vars:
     __grid_folder: "{{ __grid_settings }}/inventories/{{ __grid_inventory.label }}"
 
-- name: Bring inventory, vault and the names of the nodes
+- name: Write the inventory, vault and known hosts
   trivet.commerce.files:
     directories:
       - {path: "{{ __grid_folder }}", mode: "0700"}
@@ -72,7 +72,7 @@
       {{ hostvars[answer.item].ansible_host }} {{ answer.stdout.split()[:2] | join(' ') }}
       {% endfor %}
 
-- name: Prove the backups of the environment here, or no more
+- name: Enable or disable backup verification
   trivet.commerce.command:
     script: |
       systemctl daemon-reload

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of the role
+- name: Install the grid packages
   ansible.builtin.apt:
     name: "{{ grid_packages }}"
     install_recommends: false
@@ -8,7 +8,7 @@
     lock_timeout: 120
   when: grid_packages is not subset(ansible_facts['packages'] | default({}) | list)
 
-- name: Read which Python the machine has, and which Trivet
+- name: Read the installed Python and Trivet versions
   trivet.commerce.command:
     script: |
       python3 -c 'import sys; print("python", "%d.%d" % sys.version_info[:2])'
@@ -18,14 +18,14 @@
   changed_when: false
   check_mode: false
 
-- name: Make a wheel of Trivet and of all that it needs, on the controller
+- name: Build wheels of Trivet and its dependencies on the controller
   ansible.builtin.set_fact:
     __grid_wheelhouse: "{{ lookup('trivet.commerce.wheelhouse', __grid_look.stdout_lines | select('match', 'python ') | first | split | last) }}"
 
-- name: Install this Trivet
+- name: Install this version of Trivet
   when: "'trivet ' ~ __grid_wheelhouse.digest not in __grid_look.stdout_lines"
   block:
-    - name: Have the folder of its versions
+    - name: Create the installation directory
       trivet.commerce.files:
         directories:
           - {path: "{{ __grid_program }}"}
@@ -36,8 +36,8 @@
         dest: "{{ __grid_program }}/wheelhouse.tar"
         mode: "0644"
 
-    # The program is exchanged by one rename: a push that is under way goes on with the one that it began with.
-    - name: Install the wheels into an environment of their own
+    # One rename switches versions, so a running push continues with the version that it started with.
+    - name: Install the wheels into a new virtual environment
       trivet.commerce.command:
         script: |
           set -eu
@@ -58,7 +58,7 @@
       changed_when: true
       timeout: 900
 
-- name: Bring the package of the search engine for branch environments
+- name: Copy the search engine package for branch environments
   ansible.builtin.copy:
     src: "{{ item }}"
     dest: /var/cache/trivet/search/
@@ -69,7 +69,7 @@
     - __grid_integration
     - inventory_hostname == __grid_first
 
-- name: Bring the archive of Solr for branch environments
+- name: Fetch the Solr archive for branch environments
   ansible.builtin.include_role:
     name: trivet.commerce.solr
     tasks_from: archive

@@ -1,27 +1,27 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the projects and the group
+- name: Validate the grid settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
-- name: Install what pushes and builds need
+- name: Install the Git and build tools
   ansible.builtin.import_tasks: install.yml
 
-- name: Take branch environments of the first machine
+- name: Configure an additional grid machine
   ansible.builtin.include_tasks: member.yml
   when: inventory_hostname != __grid_first
 
-- name: Take pushes
+- name: Configure the first grid machine
   when: inventory_hostname == __grid_first
   block:
-    - name: Configure the account of pushes and its repositories
+    - name: Configure the Git account and repositories
       ansible.builtin.import_tasks: configure.yml
 
-    - name: Let this machine deploy to the environment
+    - name: Give this machine deploy access to the environment
       ansible.builtin.import_tasks: environment.yml
 
-    # After the inventory, whose nodes tell of a failed order.
-    - name: Have the router's certificate by ACME, or no more
+    # After the inventory is installed, because its nodes report a failed order.
+    - name: Enable or disable ACME for the router's certificate
       ansible.builtin.include_role:
         name: trivet.commerce.acme
       vars:
@@ -30,11 +30,11 @@
         trivet_input_checked: true
       when: __grid_orders or 'lego' in ansible_facts['packages'] | default({})
 
-    - name: Serve the console
+    - name: Set up the console
       ansible.builtin.include_tasks: console.yml
       when: grid_console | bool
 
-    - name: Look for a console that is switched off
+    - name: Find the units of a disabled console
       trivet.commerce.command:
         script: for unit in {{ __grid_console_units | join(' ') }}; do test ! -f /etc/systemd/system/$unit || echo $unit; done
       register: __grid_console_left
@@ -42,18 +42,18 @@
       check_mode: false
       when: not grid_console | bool
 
-    - name: Have it run no more
+    - name: Stop the disabled console
       trivet.commerce.unit:
         name: "{{ __grid_console_left.stdout_lines }}"
         state: stopped
         enabled: false
       when: __grid_console_left.stdout_lines | default([]) | length > 0
 
-    - name: Let it have branch environments on the other machines
+    - name: Connect to the other grid machines
       ansible.builtin.include_tasks: members.yml
       when: __grid_members | length > 0
 
-    - name: Have copies of branch environments on other machines, or no more
+    - name: Enable or disable replication of branch environments
       trivet.commerce.command:
         script: |
           systemctl daemon-reload

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A machine beside the first: it has Incus and this Trivet, and does what the first one says.
-- name: Have nobody but the first machine reach Incus
+# An additional grid machine runs Incus and Trivet, and is controlled by the first machine.
+- name: Restrict Incus access to the first machine
   trivet.commerce.files:
     directories:
       - {path: "{{ __grid_settings }}"}
@@ -14,7 +14,7 @@
     pending:
       - {reload: trivet-member, path: /member\.nft$|/trivet-member\.service$}
 
-- name: Have the rules hold
+- name: Load the firewall rules
   trivet.commerce.reload:
     services:
       - {name: trivet-member, script: systemctl daemon-reload && systemctl restart trivet-member.service}

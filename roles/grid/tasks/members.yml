@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Incus of the first machine's root is a client of Incus of the others. Each has the other's certificate by SSH, so that nobody
-# can stand in between.
-- name: Have the names of the other machines
+# Root on the first machine is an Incus client of the others. Certificates are exchanged over SSH to prevent a
+# man-in-the-middle attack.
+- name: Write the host keys of the other grid machines
   trivet.commerce.files:
     files:
       - {content: "{{ __grid_known }}", dest: "{{ __grid_members_known }}", mode: "0600"}
@@ -12,7 +12,7 @@
       {{ hostvars[answer.item].trivet_address }} {{ answer.stdout.split()[:2] | join(' ') }}
       {% endfor %}
 
-- name: Have a certificate as a client of Incus
+- name: Create an Incus client certificate
   trivet.commerce.command:
     script: |
       set -eu
@@ -22,7 +22,7 @@
   register: __grid_client
   changed_when: "'made' in __grid_client.stderr"
 
-- name: Have the other machines take it
+- name: Trust the client certificate on the other machines
   trivet.commerce.command:
     script: |
       set -eu
@@ -43,7 +43,7 @@
   register: __grid_servers
   changed_when: "'made' in __grid_servers.stderr"
 
-- name: Know the other machines as remotes of Incus
+- name: Add the other machines as Incus remotes
   trivet.commerce.command:
     script: |
       set -eu
@@ -57,7 +57,7 @@
       test "$known" = "$url" && cmp -s member.crt "servercerts/$name.crt" && { rm member.crt; exit; }
       test -z "$known" || incus remote remove "$name"
       incus remote add "$name" "$url" --accept-certificate >/dev/null
-      # The one that it answered with is taken for no more than the one that SSH told.
+      # Trust only the certificate received over SSH, not the one that the server presented.
       mv member.crt "servercerts/$name.crt"
       incus query "$name:/1.0" >/dev/null
       echo made

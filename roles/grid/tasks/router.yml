@@ -6,7 +6,7 @@
     install_recommends: false
     lock_timeout: 120
 
-- name: Have a certificate for every host of the domain
+- name: Create a self-signed wildcard certificate
   trivet.commerce.command:
     script: |
       set -eu
@@ -25,7 +25,7 @@
   register: __grid_certificate
   changed_when: "'made' in __grid_certificate.stdout"
 
-- name: Have a password for the environments
+- name: Set the password for branch environments
   trivet.commerce.command:
     script: |
       set -eu
@@ -43,7 +43,7 @@
   no_log: true
   when: grid_login
 
-- name: Write the configuration of the router, and what starts the environments with the machine
+- name: Write the router configuration and the environment units
   trivet.commerce.files:
     files:
       - {src: router.cfg.j2, dest: /etc/haproxy/haproxy.cfg, validate: haproxy -c -q -f %s}
@@ -56,13 +56,13 @@
       - {reload: haproxy, path: /haproxy\.cfg$}
       - {reload: trivet-waker, path: /trivet-waker\.service$}
 
-- name: Have the router take what waits
+- name: Apply pending changes to the router
   trivet.commerce.reload:
     services:
       - {name: haproxy, script: systemctl reload haproxy.service}
       - {name: trivet-waker, script: systemctl daemon-reload && systemctl restart trivet-waker.service}
 
-- name: Have the router run, and what wakes environments
+- name: Start the router and the auto-resume service
   trivet.commerce.unit:
     name: [haproxy.service, trivet-waker.service]
     state: started

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Have a secret and a deploy key for each project that follows another repository
+- name: Create a secret and a deploy key for each project with an external repository
   trivet.commerce.command:
     script: |
       set -eu
@@ -18,19 +18,19 @@
   register: __grid_webhook_files
   changed_when: "'made' in __grid_webhook_files.stdout"
 
-- name: Write what takes their pushes
+- name: Write the webhook unit
   trivet.commerce.files:
     files:
       - {src: webhook.service.j2, dest: /etc/systemd/system/trivet-webhook.service}
     pending:
       - {reload: trivet-webhook, path: /trivet-webhook\.service$}
 
-- name: Have the service take what waits
+- name: Apply pending changes to the webhook receiver
   trivet.commerce.reload:
     services:
       - {name: trivet-webhook, script: systemctl daemon-reload && systemctl restart trivet-webhook.service}
 
-- name: Have it run
+- name: Start the webhook receiver
   trivet.commerce.unit:
     name: trivet-webhook.service
     state: started

@@ -10,7 +10,7 @@ __grid_known_hosts: /etc/trivet/ssh/known_hosts
 __grid_program: /opt/trivet
 __grid_nodes: "{{ groups['trivet_nodes'] + groups['trivet_web'] | default([]) }}"
 __grid_first: "{{ groups['trivet_grid'][0] }}"
-# Machines beside the first, for branch environments.
+# Additional machines, which run branch environments.
 __grid_members: "{{ groups['trivet_grid'][1:] }}"
 __grid_members_known: /etc/trivet/ssh/known_hosts.members
 __grid_incus_port: 8443
@@ -56,7 +56,7 @@ __grid_files:
   - {src: replicate.timer.j2, dest: /etc/systemd/system/trivet-replicate.timer}
   - {src: authorized_keys.j2, dest: "{{ __grid_settings }}/git-keys"}
   - {content: "{{ __grid_settings_file | to_nice_json(sort_keys=true) }}\n", dest: "{{ __grid_settings }}/projects.json"}
-# Without the keys: the account git reads it.
+# Contains no keys, because the git account can read it.
 __grid_settings_file:
   queue_seconds: "{{ grid_queue_seconds | int }}"
   domain: "{{ grid_domain }}"

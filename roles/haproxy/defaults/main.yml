@@ -23,6 +23,7 @@ haproxy_cdn_direct_networks: []
 haproxy_maxconn: "{{ trivet_sizing.haproxy_maxconn }}"
 haproxy_threads: "{{ trivet_sizing.cpus }}"
 haproxy_web_server_maxconn: "{{ [64, trivet_sizing.php_fpm_max_children * 4] | max }}"
+# nginx returns 502 when PHP-FPM is down. A 503 comes from the shop itself and would be the same on every node.
 haproxy_web_retry_on: conn-failure empty-response 502
 haproxy_health_check_timeout_seconds: 15
 haproxy_health_check_interval_seconds: 1

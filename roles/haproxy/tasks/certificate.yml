@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the certificate that is given
+- name: Write the configured certificate
   trivet.commerce.files:
     directories: [{path: "{{ __haproxy_certificate_file | dirname }}", mode: "0700"}]
     files: [{content: "{{ haproxy_certificate }}", dest: "{{ __haproxy_certificate_file }}", mode: "0600"}]
@@ -8,7 +8,7 @@
   when: haproxy_certificate != ''
   no_log: true
 
-- name: Look for a certificate that lasts
+- name: Read the existing certificate if it is still usable
   trivet.commerce.command:
     script: "{{ __haproxy_print_certificate }}"
   register: __haproxy_certificate

@@ -1,11 +1,11 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Provide the certificate
+- name: Install the certificate
   ansible.builtin.import_tasks: certificate.yml
   when: inventory_hostname in groups['trivet_nodes']
 
-# The application asks for its own pages by HTTPS: by curl, which takes a certificate itself for trusted.
-- name: Have the programs of the node trust its certificate
+# The application requests its own pages over HTTPS with curl, which accepts a leaf certificate as a trust anchor.
+- name: Add the certificate to the node's trust store
   trivet.commerce.command:
     script: |
       set -e
@@ -18,13 +18,13 @@
   changed_when: "'changed' in __haproxy_trusted.stdout"
   when: inventory_hostname in groups['trivet_nodes']
 
-- name: Let the edges in
+- name: Configure access for the edges
   ansible.builtin.import_tasks: edges.yml
   when:
     - lookup('trivet.commerce.contract', 'edge_enabled')
     - inventory_hostname in groups['trivet_nodes']
 
-- name: Write the configuration of HAProxy
+- name: Write the HAProxy configuration
   trivet.commerce.files:
     directories:
       - {path: /etc/systemd/system/haproxy.service.d, mode: "0755"}
@@ -34,7 +34,7 @@
         dest: /etc/haproxy/haproxy.cfg
         group: haproxy
         mode: "0640"
-        # In check mode the files of the link may not be there yet.
+        # In check mode, the edge link files may not exist yet.
         validate: "{{ 'test -s %s' if ansible_check_mode and __haproxy_link.changed | default(false) else 'haproxy -c -f %s' }}"
       - {src: haproxy-wait-idle.j2, dest: "{{ __haproxy_wait_idle }}", mode: "0755", validate: sh -n %s}
       - {src: haproxy-override.conf.j2, dest: /etc/systemd/system/haproxy.service.d/trivet.conf}
@@ -42,7 +42,7 @@
   no_log: true
   register: __haproxy_files
 
-- name: Reload HAProxy where a changed configuration waits
+- name: Apply pending changes to HAProxy
   trivet.commerce.reload:
     services:
       - {name: haproxy, new_process: true, files: [/etc/haproxy/haproxy.cfg, "{{ __haproxy_certificate_file }}"]}

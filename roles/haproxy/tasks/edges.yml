@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the certificate by which nodes and edges know one another
+- name: Write the certificate for mutual TLS between nodes and edges
   trivet.commerce.files:
     files:
       - content: "{{ trivet_secrets.edge_secret | trivet.commerce.edge_link }}"

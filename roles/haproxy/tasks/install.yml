@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of HAProxy
+- name: Install the HAProxy packages
   ansible.builtin.apt:
     name: "{{ haproxy_packages }}"
     install_recommends: false

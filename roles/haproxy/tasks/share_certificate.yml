@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A node that lacks it takes it from any node that has it; a new one is made only when none has.
-- name: Look for a certificate that lasts on the other nodes
+# Copies the certificate from any node that has one. A new one is used only if no node does.
+- name: Read a usable certificate from the other nodes
   trivet.commerce.command:
     script: "{{ __haproxy_print_certificate }}"
   delegate_to: "{{ item }}"
@@ -38,16 +38,16 @@
     pending: [{reload: haproxy}]
   no_log: true
 
-# A rotation plays one node alone. Who has come to trust the certificate of a node would be warned of the next node's.
-# One that is down takes it from the others when it is converged again.
-- name: Write a new one on the nodes that the play leaves out
+# A rollout runs on one node at a time, but clients that trust one node's certificate must get the same from the others.
+# A node that is down copies it at its next converge.
+- name: Write a new certificate to the nodes outside the play
   trivet.commerce.files: *certificate
   delegate_to: "{{ item }}"
   loop: "{{ __haproxy_left_out }}"
   ignore_unreachable: true
   no_log: true
 
-- name: Reload HAProxy on the nodes that the play leaves out
+- name: Reload HAProxy on the nodes outside the play
   trivet.commerce.reload:
     services: [{name: haproxy, new_process: true}]
   delegate_to: "{{ item }}"

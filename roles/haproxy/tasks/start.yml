@@ -5,5 +5,5 @@
     name: haproxy.service
     state: started
     enabled: true
-    # systemd 252 does not notice a new folder of drop-ins by itself.
+    # systemd 252 does not detect a new drop-in directory.
     daemon_reload: "{{ __haproxy_files.changed_files | default([]) | select('match', '/etc/systemd/') | length > 0 }}"

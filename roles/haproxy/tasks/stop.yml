@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Soft: no new connections, and those that are open end with their next response, at the latest after
-# haproxy_hard_stop_after_seconds. Let the gateway hand the node's addresses over first.
-- name: Stop HAProxy when its clients are done
+# HAProxy accepts no new connections and closes open ones after their next response, within haproxy_hard_stop_after_seconds.
+# Move the node's gateway addresses away first.
+- name: Stop HAProxy gracefully
   trivet.commerce.unit:
     name: haproxy.service
     state: stopped

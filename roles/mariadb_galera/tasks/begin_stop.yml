@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Leave it to the role database
+- name: Run the database role
   ansible.builtin.import_role:
     name: trivet.commerce.database
     tasks_from: stop_async

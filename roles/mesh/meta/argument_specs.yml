@@ -2,16 +2,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: Encrypts everything that goes from node to node
+    short_description: Encrypt traffic between nodes with WireGuard
     description:
-      - WireGuard between all nodes, web nodes included. What a node sends to the own address of another one goes through it. So services keep
-        their addresses and ports, and know nothing of it.
-      - From then on a node takes from the others what came through it, and nothing else but VRRP.
-      - The kernel's module where there is one, else C(wireguard-go).
-      - It has no service of the shop, so only the verbs validate, install and configure. Without C(mesh_enabled) they undo it.
+      - Services keep their addresses and ports. Unencrypted traffic between nodes, including web nodes, is dropped except for VRRP.
+      - Uses the kernel module if available, otherwise C(wireguard-go).
     options: &options
       mesh_enabled:
-        description: Whether all traffic between the nodes is encrypted. Set it in the inventory, for all nodes alike.
+        description: Enable the mesh; false removes it. Set it for all nodes.
         type: bool
         default: false
       mesh_packages:
@@ -20,10 +17,10 @@ argument_specs:
         elements: str
         default: [wireguard-go, wireguard-tools]
       mesh_secret:
-        description: What the keys of all nodes follow from.
+        description: Secret from which all node keys are derived.
         type: str
         no_log: true
         default: "{{ trivet_secrets.mesh_secret | default('') }}"
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: mesh
   author: Trivet
-  description: Encrypts everything that goes from node to node
+  description: Encrypt traffic between nodes with WireGuard
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

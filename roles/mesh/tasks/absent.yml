@@ -1,14 +1,14 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look for a mesh that the environment has no more
+- name: Check whether a mesh is installed
   trivet.commerce.command:
     script: if test -e {{ __mesh_settings }}; then echo there; fi
   register: __mesh_look
   changed_when: false
   check_mode: false
 
-# First on all nodes: what comes in the clear is taken again.
-- name: Take what other nodes send unencrypted
+# All nodes must accept unencrypted traffic before any node sends it.
+- name: Accept unencrypted traffic from other nodes
   trivet.commerce.command:
     script: |
       rm -f {{ __mesh_firewall }}
@@ -16,7 +16,7 @@
   changed_when: true
   when: __mesh_look.stdout == 'there'
 
-- name: Send unencrypted, and remove the mesh
+- name: Remove the WireGuard mesh
   trivet.commerce.command:
     script: |
       {{ __mesh_program }} leave

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the members of the mesh and their keys
+- name: Write the mesh peers and keys
   trivet.commerce.files:
     directories:
       - {path: /usr/local/lib/trivet}
@@ -13,25 +13,25 @@
     pending: [{reload: mesh}]
   no_log: true
 
-# On all nodes before the next task on any: where one cannot, nothing has changed for the others.
-- name: Be ready for what comes encrypted
+# Runs on all nodes before any changes its routes, so a failure here does not affect the others.
+- name: Start the WireGuard interface
   trivet.commerce.unit:
     name: trivet-mesh.service
     state: started
     enabled: true
 
-- name: Send encrypted, and take nothing else
+- name: Route traffic between nodes through the mesh
   trivet.commerce.reload:
     services:
       - {name: mesh, script: "{{ __mesh_program }} join && {{ __mesh_program }} use"}
 
-- name: Refuse what other nodes send unencrypted
+- name: Write the firewall rules that drop unencrypted traffic
   trivet.commerce.files:
     files:
       - {src: mesh.nft.j2, dest: "{{ __mesh_firewall }}", mode: "0640", validate: nft --check --file %s}
     pending: [{reload: mesh-firewall}]
 
-- name: Load the changed firewall of the mesh
+- name: Reload the mesh firewall
   trivet.commerce.reload:
     services:
       - {name: mesh-firewall, script: "nft --file {{ __mesh_firewall }}"}

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of the mesh
+- name: Install the mesh packages
   ansible.builtin.apt:
     name: "{{ mesh_packages }}"
     install_recommends: false

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: The mesh has a secret
+- name: Check the mesh secret
   ansible.builtin.assert:
     that: mesh_secret | length >= 16
     fail_msg: trivet_secrets.mesh_secret of {{ trivet_environment }} is missing or shorter than 16 characters; trivet converge generates it

@@ -6,7 +6,7 @@ __mesh_overhead_bytes: 80
 __mesh_program: /usr/local/lib/trivet/mesh
 __mesh_settings: /etc/trivet/mesh.conf
 __mesh_firewall: /etc/nftables.d/trivet-mesh.nft
-# Every machine that runs a part of the shop but for this one; a web node that is being taken away is none any more.
+# All other machines that run part of the shop, except web nodes that are being removed.
 __mesh_peers: >-
   {{ (groups['trivet_nodes'] + (groups['trivet_web'] | default([]) | difference(groups['trivet_web_leaving'] | default([])))) | unique
      | difference([inventory_hostname]) | sort }}

@@ -2,42 +2,41 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: Metrics, transactions, profiles and errors of a shop
+    short_description: Record metrics, transactions, profiles and errors
     description:
-      - A recorder on every machine, and VictoriaMetrics on every service node.
-      - Only where C(metrics_enabled) is true.
+      - Runs a recorder on every machine and VictoriaMetrics on every service node.
     options: &options
       metrics_enabled:
-        description: Whether the environment records metrics. Set it in the inventory, for all nodes alike.
+        description: Enable metrics. Set it for all nodes.
         type: bool
         default: false
       metrics_packages:
-        description: Packages to install on a service node.
+        description: Packages to install on service nodes.
         type: list
         elements: str
         default: [victoria-metrics]
       metrics_keep_days:
-        description: How long samples are kept. A lower value deletes the older ones.
+        description: Sample retention in days. Lowering it deletes older samples.
         type: int
         default: 400
       metrics_slow_request_seconds:
-        description: A request that takes so long is kept, and the next one for its path is profiled.
+        description: Duration in seconds above which a request is stored and the next one for its path is profiled.
         type: float
         default: 1
       metrics_muted_alerts:
-        description: Alert rules that are not applied; any of C(errors), C(slow), C(workers) and C(disk).
+        description: Alert rules to disable, from C(errors), C(slow), C(workers) and C(disk).
         type: list
         elements: str
         default: []
       metrics_otlp_url:
-        description: Where spans go by OTLP over HTTP, such as C(https://collector.example:4318/v1/traces); empty for nowhere.
+        description: OTLP/HTTP endpoint for spans, such as C(https://collector.example:4318/v1/traces).
         type: str
         default: ""
       metrics_otlp_headers:
-        description: Headers for that address, such as its key.
+        description: Headers for that endpoint, such as an API key.
         type: dict
         no_log: true
         default: {}
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: metrics
   author: Trivet
-  description: Metrics, transactions, profiles and errors of a shop
+  description: Record metrics, transactions, profiles and errors
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Nobody would empty MariaDB's slow log any more.
+# Without the recorder, nothing would truncate MariaDB's slow log.
 - name: Stop the recorder, the store and the slow log
   trivet.commerce.command:
     script: |

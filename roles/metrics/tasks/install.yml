@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of the store
+- name: Install the metrics store packages
   ansible.builtin.apt:
     name: "{{ metrics_packages }}"
     install_recommends: false

@@ -1,17 +1,17 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of metrics
+- name: Validate the metrics settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
-- name: Install the store of metrics
+- name: Install the metrics store
   ansible.builtin.import_tasks: install.yml
 
 - name: Configure metrics
   ansible.builtin.import_tasks: configure.yml
 
-- name: Start metrics
+- name: Start the metrics services
   ansible.builtin.import_tasks: start.yml
 
-- name: Stop metrics that the environment has no more
+- name: Stop the metrics services if disabled
   ansible.builtin.import_tasks: absent.yml

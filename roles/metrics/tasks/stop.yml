@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Stop the recorder and the store
+- name: Stop the metrics recorder and store
   trivet.commerce.unit:
     name: "{{ __metrics_units }}"
     state: stopped

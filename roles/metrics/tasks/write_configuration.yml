@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the configuration of metrics
+- name: Write the metrics configuration
   trivet.commerce.files:
     files: "{{ __metrics_files + (__metrics_store_files if __metrics_stores else []) }}"
     links: "{{ __metrics_store_links if __metrics_stores else [] }}"
@@ -10,12 +10,12 @@
   register: __metrics_written
   no_log: true
 
-- name: Let systemd read the changed units of metrics # noqa: no-handler
+- name: Reload systemd for the metrics units # noqa: no-handler
   trivet.commerce.unit:
     daemon_reload: true
   when: __metrics_written is changed
 
-- name: Have metrics take the changes that wait
+- name: Apply pending changes to the metrics services
   trivet.commerce.reload:
     services:
       - {name: trivet-metrics-store, verb: restart}

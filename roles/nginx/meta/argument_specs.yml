@@ -2,13 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: nginx in front of the PHP-FPM pool of the same node
+    short_description: Run nginx in front of the node's PHP-FPM
     description:
-      - What it serves says C(trivet_application).
-      - It listens on the node's address and locally, for HAProxy and for collectors.
+      - Serves the application described by C(trivet_application).
     options: &options
       nginx_packages:
-        description: Packages of the role.
+        description: Packages to install.
         type: list
         elements: str
         default: [nginx]
@@ -17,29 +16,29 @@ argument_specs:
         type: int
         default: 8080
       nginx_worker_connections:
-        description: Most connections of a worker process.
+        description: Connection limit per worker.
         type: int
         default: 2048
       nginx_client_max_body:
-        description: Largest request body. Prefer C(trivet_http_max_body_mib), which PHP follows too.
+        description: Maximum request body. Prefer C(trivet_http_max_body_mib), which also sets PHP's.
         type: str
         default: "{{ lookup('trivet.commerce.contract', 'trivet_http_max_body_mib') }}m"
       nginx_cache_mib:
-        description: Disk for what C(cache) of a project's routes has nginx keep.
+        description: Disk limit in MiB for routes with C(cache).
         type: int
         default: 512
       nginx_fastcgi_read_timeout_seconds:
-        description: How long PHP may send nothing. Prefer C(trivet_http_admin_timeout_seconds).
+        description: PHP read timeout in seconds. Prefer C(trivet_http_admin_timeout_seconds).
         type: int
         default: "{{ query('trivet.commerce.contract', 'trivet_http_timeout_seconds', 'trivet_http_admin_timeout_seconds') | max }}"
       nginx_worker_shutdown_timeout_seconds:
-        description: How long old workers finish their requests after a reload.
+        description: Seconds for old workers to finish requests after a reload.
         type: int
         default: 60
       nginx_stop_timeout_seconds:
-        description: How long a stop waits for requests in flight.
+        description: Seconds that a stop waits for running requests.
         type: int
         default: 60
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the configuration of nginx
+- name: Write the nginx configuration
   trivet.commerce.files:
     directories:
       - {path: /etc/systemd/system/nginx.service.d}
@@ -14,8 +14,8 @@
     absent: [/etc/nginx/sites-enabled/default]
     pending: [{reload: nginx}]
 
-# A daemon that does not run is left to the verb start.
-- name: Reload nginx where a changed configuration waits
+# If nginx is not running, start.yml starts it.
+- name: Apply pending changes to nginx
   trivet.commerce.reload:
     services:
       - {name: nginx, new_process: true, files: [/etc/nginx/nginx.conf]}

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of nginx
+- name: Install the nginx packages
   ansible.builtin.apt:
     name: "{{ nginx_packages }}"
     install_recommends: false

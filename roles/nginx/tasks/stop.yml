@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# SIGQUIT (see the unit's drop-in): requests in flight are answered first.
-- name: Stop nginx when its requests are done
+# The unit's drop-in sends SIGQUIT, so running requests finish first.
+- name: Stop nginx gracefully
   trivet.commerce.unit:
     name: nginx.service
     state: stopped

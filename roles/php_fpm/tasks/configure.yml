@@ -1,10 +1,10 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write what measures each request
+- name: Install the request instrumentation
   ansible.builtin.import_tasks: measure.yml
   when: __php_fpm_contract.metrics_enabled
 
-- name: Write the configuration of PHP-FPM
+- name: Write the PHP-FPM configuration
   trivet.commerce.files:
     directories:
       - {path: "/etc/systemd/system/{{ __php_fpm_service }}.service.d"}
@@ -19,7 +19,7 @@
       - {src: inventory.json.j2, dest: "{{ __php_fpm_pool_file | dirname }}/inventory.json"}
       - src: php-fpm.conf.j2
         dest: "{{ __php_fpm_etc }}/fpm/php-fpm.conf"
-        # The variables of the application may be secrets; the master that reads it is root's.
+        # The application's variables may be secrets. The master process reads this file as root.
         mode: "0640"
         validate: php-fpm{{ php_fpm_version }} --test --fpm-config %s
       - src: service.conf.j2
@@ -43,13 +43,13 @@
       - {reload: application, path: "{{ __php_fpm_instance_settings }}"}
   no_log: "{{ php_fpm_environment | length > 0 }}"
 
-# A daemon that does not run is left to the verb start. One node after the other: the others take the requests meanwhile.
-- name: Reload PHP-FPM where a changed configuration waits
+# One node at a time, so the others keep serving. If PHP-FPM is not running, start.yml starts it.
+- name: Apply pending changes to PHP-FPM
   trivet.commerce.reload:
     services:
       - {name: php-fpm, script: "{{ __php_fpm_reload_script }}"}
-      # The instance that serves; nothing where there is none.
+      # Reloads the active release's instance, if there is one.
       - {name: application, script: trivet-agent release reload}
-      # It is a program of the agent's.
+      # The cron daemon is part of the agent.
       - {name: trivet-cron, verb: restart}
   throttle: 1

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A version stays while a release on this node needs it. Its packaged pool must not start with the machine.
-- name: Remove the versions of PHP that neither the inventory nor a release needs
+# A version is kept while a release on this node needs it, but its packaged pool must not start at boot.
+- name: Remove PHP versions that neither the inventory nor a release needs
   trivet.commerce.command:
     script: |
       set -eu

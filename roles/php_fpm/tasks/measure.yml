@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the file that PHP-FPM runs before the application
+- name: Write the auto_prepend_file that measures requests
   trivet.commerce.files:
     directories:
       - {path: "{{ __php_fpm_measure_file | dirname }}"}

@@ -1,14 +1,14 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A new node, or one that was away during a deploy, has another release, or none.
-- name: Have this node serve the release of the environment
+# A new node, or one that was down during a deploy, has an outdated release or none.
+- name: Sync this node to the active release
   trivet.commerce.command:
     argv: [trivet-agent, release, sync, --wait, "60"]
   register: __php_fpm_synced
   changed_when: (__php_fpm_synced.stdout | default('{}', true) | from_json).changed | default(false)
   when: not ansible_check_mode or 'php' ~ php_fpm_version ~ '-fpm' in ansible_facts['packages'] | default({})
 
-- name: Look whether a release has taken the place of the plain PHP-FPM
+- name: Check whether a release has replaced the default PHP-FPM pool
   trivet.commerce.command:
     argv: [sh, -c, "if command -v trivet-agent >/dev/null; then trivet-agent release list; fi"]
   register: __php_fpm_listed
@@ -16,8 +16,8 @@
   check_mode: false
   when: ansible_check_mode
 
-# Web nodes have no say in who runs the crons.
-- name: Start the daemon of the crons
+# Web nodes never run cron jobs.
+- name: Start the cron daemon
   trivet.commerce.unit:
     name: trivet-cron.service
     state: started
@@ -31,7 +31,7 @@
     state: started
   when: not ansible_check_mode
 
-# The unit is of the type notify: started means that the pool listens.
+# The unit has Type=notify, so the pool is listening once it has started.
 - name: Start PHP-FPM
   trivet.commerce.unit:
     name: "{{ __php_fpm_service }}.service"

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of PHP-FPM
+- name: Validate the PHP-FPM settings
   ansible.builtin.assert:
     quiet: true
     that:
@@ -9,10 +9,10 @@
       - php_fpm_process_manager in ['static', 'dynamic']
       - php_fpm_process_control_timeout_seconds | int > 0
     fail_msg: >-
-      PHP-FPM takes a version such as "8.3", two children or more, a static or dynamic process manager,
-      and a process control timeout, without which a reload drops requests
+      php_fpm_version must be a version such as "8.3", php_fpm_max_children at least 2, php_fpm_process_manager static or dynamic,
+      and php_fpm_process_control_timeout_seconds greater than 0, or a reload would drop requests
 
-- name: Check the settings of New Relic and Blackfire
+- name: Validate the New Relic and Blackfire settings
   ansible.builtin.assert:
     quiet: true
     that: __php_fpm_vendor_complaints == []

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The agent of New Relic or Blackfire. The vendor's package loads the extension; PHP takes it at the reload of configure.yml.
-# A source that does not answer, or has another signature, is not written: it would fail every later update of apt.
+# Installs the New Relic or Blackfire agent. Its package enables the extension, which PHP loads at the reload in configure.yml.
+# A source that is unreachable or has the wrong signature is not written, because it would break every later apt update.
 - name: Write the apt source of {{ __php_fpm_vendor_name }}
   trivet.commerce.files:
     files:
@@ -11,7 +11,7 @@
   vars:
     __php_fpm_vendor_update: apt-get update --error-on=any --no-list-cleanup -o Dir::Etc::SourceParts=- -o Dir::Etc::SourceList=%s
 
-- name: Look at what the node has of {{ __php_fpm_vendor_name }}
+- name: Read the installed packages and extensions of {{ __php_fpm_vendor_name }}
   trivet.commerce.command:
     script: |
       dpkg-query --show --showformat='${db:Status-Status} ${Package}\n' {{ __php_fpm_vendor.packages | join(' ') }} | sed -n 's/^installed //p'
@@ -31,7 +31,7 @@
     - __php_fpm_vendor.packages is not subset(__php_fpm_vendor_look.stdout_lines)
     - not ansible_check_mode
 
-# The key is for root and the application alone. PHP passes over a file that its user may not read.
+# Only root and the application may read the key. PHP skips an ini file that its user cannot read.
 - name: Write the configuration of {{ __php_fpm_vendor_name }}
   trivet.commerce.files:
     files:
@@ -49,8 +49,8 @@
       - {reload: "{{ __php_fpm_vendor.unit }}", path: "^{{ __php_fpm_vendor.daemon_file.dest }}$"}
   no_log: true
 
-# As after an upgrade of Debian, whose PHP came later than the vendor's package.
-- name: Have this version of PHP load {{ __php_fpm_vendor_name }}
+# Needed if PHP was installed after the vendor's package, as in a Debian upgrade.
+- name: Enable the PHP extension {{ __php_fpm_vendor_name }}
   trivet.commerce.command:
     script: |
       loaded() { php-fpm{{ php_fpm_version }} -m | grep -qx {{ __php_fpm_vendor_name }}; }
@@ -62,7 +62,7 @@
   changed_when: true
   when: "'extension ' ~ __php_fpm_vendor_name not in __php_fpm_vendor_look.stdout_lines"
 
-- name: Restart the daemon, where its configuration has changed, of {{ __php_fpm_vendor_name }}
+- name: Apply pending changes to the daemon of {{ __php_fpm_vendor_name }}
   trivet.commerce.reload:
     services:
       - name: "{{ __php_fpm_vendor.unit }}"

@@ -1,14 +1,14 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The source goes last: while it is there, the next converge finishes what was broken off.
-- name: Find what PHP reads of {{ __php_fpm_vendor_name }}
+# The apt source is removed last: while it exists, the next converge completes an interrupted removal.
+- name: Find the PHP ini files of {{ __php_fpm_vendor_name }}
   trivet.commerce.command:
     argv: [find, /etc/php, -name, "*{{ __php_fpm_vendor_name }}.ini"]
   register: __php_fpm_vendor_settings
   changed_when: false
   check_mode: false
 
-- name: Have PHP go on without {{ __php_fpm_vendor_name }}
+- name: Disable the PHP extension {{ __php_fpm_vendor_name }}
   trivet.commerce.files:
     absent: "{{ __php_fpm_vendor_settings.stdout_lines }}"
     pending:

@@ -9,11 +9,11 @@ rabbitmq_virtual_host: "{{ lookup('trivet.commerce.contract', 'rabbitmq_virtual_
 rabbitmq_user: "{{ lookup('trivet.commerce.contract', 'rabbitmq_user') }}"
 rabbitmq_queue_type: quorum
 
-# Set live when they change.
+# Changes are applied live.
 rabbitmq_memory_limit_mib: "{{ trivet_sizing.rabbitmq_memory_limit_mib }}"
 rabbitmq_disk_free_minimum_mib: 512
 
-# A change waits for the next rotation.
+# Changes take effect at the next rollout.
 rabbitmq_wal_max_mib: "{{ trivet_sizing.rabbitmq_memory_limit_mib // 4 }}"
 rabbitmq_net_tick_seconds: 20
 rabbitmq_plugins: []

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: rabbitmq
   author: Trivet
-  description: A RabbitMQ cluster, one broker on each node
+  description: Run a RabbitMQ cluster with one broker per node
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

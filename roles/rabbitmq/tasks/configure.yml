@@ -1,5 +1,5 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Configure RabbitMQ where the environment has it
+- name: Configure RabbitMQ if enabled
   ansible.builtin.import_tasks: write_configuration.yml
   when: rabbitmq_enabled | bool

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What is set on one broker all have.
-- name: Keep virtual host, user and kind of queues of the application
+# Definitions replicate, so one broker is enough.
+- name: Apply the application's virtual host, user and queue type
   trivet.commerce.command:
     cmd: trivet-agent rabbitmq apply
     stdin: "{{ __rabbitmq_definitions | to_json }}"

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Read what every node has of RabbitMQ
+- name: Read the RabbitMQ state of every node
   trivet.commerce.command:
     cmd: trivet-agent rabbitmq report
   delegate_to: "{{ item }}"
@@ -17,10 +17,10 @@
   changed_when: false
   run_once: true
 
-- name: Refuse to form a cluster without its first node
+- name: Check that the first node is in the play
   ansible.builtin.assert:
     that: __rabbitmq_first in ansible_play_hosts
-    fail_msg: A new cluster of RabbitMQ is formed on {{ __rabbitmq_first }}, which is not part of this run.
+    fail_msg: a new RabbitMQ cluster must be formed on {{ __rabbitmq_first }}, which is not part of this run
     quiet: true
   run_once: true
   when: (__rabbitmq_election.stdout | from_json).may_form
@@ -33,7 +33,7 @@
     - inventory_hostname == __rabbitmq_first
     - (__rabbitmq_election.stdout | from_json).may_form
 
-# Where others have data, the first of them that is up is waited for.
+# If other nodes have data, wait until one of them is up.
 - name: Join the cluster
   trivet.commerce.command:
     cmd: trivet-agent rabbitmq start

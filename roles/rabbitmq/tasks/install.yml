@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of RabbitMQ
+- name: Install the RabbitMQ packages
   ansible.builtin.apt:
     name: "{{ rabbitmq_packages }}"
     install_recommends: false

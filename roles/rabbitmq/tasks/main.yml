@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of RabbitMQ
+- name: Validate the RabbitMQ settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
@@ -13,10 +13,10 @@
 - name: Start RabbitMQ
   ansible.builtin.import_tasks: start.yml
 
-- name: Keep what the application finds in RabbitMQ
+- name: Apply the RabbitMQ definitions
   ansible.builtin.import_tasks: definitions.yml
 
-- name: Stop the RabbitMQ that the environment has no more
+- name: Stop RabbitMQ if disabled
   ansible.builtin.import_tasks: absent.yml
   when:
     - not rabbitmq_enabled | bool

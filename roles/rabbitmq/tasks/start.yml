@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Start RabbitMQ where the environment has it
+- name: Start RabbitMQ if enabled
   when: rabbitmq_enabled | bool
   block:
     - name: Read the state of RabbitMQ
@@ -11,7 +11,7 @@
       check_mode: false
       failed_when: __rabbitmq_state.rc != 0 and not ansible_check_mode
 
-    - name: Bring this node into the cluster
+    - name: Join this node to the cluster
       ansible.builtin.include_tasks: join_cluster.yml
       when:
         - not ansible_check_mode

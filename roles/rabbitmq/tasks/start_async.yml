@@ -1,7 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Starts the broker of a member and does not wait for it; one without data joins its cluster at once. Whoever calls
-# this calls start afterwards.
+# A broker without data joins its cluster immediately. The caller must run start afterwards.
 - name: Start RabbitMQ without waiting
   trivet.commerce.command:
     cmd: trivet-agent rabbitmq start

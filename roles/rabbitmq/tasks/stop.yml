@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Begin to stop RabbitMQ
+- name: Stop RabbitMQ without waiting
   ansible.builtin.import_tasks: stop_async.yml
 
-- name: Wait until RabbitMQ is down
+- name: Wait for RabbitMQ to stop
   trivet.commerce.unit:
     name: "{{ __rabbitmq_unit }}"
     state: stopped

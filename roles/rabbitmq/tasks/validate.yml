@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of RabbitMQ
+- name: Validate the RabbitMQ settings
   ansible.builtin.assert:
     that:
       - __rabbitmq_nodes | length in [1, 3]
@@ -11,8 +11,8 @@
       - trivet_secrets.rabbitmq_password | default('') is match('^[A-Za-z0-9_.~-]{16,}$')
       - trivet_secrets.rabbitmq_erlang_cookie | default('') is match('^[A-Za-z0-9_.~-]{16,}$')
     fail_msg: >-
-      RabbitMQ needs one or three nodes, whose names all have a dot or none has, rabbitmq_queue_type {{ __rabbitmq_queue_types | join(' or ') }},
-      rabbitmq_memory_limit_mib of at least 128, rabbitmq_net_tick_seconds of at least 8, and trivet_secrets.rabbitmq_password and
-      trivet_secrets.rabbitmq_erlang_cookie of at least 16 letters, digits and _ . ~ -
+      RabbitMQ needs one or three nodes, either all with a dot in their name or none; rabbitmq_queue_type must be
+      {{ __rabbitmq_queue_types | join(' or ') }}, rabbitmq_memory_limit_mib at least 128 and rabbitmq_net_tick_seconds at least 8;
+      trivet_secrets.rabbitmq_password and trivet_secrets.rabbitmq_erlang_cookie must have at least 16 letters, digits or _ . ~ -
     quiet: true
   when: rabbitmq_enabled | bool

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the configuration of RabbitMQ
+- name: Write the RabbitMQ configuration
   trivet.commerce.files:
     directories:
       - {path: /etc/rabbitmq, owner: rabbitmq, group: rabbitmq}
@@ -14,13 +14,13 @@
       - {content: "[{{ rabbitmq_plugins | sort | join(',') }}].\n", dest: /etc/rabbitmq/enabled_plugins}
       - {src: epmd.socket.conf.j2, dest: "{{ __rabbitmq_epmd }}"}
       - {src: rabbitmq-server.conf.j2, dest: "{{ __rabbitmq_drop_in }}"}
-    # A start of the broker removes its mark.
+    # Starting the broker clears the marker.
     pending:
       - {restart: rabbitmq, path: "^/etc/rabbitmq/(?!conf[.]d)"}
       - {reload: rabbitmq, path: /90-trivet-live.conf$}
   register: __rabbitmq_files
 
-- name: Write the secret that the brokers know each other by
+- name: Write the Erlang cookie
   trivet.commerce.files:
     files:
       - content: "{{ trivet_secrets.rabbitmq_erlang_cookie }}"
@@ -32,19 +32,19 @@
       - {restart: rabbitmq}
   no_log: true
 
-- name: Let systemd read the changed units of RabbitMQ # noqa: no-handler
+- name: Reload systemd for the RabbitMQ units # noqa: no-handler
   trivet.commerce.unit:
     daemon_reload: true
   when: __rabbitmq_files.changed_files | intersect([__rabbitmq_epmd, __rabbitmq_drop_in]) | length > 0
 
-# While a broker runs its name is in the memory of epmd, and would be lost for a minute.
-- name: Have Erlang's port mapper listen where it should, before the first start # noqa: no-handler
+# Only while the broker is stopped: restarting epmd would drop a running broker's name for a minute.
+- name: Restart epmd with its new listen addresses # noqa: no-handler
   trivet.commerce.command:
     script: systemctl is-active --quiet {{ __rabbitmq_unit }} || systemctl restart epmd.socket
   changed_when: true
   when: __rabbitmq_epmd in __rabbitmq_files.changed_files
 
-- name: Give the running RabbitMQ the changed limits that wait
+- name: Apply pending limits to RabbitMQ
   trivet.commerce.reload:
     services:
       - {name: rabbitmq, script: "{{ __rabbitmq_limits_script }}"}

@@ -3,20 +3,20 @@
 __rabbitmq_nodes: "{{ groups['trivet_nodes'] }}"
 __rabbitmq_first: "{{ groups['trivet_nodes'] | first }}"
 __rabbitmq_is_4: "{{ lookup('trivet.commerce.contract', 'base_debian_release') != 'bookworm' }}"
-# RabbitMQ 4 has no mirrored queues any more.
+# RabbitMQ 4 removed mirrored queues.
 __rabbitmq_queue_types: "{{ ['quorum'] + ([] if __rabbitmq_is_4 else ['classic_mirrored']) }}"
 __rabbitmq_unit: rabbitmq-server
 __rabbitmq_cookie: "{{ lookup('trivet.commerce.contract', 'rabbitmq_home') }}/.erlang.cookie"
 __rabbitmq_live: /etc/rabbitmq/conf.d/90-trivet-live.conf
 __rabbitmq_drop_in: /etc/systemd/system/rabbitmq-server.service.d/trivet.conf
-# One that does not run reads them when it starts.
+# A stopped broker reads the limits when it starts.
 __rabbitmq_limits_script: |
   systemctl is-active --quiet {{ __rabbitmq_unit }} || exit 0
   trivet-agent rabbitmq limits --memory-mib {{ rabbitmq_memory_limit_mib | int }} --disk-mib {{ rabbitmq_disk_free_minimum_mib | int }}
 __rabbitmq_epmd: /etc/systemd/system/epmd.socket.d/trivet.conf
-# Erlang takes a host name with a dot for a long one; nodes with long and with short names do not speak to each other.
+# Erlang treats a host name with a dot as a long name. Nodes with long and short names cannot connect to each other.
 __rabbitmq_dotted: "{{ groups['trivet_nodes'] | select('search', '[.]') | list }}"
-# Plugins that open a port, and the port.
+# Plugins that open a port, with the prefix of their settings.
 __rabbitmq_listening_plugins: {rabbitmq_management: management, rabbitmq_prometheus: prometheus}
 __rabbitmq_definitions:
   cluster: "{{ rabbitmq_cluster_name }}"

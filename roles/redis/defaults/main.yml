@@ -6,7 +6,7 @@ redis_cache_port: "{{ lookup('trivet.commerce.contract', 'redis_cache_port') }}"
 redis_session_port: "{{ lookup('trivet.commerce.contract', 'redis_session_port') }}"
 redis_sentinel_port: "{{ lookup('trivet.commerce.contract', 'redis_sentinel_port') }}"
 
-# Set live with CONFIG SET and SENTINEL SET when they change.
+# Changes are applied live with CONFIG SET and SENTINEL SET.
 redis_cache_maxmemory_mib: "{{ trivet_sizing.redis_cache_maxmemory_mib }}"
 redis_cache_policy: allkeys-lru
 redis_session_maxmemory_mib: "{{ trivet_sizing.redis_session_maxmemory_mib }}"
@@ -15,7 +15,7 @@ redis_backlog_mib: 32
 redis_sentinel_down_after_ms: 2000
 redis_sentinel_failover_timeout_ms: 15000
 
-# A change waits for the next rotation.
+# Changes take effect at the next rollout.
 redis_databases: 16
 redis_extra_settings: {}
 

@@ -2,15 +2,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: Redis or Valkey for cache and sessions on each node, with Sentinel
+    short_description: Run Redis or Valkey with Sentinel for cache and sessions
     description:
-      - Both engines have the same units, folders and ports; packages, programs and user have the engine's name.
-      - Two instances on each node, C(cache) (evicts, not kept on disk) and C(session) (never evicts, append-only file), and one Sentinel that watches both.
-      - Who is primary belongs to Sentinel. Ansible names the first node's instances once, at the first start of a cluster; an instance that
-        starts later asks the other nodes' Sentinels for its role before it listens.
+      - Each node runs a C(cache) instance (evicts, not persisted), a C(session) instance (never evicts, append-only file) and a Sentinel.
+      - The first node starts as primary; Sentinel decides from then on. Both engines use the same units, directories and ports.
     options: &options
       redis_engine:
-        description: The engine. Debian 12 has Redis alone, Debian 13 both; V(valkey) is the default there.
+        description: Engine. Debian 12 has only V(redis), its default.
         type: str
         choices: [redis, valkey]
         default: valkey
@@ -20,68 +18,65 @@ argument_specs:
         elements: str
         default: "{{ ['server', 'sentinel', 'tools'] | map('regex_replace', '^', redis_engine ~ '-') | list }}"
       redis_cache_port:
-        description: Port of the cache instance.
+        description: Cache instance port.
         type: int
         default: 6380
       redis_session_port:
-        description: Port of the session instance.
+        description: Session instance port.
         type: int
         default: 6390
       redis_sentinel_port:
-        description: Port of Sentinel, on the node's own address.
+        description: Sentinel port.
         type: int
         default: 26379
       redis_cache_maxmemory_mib:
-        description: Memory of the cache in MiB. Set live.
+        description: Cache memory limit in MiB. Applied live.
         type: int
         default: "{{ trivet_sizing.redis_cache_maxmemory_mib }}"
       redis_cache_policy:
-        description: What the cache drops when it is full. Set live.
+        description: Cache eviction policy. Applied live.
         type: str
         default: allkeys-lru
       redis_session_maxmemory_mib:
-        description: Memory of the sessions in MiB. A full instance refuses new sessions, it never drops one. Set live.
+        description: Session memory limit in MiB, above which new sessions are refused. Applied live.
         type: int
         default: "{{ trivet_sizing.redis_session_maxmemory_mib }}"
       redis_session_min_replicas:
-        description:
-          - Replicas that must be in reach for the session primary to take a write (0 or 1, none where there is one node). Set live.
-          - With C(1), a primary that was cut off from its cluster takes no writes; but so does a new primary for as long as its first replica needs to
-            attach, which customers see as errors at every failover.
+        description: Replicas required for session writes, 0 or 1. 1 stops an isolated primary, but causes errors at every failover. Applied live.
         type: int
         default: 0
       redis_backlog_mib:
-        description: Writes kept for replicas that were away, in MiB. A longer absence ends with a full resync. Set live.
+        description: Replication backlog in MiB. A replica that missed more needs a full resync. Applied live.
         type: int
         default: 32
       redis_sentinel_down_after_ms:
-        description: Milliseconds of silence after which Sentinel takes an instance for down. Set live.
+        description: Milliseconds until Sentinel marks an unresponsive instance down. Applied live.
         type: int
         default: 2000
       redis_sentinel_failover_timeout_ms:
-        description: Milliseconds after which Sentinel gives up a failover and may begin another. Set live.
+        description: Failover timeout in milliseconds. Applied live.
         type: int
         default: 15000
       redis_databases:
-        description: Databases of each instance.
+        description: Databases per instance.
         type: int
         default: 16
       redis_extra_settings:
-        description: More settings of both instances, by name. They need a restart.
+        description: Extra settings for both instances. Changes need a restart.
         type: dict
         default: {}
       redis_role_wait_seconds:
-        description: Seconds that a starting former primary waits for a failover that is under way.
+        description: Seconds that a restarting primary waits for a running failover.
         type: int
         default: 10
       redis_stop_primary:
-        description: Stop an instance even while it is the primary.
+        description: Stop an instance even if it is the primary.
         type: bool
         default: false
       redis_start_timeout_seconds:
-        description: Seconds until replicas are in sync and all Sentinels agree.
+        description: Seconds to wait for replicas to sync and Sentinels to agree.
         type: int
         default: 120
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

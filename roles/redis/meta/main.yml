@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: redis
   author: Trivet
-  description: Redis for cache and sessions on each node, with Sentinel
+  description: Run Redis or Valkey with Sentinel for cache and sessions
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

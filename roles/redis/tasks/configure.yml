@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the configuration of Redis
+- name: Write the Redis configuration
   trivet.commerce.files:
     directories:
       - {path: /etc/redis/trivet, group: "{{ redis_engine }}", mode: "0750"}
@@ -38,7 +38,7 @@
       - {reload: redis, path: "^{{ __redis_helper }}$"}
   register: __redis_files
 
-- name: Write the settings of Redis that hold its password
+- name: Write the Redis settings that contain the password
   trivet.commerce.files:
     files:
       - {src: instance.conf.j2, vars: {instance: cache}, dest: /etc/redis/trivet/cache.conf, group: "{{ redis_engine }}", mode: "0640"}
@@ -49,14 +49,14 @@
         group: "{{ redis_engine }}"
         mode: "0600"
         force: false
-    # A start of the instance removes its mark.
+    # Starting the instance clears the marker.
     pending:
       - {restart: redis-cache, path: /trivet/cache.conf$}
       - {restart: redis-session, path: /trivet/session.conf$}
   register: __redis_secret_files
   no_log: true
 
-- name: Take over the changed configuration of Redis
+- name: Handle the changed Redis configuration
   ansible.builtin.include_tasks: changed.yml
   vars:
     __redis_rewritten: "{{ __redis_files.changed_files + __redis_secret_files.changed_files }}"
@@ -64,7 +64,7 @@
     - __redis_rewritten | length > 0
     - not ansible_check_mode
 
-- name: Give the running Redis the changed settings that wait
+- name: Apply pending live settings to Redis
   trivet.commerce.reload:
     services:
       - {name: redis, script: "{{ __redis_helper }} apply"}

@@ -1,9 +1,9 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Sentinel never forgets another Sentinel by itself: that of a machine which was replaced would count for ever as one whose
-# vote is missing. One Sentinel after the other, each until it knows everybody again; a failover needs the majority meanwhile.
+# Sentinel never removes another Sentinel by itself, so a replaced machine would count as a missing vote forever. Reset one at a
+# time and wait until it has rediscovered the others, because a failover needs a majority in the meantime.
 # Source: Redis documentation, "High availability with Redis Sentinel", section "Removing Sentinels".
-- name: Have the other Sentinels forget the machine that was here
+- name: Reset the other Sentinels to remove the replaced machine
   trivet.commerce.command:
     argv:
       - timeout
@@ -12,7 +12,7 @@
       - -c
       - |
         set -eu
-        # That machine may have the other engine.
+        # The other node may run the other engine.
         cli=$(command -v redis-cli || command -v valkey-cli)
         for instance in cache session; do
           "$cli" -h "$1" -p "$2" SENTINEL RESET "$instance"

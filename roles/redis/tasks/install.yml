@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the packages of Redis
+- name: Install the Redis packages
   ansible.builtin.apt:
     name: "{{ redis_packages }}"
     install_recommends: false

@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Where the node has had the other engine: its packages serve nobody any more, and its files are those of its user. They are not
-# purged: both engines have the same folders.
-- name: Take over from the other engine
+# After a switch between Redis and Valkey, removes the old packages and changes the owner of the data. They are not purged,
+# because both engines use the same directories.
+- name: Remove the previous Redis engine
   trivet.commerce.command:
     script: |
       set -eu
@@ -10,7 +10,7 @@
         sed -n 's/^installed //p')
       test -z "$former" || DEBIAN_FRONTEND=noninteractive apt-get --quiet=2 --yes remove $former >&2
       chown --recursive {{ redis_engine }}:{{ redis_engine }} /var/lib/redis
-      # Redis' package closes the folder of the settings to everybody but its own user.
+      # The Redis package restricts this directory to its own user.
       chown root:root /etc/redis
       chmod 0755 /etc/redis
   changed_when: true

@@ -8,7 +8,7 @@
   check_mode: false
   failed_when: __redis_state.rc != 0 and not ansible_check_mode
 
-- name: Bring the Redis of this node into its cluster
+- name: Join this node's Redis to the cluster
   ansible.builtin.include_tasks: join_cluster.yml
   when:
     - not ansible_check_mode

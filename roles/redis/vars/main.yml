@@ -7,7 +7,7 @@ __redis_first_address: "{{ __redis_addresses | first }}"
 __redis_quorum: "{{ (__redis_nodes | length) // 2 + 1 }}"
 __redis_helper: /usr/local/lib/trivet/redis-node
 __redis_pending: /etc/trivet/pending-restart
-# What the packages bring would start by itself, beside Trivet's own units. Redis' Sentinel has the name of Trivet's.
+# Packaged units that would start alongside Trivet's. redis-sentinel is omitted because Trivet's unit has the same name.
 __redis_foreign_units: "{{ ['redis-server'] if redis_engine == 'redis' else [redis_engine ~ '-server', redis_engine ~ '-sentinel'] }}"
 __redis_masks: >-
   {{ __redis_foreign_units | map('regex_replace', '^(.*)$', '/etc/systemd/system/\1.service')
@@ -20,9 +20,9 @@ __redis_ports:
   cache: "{{ redis_cache_port | int }}"
   session: "{{ redis_session_port | int }}"
 
-# A replica of an older Debian is promoted before one of a newer: an older server cannot read what a newer primary sends.
+# Prefer promoting a replica on an older Debian, because an older server cannot replicate from a newer primary.
 __redis_priority: "{{ lookup('trivet.commerce.contract', 'debian_version') | int * 10 }}"
-# Settings that a running server takes over: one list for the file and for CONFIG SET.
+# Dynamic settings, used for both the configuration file and CONFIG SET.
 __redis_live:
   cache:
     maxmemory: "{{ redis_cache_maxmemory_mib | int * 1048576 }}"

@@ -6,9 +6,9 @@ search_packages: >-
   {{ ['openjdk-' ~ lookup('trivet.commerce.contract', 'search_java_version') ~ '-jre-headless']
      if search_repository_local_directory else [] }}
 
-# Where the package comes from: a directory on the controller (packaging/search/build), or else the vendor's apt repository.
+# The package comes from this controller directory (packaging/search/build), or from the vendor's apt repository if it is empty.
 search_repository_local_directory: ""
-# The newest build of the version there.
+# The newest build of search_version in that directory.
 search_package_files: >-
   {{ (lookup('ansible.builtin.fileglob',
              search_repository_local_directory ~ '/' ~ search_engine ~ '_' ~ search_version ~ '-*.deb', wantlist=true)

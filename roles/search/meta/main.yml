@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: search
   author: Trivet
-  description: OpenSearch or Elasticsearch, one member of the search cluster on each node
+  description: Run an OpenSearch or Elasticsearch member on each node
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

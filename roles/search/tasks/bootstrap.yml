@@ -1,11 +1,10 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Begins with a new node, so that its engine starts while other roles are set up. The role itself, called later, finds all
-# this done and waits for the start.
-- name: Look at the search engine
+# Starts the engine of a new node early, while other roles are set up. main.yml later waits for it.
+- name: Inspect the search engine
   ansible.builtin.import_tasks: look.yml
 
-- name: Install, configure and begin to start the search engine of a new node
+- name: Bootstrap the search engine on a new node
   ansible.builtin.include_tasks: bootstrap_new_node.yml
   when:
     - not __search_active

@@ -3,5 +3,5 @@
 - name: Install and configure the search engine
   ansible.builtin.import_tasks: install_and_configure.yml
 
-- name: Begin to start the search engine
+- name: Start the search engine without waiting
   ansible.builtin.import_tasks: start_async.yml

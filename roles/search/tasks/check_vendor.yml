@@ -16,18 +16,18 @@
   changed_when: false
   check_mode: false
 
-- name: Stop when the key is not the vendor's
+- name: Check the fingerprint of the vendor's key
   ansible.builtin.assert:
     that: __search_fingerprints | sort == (search_repository_key_fingerprint | regex_replace('\s', '') | upper).split(',') | sort
     fail_msg: >-
-      {{ search_repository_key_file }} holds {{ __search_fingerprints }}, and search_repository_key_fingerprint names other keys.
-      For several keys, separate their fingerprints by commas.
+      {{ search_repository_key_file }} contains {{ __search_fingerprints }}, which does not match search_repository_key_fingerprint.
+      For several keys, separate their fingerprints with commas.
     quiet: true
   vars:
-    # The line after "pub" is the primary key's own; those of its subkeys follow a "sub".
+    # The line after "pub" has the primary key's fingerprint. Subkey fingerprints follow "sub".
     __search_fingerprints: "{{ __search_key.stdout | regex_findall('(?m)^pub:.*\\nfpr:+([0-9A-F]+):') }}"
 
-- name: Verify that the vendor's repository is signed by that key, and has the version
+- name: Verify the vendor repository's signature and version
   trivet.commerce.command:
     script: |
       work=$(mktemp -d) && trap 'rm -rf "$work"' EXIT && chmod 755 "$work" && mkdir "$work/partial" "$work/sources" || exit

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Stop when Debian rejects the vendor's key
+- name: Check that Debian accepts the vendor's key
   ansible.builtin.assert:
     that: search_version is version('3', '>=') or lookup('trivet.commerce.contract', 'debian_version') | int < 13
     fail_msg: >-

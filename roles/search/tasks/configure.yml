@@ -1,10 +1,10 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look at the search engine
+- name: Inspect the search engine
   ansible.builtin.include_tasks: look.yml
   when: not (__search_looked | default(false))
 
-- name: Write the configuration of the search engine
+- name: Write the search engine configuration
   trivet.commerce.files:
     directories: "{{ [{'path': __search_drop_in | dirname}] + (__search_java_folders if search_engine == 'opensearch' else []) }}"
     files: "{{ (__search_java_files if search_engine == 'opensearch' else []) + __search_own_files }}"
@@ -18,14 +18,14 @@
       - {src: trivet.conf.j2, dest: "{{ __search_drop_in }}"}
   register: __search_files
 
-- name: Mark the search engine whose version is an older one as waiting for a restart
+- name: Mark an outdated search engine as pending restart
   trivet.commerce.files:
     directories:
       - {path: "{{ __search_marker | dirname }}"}
     files:
       - dest: "{{ __search_marker }}"
         content: "{{ {'service': 'search', 'reason': 'version ' ~ search_version ~ ' is wanted', 'files': []} | to_json }}"
-        # A marker that is there says more: the earlier change.
+        # Keep an existing marker, which describes an earlier change.
         force: false
   when:
     - __search_active

@@ -1,8 +1,8 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# An old-style template of the lowest order: it stands below what whoever makes an index says, and below every template of theirs,
-# of both styles. One of the new style would replace their old ones. Other engines of the cluster learn it from this one.
-- name: Say how many copies an index has beside the first, where its maker does not
+# A legacy template with the lowest order, so index settings and all application templates override it. A composable template
+# would disable the application's legacy ones. The template replicates to the other members.
+- name: Set the default number of index replicas
   trivet.commerce.command:
     script: |
       set -eu

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Look at the search engine
+- name: Inspect the search engine
   ansible.builtin.include_tasks: look.yml
   when: not (__search_looked | default(false))
 
@@ -11,8 +11,8 @@
     policy_rc_d: 101
   when: search_packages is not subset(ansible_facts['packages'] | default({}) | list)
 
-# Jars are never exchanged under a running engine: an upgrade happens in a rotation, between stop and start.
-- name: Install the package of the search engine
+# Never replace the JARs of a running engine. Upgrades happen in a rollout, between stop and start.
+- name: Install the search engine package
   ansible.builtin.include_tasks: "{{ 'install_local.yml' if search_repository_local_directory else 'install_vendor.yml' }}"
   when:
     - not __search_is_wanted

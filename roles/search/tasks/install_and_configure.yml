@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Where the engine is down this brings the version that is wanted: a new node's first, or a rotation's next one.
-- name: Look at the search engine
+# Installs search_version if the engine is stopped, as on a new node or during a rollout.
+- name: Inspect the search engine
   ansible.builtin.include_tasks: look.yml
   when: not (__search_looked | default(false))
 

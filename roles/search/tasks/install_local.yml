@@ -1,10 +1,10 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# For another version than the node has, and where the role is used alone: site.yml has it in the transaction of all packages.
+# For a version change, or when the role runs on its own. site.yml installs the first version with all other packages.
 - name: Check that the package is on the controller
   ansible.builtin.import_tasks: package_there.yml
 
-- name: Make a place for the package
+- name: Create the package cache directory
   trivet.commerce.files:
     directories:
       - {path: "{{ __search_package_cache }}"}

@@ -10,7 +10,7 @@
     files:
       - {content: "{{ lookup('ansible.builtin.file', search_repository_key_file) }}\n", dest: "{{ __search_keyring }}"}
       - {src: vendor.sources.j2, dest: /etc/apt/sources.list.d/trivet-search.sources}
-      # An upgrade of all packages leaves the version of the engine to search_version.
+      # Pin the engine to search_version during a full package upgrade.
       - content: |
           Package: {{ search_engine }}
           Pin: version {{ search_version }}*
@@ -30,8 +30,8 @@
     OPENSEARCH_INITIAL_ADMIN_PASSWORD: "Aa1-{{ lookup('ansible.builtin.password', '/dev/null', length=32, chars=['ascii_letters', 'digits']) }}"
   when: not ansible_check_mode
 
-# The package's install script edits that file, so dpkg keeps the old one. OpenSearch 3 does not start with that of 2.
-- name: Take the JVM options of the new package
+# The package's install script edits this file, so dpkg keeps the old one. OpenSearch 3 does not start with version 2's options.
+- name: Use the new package's JVM options
   trivet.commerce.command:
     script: |
       file=/etc/{{ search_engine }}/jvm.options

@@ -1,17 +1,17 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Form the cluster when it is a new one
+- name: Set the initial nodes of a new cluster
   ansible.builtin.import_tasks: name_initial_nodes.yml
 
-# Waits for a start that tasks/start_async.yml began.
-- name: Start the service of the search engine
+# Also waits for a start from start_async.yml.
+- name: Start the search engine service
   trivet.commerce.unit:
     name: "{{ __search_unit }}"
     state: started
     enabled: true
     daemon_reload: "{{ 'begun' not in __search_look.stdout_lines or __search_files is defined }}"
 
-- name: Wait until the search engine of this node is in the cluster
+- name: Wait for this node to join the search cluster
   trivet.commerce.command:
     argv: [curl, --noproxy, '*', --silent, --show-error, --fail, --max-time, "15", "{{ __search_url }}/_cluster/state/master_node?master_timeout=5s"]
   register: __search_joined
@@ -20,7 +20,7 @@
   delay: 1
   retries: "{{ search_start_timeout_seconds | int }}"
 
-- name: Remember that this node is in a cluster
+- name: Record the cluster membership
   trivet.commerce.files:
     files:
       - content: "{{ (__search_joined.stdout | from_json).cluster_uuid }}\n"

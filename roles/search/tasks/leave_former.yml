@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Debian has one version of Java for long; another one gets no updates any more.
-- name: Remove other versions of Java than the engine runs on
+# Each Debian release maintains one Java version; others get no updates.
+- name: Remove unused Java versions
   trivet.commerce.command:
     script: |
       set -eu

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# All that the other tasks have to know of the node, in one execution.
+# Collects everything that the other tasks need in one execution.
 - name: Read the state of the search engine
   trivet.commerce.command:
     script: |

@@ -1,13 +1,13 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of the search engine
+- name: Validate the search engine settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
-- name: Look at the search engine
+- name: Inspect the search engine
   ansible.builtin.import_tasks: look.yml
 
-- name: Install and configure the search engine, unless bootstrap.yml did it a moment ago
+- name: Install and configure the search engine unless bootstrap.yml already did
   ansible.builtin.include_tasks: install_and_configure.yml
   vars:
     __search_looked: true
@@ -18,6 +18,6 @@
   vars:
     __search_looked: true
 
-- name: Have an index survive the loss of a node
+- name: Configure index replication
   ansible.builtin.include_tasks: copies.yml
   when: not ansible_check_mode

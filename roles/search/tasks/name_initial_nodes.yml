@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Fails closed: only when every node takes part in this run and none has ever been in a cluster.
-- name: Name the nodes that form the cluster
+# For safety, only if all nodes are in this run and none has ever joined a cluster.
+- name: Write the list of initial cluster nodes
   trivet.commerce.files:
     files:
       - {content: "TRIVET_INITIAL_NODES={{ __search_nodes | join(',') }}\n", dest: "{{ __search_formation }}"}

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Stop when the package of the search engine is not there
+- name: Check that the controller has the search engine package
   ansible.builtin.assert:
     that: search_package_files | length > 0
     fail_msg: >-
@@ -12,7 +12,7 @@
     - not __search_is_wanted
     - not __search_is_newer
 
-- name: Stop when the vendor's repository cannot provide the package
+- name: Check that the vendor's repository provides the package
   ansible.builtin.include_tasks: check_vendor.yml
   when:
     - search_repository_local_directory | length == 0

@@ -1,27 +1,27 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Begins the start of a configured engine and does not wait for it: of all services it takes longest, and needs none of the
-# others. Whoever calls this calls start afterwards: until then nobody takes the start for done.
-- name: Look at the search engine, unless configure.yml did it a moment ago
+# Starts a configured engine without waiting: it is the slowest service and depends on no other. The start counts as incomplete
+# until the caller runs start.
+- name: Inspect the search engine unless configure.yml already did
   ansible.builtin.include_tasks: look.yml
   when: __search_files is not defined
 
-- name: Begin to start the search engine where it is not in its cluster
+- name: Start the search engine if it is not in its cluster
   when:
     - not __search_settled
     - not ansible_check_mode
   block:
-    - name: Form the cluster when it is a new one
+    - name: Set the initial nodes of a new cluster
       ansible.builtin.import_tasks: name_initial_nodes.yml
 
-    - name: Remember that the start is to be waited for
+    - name: Mark the start as incomplete
       trivet.commerce.files:
         directories:
           - {path: "{{ __search_begun | dirname }}"}
         files:
           - {src: begun.conf.j2, dest: "{{ __search_begun }}"}
 
-    - name: Begin to start the search engine
+    - name: Start the search engine without waiting
       trivet.commerce.unit:
         name: "{{ __search_unit }}"
         state: started

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Stop the service of the search engine
+- name: Stop the search engine service
   trivet.commerce.unit:
     name: "{{ __search_unit }}"
     state: stopped

@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Begins the stop and does not wait for it. Whoever calls this calls stop afterwards.
-- name: Begin to stop the search engine
+# The caller must run stop afterwards.
+- name: Stop the search engine without waiting
   trivet.commerce.unit:
     name: "{{ __search_unit }}"
     state: stopped

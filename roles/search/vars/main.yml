@@ -6,24 +6,24 @@ __search_drop_in: "/etc/systemd/system/{{ __search_unit }}.d/trivet.conf"
 # JAVA_HOME of OpenSearch's start script: templates/java.j2.
 __search_java: /usr/local/lib/trivet-search
 __search_marker: /etc/trivet/pending-restart/search
-# The agent's mark of tasks/disable.yml: to be enabled again, by whom it says.
+# The agent's flag from tasks/disable.yml. It records who must enable the unit again.
 __search_disabled: "/var/lib/trivet/disabled-units/{{ search_engine }}"
-# Lies with the data and is lost with the data: says that this node has been part of a formed cluster.
+# Records that this node has joined a cluster. Stored with the data, so both are lost together.
 __search_formed: "/var/lib/{{ search_engine }}/trivet-cluster"
-# In memory only: the first formation's list of nodes can never outlive a boot.
+# On tmpfs, so the list of initial nodes never survives a reboot.
 __search_formation: /run/trivet-search.env
-# A start that tasks/start_async.yml began and tasks/start.yml has not yet waited for; what is in it holds for that start alone.
+# Exists from tasks/start_async.yml until tasks/start.yml completes. Its settings apply only to that start.
 __search_begun: "/run/systemd/system/{{ __search_unit }}.d/trivet-begun.conf"
 __search_package_cache: /var/cache/trivet
 __search_keyring: /etc/apt/keyrings/trivet-search.asc
 
 __search_nodes: "{{ groups['trivet_nodes'] }}"
 __search_single: "{{ __search_nodes | length == 1 }}"
-# With one node a second copy could not be placed anywhere.
+# A single node has nowhere to place a replica.
 __search_copies: "{{ 0 if __search_single else 1 }}"
 __search_url: "http://{{ trivet_address }}:{{ search_http_port }}"
 
-# What tasks/look.yml saw: the state of the unit, "enabled", "formed", "begun", "map_count <number>".
+# Results of tasks/look.yml: the unit's state, "enabled", "formed", "begun", "map_count <number>".
 __search_active: >-
   {{ __search_look.stdout_lines | intersect(['active', 'activating', 'deactivating', 'reloading']) | length > 0 }}
 __search_settled: >-
@@ -34,12 +34,12 @@ __search_mmap: >-
          and __search_look.stdout | regex_search('(?m)^map_count (\d+)$', '\1') | default(['0'], true) | first | int >= 262144) }}
 
 __search_installed: "{{ (ansible_facts['packages'] | default({}))[search_engine] | default('') | string }}"
-# Debian's revision, as in 2.19.4-1, is not the engine's.
+# Strip the Debian revision, as in 2.19.4-1.
 __search_installed_version: "{{ __search_installed.split('-') | first }}"
 __search_is_wanted: "{{ __search_installed_version == search_version }}"
 __search_is_older: "{{ __search_installed != '' and __search_installed_version is version(search_version, '<') }}"
-# No engine reads what a newer one wrote.
+# An engine cannot read data written by a newer version.
 __search_is_newer: "{{ __search_installed != '' and __search_installed_version is version(search_version, '>') }}"
-# The Java of Debian that packages of packaging/search run on; the vendor's bring their own.
+# The Java versions that packages from packaging/search support. Vendor packages include their own.
 __search_runs_on: >-
   {{ {'elasticsearch': ['17'], 'opensearch': ['21'] if search_version is version('3.0', '>=') else ['17', '21']}[search_engine] }}

@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: solr
   author: Trivet
-  description: Solr on one node at a time, with its cores on the shared volume
+  description: Run Solr on one node at a time
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

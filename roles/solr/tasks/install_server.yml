@@ -8,16 +8,16 @@
     policy_rc_d: 101
   when: solr_packages is not subset(ansible_facts['packages'] | default({}) | list)
 
-- name: Look for this version of Solr
+- name: Check whether this Solr version is installed
   ansible.builtin.stat:
     path: "{{ __solr_program }}"
   register: __solr_installed
 
-- name: Bring the archive of Solr
+- name: Fetch the Solr archive
   ansible.builtin.include_tasks: archive.yml
   when: not __solr_installed.stat.exists
 
-# Beside the version that runs, and whole or not at all.
+# Installs atomically, alongside the running version.
 - name: Unpack Solr
   trivet.commerce.command:
     script: |
@@ -26,7 +26,7 @@
       mkdir -p {{ __solr_program }}.new
       tar -xf {{ __solr_archive }} -C {{ __solr_program }}.new --strip-components=1 --no-same-owner
       test -e {{ __solr_program }}.new/server/solr-webapp/webapp/WEB-INF/lib/solr-core-{{ solr_version }}*.jar ||
-        { echo "solr_archive is no binary release of Solr {{ solr_version }}: correct it, or solr_version" >&2; exit 1; }
+        { echo "solr_archive is not a binary release of Solr {{ solr_version }}: correct it or solr_version" >&2; exit 1; }
       sync -f {{ __solr_program }}.new
       mv {{ __solr_program }}.new {{ __solr_program }}
       rm {{ __solr_archive }}

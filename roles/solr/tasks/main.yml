@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of Solr
+- name: Validate the Solr settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
@@ -14,7 +14,7 @@
   ansible.builtin.import_tasks: start.yml
 
 # The cores stay on the shared volume.
-- name: End the Solr that the environment has no more
+- name: Remove the Solr service if disabled
   trivet.commerce.command:
     script: |
       set -e

@@ -1,14 +1,14 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Have this node wait for its turn to run Solr
+- name: Start the Solr supervisor
   trivet.commerce.unit:
     name: [trivet-solr.service]
     state: started
     enabled: true
   when: solr_enabled | bool
 
-# In a rotation this node is drained, and may be the only one.
-- name: Wait until Solr answers
+# Skipped while this node is drained for a rollout, because it may be the only node.
+- name: Wait for Solr to respond
   trivet.commerce.command:
     script: test -e {{ lookup('trivet.commerce.contract', 'drain_directory') }}/solr || trivet-agent solr status
   register: __solr_answered

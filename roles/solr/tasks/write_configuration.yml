@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Write the unit and the account of Solr
+- name: Write the Solr unit and user
   trivet.commerce.files:
     directories:
       - {path: /etc/sysusers.d}
@@ -11,7 +11,7 @@
       - {restart: solr, path: /trivet-solr.service$}
   register: __solr_files
 
-- name: Let systemd read the changed unit of Solr # noqa: no-handler
+- name: Reload systemd for the Solr unit # noqa: no-handler
   trivet.commerce.unit:
     daemon_reload: true
   when: __solr_files is changed

@@ -2,31 +2,30 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 argument_specs:
   main:
-    short_description: The demonstration shop on every node
+    short_description: Install the demo shop
     description:
-      - 'Puts the shop''s code on every node, read-only, with its four writable directories on the shared volume, and installs it once: database, pictures,
-        search index and app/etc/env.php.'
+      - Copies read-only code to every node, links its writable directories to the shared volume, and runs the shop's installer once.
     options: &options
       store_source:
         type: str
-        description: Folder on the controller that holds the shop's code.
+        description: Controller directory with the shop's code.
         default: '{{ role_path }}/../../demo/store'
       store_base_url:
         type: str
-        description: Address of the shop.
+        description: Base URL.
         default: http://{{ trivet_domains | first }}/
       store_database_name:
         type: str
-        description: Database of the shop.
+        description: Database name.
         default: store
       store_database_user:
         type: str
-        description: Account of the shop in the database.
+        description: Database user.
         default: store
       store_search_index_prefix:
         type: str
-        description: First part of the names of the shop's indices.
+        description: Prefix of the search indices.
         default: store
   validate:
-    short_description: The input of the role, checked before anything is touched
+    short_description: Validate the role's variables without changing anything
     options: *options

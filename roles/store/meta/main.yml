@@ -3,7 +3,7 @@
 galaxy_info:
   role_name: store
   author: Trivet
-  description: The demonstration shop, read-only on each node, and its database, pictures and search index
+  description: Install the demo shop
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

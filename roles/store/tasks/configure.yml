@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Bring the code to the node
+- name: Copy the code to the node
   trivet.commerce.files:
     directories:
       - {path: "{{ __store_archive_path | dirname }}"}
@@ -9,8 +9,8 @@
     files:
       - {content_base64: "{{ __store_archive }}", dest: "{{ __store_archive_path }}"}
 
-# The new tree is made beside the old one and changes places with it in one step.
-- name: Unpack the code with its links to the shared volume
+# The new tree is built alongside the old one and swapped in atomically.
+- name: Unpack the code and link it to the shared volume
   trivet.commerce.command:
     script: |
       set -eu
@@ -41,7 +41,7 @@
   run_once: true
   when: inventory_hostname in groups['trivet_nodes']
   block:
-    - name: Create the database and the account of the shop
+    - name: Create the shop's database and user
       trivet.commerce.command:
         argv: [mariadb, --batch, --skip-column-names, --delimiter=//]
         stdin: "{{ lookup('ansible.builtin.template', 'database.sql.j2') }}"
@@ -49,7 +49,7 @@
       changed_when: "'changed' in __store_database.stdout"
       no_log: true
 
-    - name: Install the shop, or find that nothing is missing
+    - name: Run the shop's installer
       trivet.commerce.command:
         argv: "{{ ['env', '--chdir=/', 'runuser', '-u', trivet_application.user, '--'] + __store_install }}"
         stdin: "{{ __store_settings | to_json }}"
@@ -60,20 +60,20 @@
       delay: 3
       no_log: true
   rescue:
-    # The two tasks hide what they were given; their errors hold no secret.
-    - name: Say why the shop could not be installed
+    # Both tasks use no_log, but their error output contains no secrets.
+    - name: Report why the installation failed
       ansible.builtin.fail:
         msg: "{{ (__store_setup | default(__store_database)).stderr | default('The command could not be started.', true) }}"
 
-# Every node has what one of them has written; a web node is configured by another play.
-- name: Mark PHP-FPM of every node as waiting for the new settings
+# All nodes share the env.php that one of them wrote. Web nodes are configured by another play.
+- name: Mark PHP-FPM as pending reload on every node
   trivet.commerce.command:
     script: "{{ __store_mark }}"
   changed_when: true
   when: "'env.php' in hostvars[groups['trivet_nodes'] | first].__store_setup.stdout | default('')"
 
-# PHP-FPM never looks at a file twice (opcache.validate_timestamps=0). Where it is stopped, or not there yet, it stays so.
-- name: Reload PHP-FPM where new code or settings of the shop wait
+# PHP-FPM never rechecks a file (opcache.validate_timestamps=0). If it is stopped or not installed, nothing happens.
+- name: Apply pending code and settings changes to PHP-FPM
   trivet.commerce.reload:
     services:
       - {name: php-fpm, script: "trivet-agent web reload php{{ __store_contract.php_fpm_version }}-fpm.service"}

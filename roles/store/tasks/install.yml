@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Install the PHP that the shop runs with
+- name: Install PHP for the shop
   ansible.builtin.import_role:
     name: trivet.commerce.php_fpm
     tasks_from: install

@@ -1,18 +1,18 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of the shop
+- name: Validate the shop settings
   ansible.builtin.import_tasks: validate.yml
   when: not (trivet_input_checked | default(false))
 
-# A deploy brought another code and its own settings: they are the deploy's from then on.
-- name: See whether a release serves on this environment
+# After the first deploy, deploys manage the code and settings instead of this role.
+- name: Check whether the environment has a deployed release
   trivet.commerce.command:
     script: |
       test -x /usr/local/bin/trivet-agent || { echo '{}'; exit 0; }
       trivet-agent release list
   register: __store_releases
   changed_when: false
-  # Without the shared volume nobody knows.
+  # The answer is unknown without the shared volume.
   failed_when: __store_releases.rc != 0 or (__store_releases.stdout | from_json).error is defined and not ansible_check_mode
   check_mode: false
 

@@ -1,6 +1,6 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-- name: Check the settings of the shop
+- name: Validate the shop settings
   ansible.builtin.assert:
     that:
       - (store_source ~ '/bin/store') is file
@@ -11,7 +11,7 @@
       - store_database_name is match('^[a-z0-9_]{1,64}$')
       - store_database_user is match('^[a-z0-9_]{1,32}$')
     fail_msg: >-
-      The shop needs its code at {{ store_source }}, the secrets store_database_password, redis_password and
-      store_crypt_key of at least 16 characters in trivet_secrets, a base address like https://shop.example/, and
-      a database and an account with simple names.
+      the shop needs its code at {{ store_source }}; store_database_password, redis_password and store_crypt_key in trivet_secrets
+      must have at least 16 characters; store_base_url must be a URL like https://shop.example/; store_database_name and
+      store_database_user may contain only lowercase letters, digits and _
     quiet: true

@@ -1,11 +1,11 @@
 ---
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The code as one archive that is the same whoever makes it, in base64.
+# A reproducible archive of the code, in base64.
 __store_archive: >-
   {{ lookup('ansible.builtin.pipe', "tar --create --gzip --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner"
      ~ " --mode=u=rwX,go=rX --exclude=./tests --exclude=./application.yml --directory=" ~ (store_source | quote) ~ " . | base64 --wrap=0") }}
 __store_archive_path: /var/lib/trivet/store.tar.gz
-# Marks on the node, as trivet.commerce.files does, what a script is about to change.
+# Writes a pending-reload marker, as trivet.commerce.files does, before a script changes the code.
 __store_mark: |
   mkdir -p /etc/trivet/pending-reload
   printf '{"service": "php-fpm", "since": %s, "reason": "new code or settings of the shop"}' "$(date +%s.%N)" >/etc/trivet/pending-reload/.php-fpm
@@ -15,14 +15,14 @@ __store_install: ["{{ trivet_application.home }}/bin/store", "setup:install", --
 
 __store_contract: "{{ lookup('trivet.commerce.contract') }}"
 __store_backends: "{{ __store_contract.backends }}"
-# Magento's word for it.
+# The engine's name in Magento's configuration.
 __store_search_engine: >-
   {{ __store_contract.search_engine
      ~ ('' if __store_contract.search_engine == 'opensearch' else __store_contract.search_version.split('.') | first) }}
 
-# The node's own HAProxy knows who serves.
+# The local HAProxy routes to the active servers.
 __store_local: 127.0.0.1
-# What bin/store setup:install takes on standard input.
+# The input of bin/store setup:install.
 __store_settings:
   base_url: "{{ store_base_url }}"
   crypt_key: "{{ trivet_secrets.store_crypt_key }}"

@@ -1,12 +1,12 @@
 ---
-# What every environment shares. Each inventory links here: inventories/<name>/group_vars/all/common.yml.
-# Secrets are not here: `trivet converge` generates them into group_vars/all/secrets.yml (ansible-vault, never in git).
+# Variables shared by all environments. Each inventory links to this file as group_vars/all/common.yml.
+# `trivet converge` generates the secrets into group_vars/all/secrets.yml (ansible-vault, never in git).
 
-# The node's own private address and the interface that holds it.
+# The node's private address and its interface.
 trivet_address: "{{ ansible_host | default(inventory_hostname) }}"
 trivet_interface: "{{ ansible_facts['default_ipv4']['interface'] | default('eth0') }}"
 
-# Settings of the services that follow from what a node really has (docs/sizing.md).
+# Service settings computed from the node's actual CPU and memory (docs/sizing.md).
 trivet_sizing: >-
   {{ {'cpus': ansible_facts['processor_nproc'], 'memory_mib': ansible_facts['memtotal_mb'],
       'nodes': groups['trivet_nodes'] | length,
@@ -16,5 +16,5 @@ trivet_sizing: >-
 # Networks that may use SSH.
 trivet_admin_networks: ["0.0.0.0/0", "::/0"]
 
-# Connection: one interpreter on every supported Debian, so that nothing is probed.
+# The same on every supported Debian, so interpreter discovery is skipped.
 ansible_python_interpreter: /usr/bin/python3
