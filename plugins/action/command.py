@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs a command of ``trivet.commerce.command`` on the node."""
+"""Action plugin for ``trivet.commerce.command``."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ NO_OUTPUT: dict[str, Any] = {"stdout": "", "stdout_lines": [], "stderr": "", "st
 
 
 class ActionModule(ActionOnNode):
-    """A command without a module."""
+    """Run a command on the node without transferring a module."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
@@ -28,17 +28,17 @@ class ActionModule(ActionOnNode):
         if self._task.check_mode:
             return {**result, **NOT_RUN, **NO_OUTPUT}
         if arguments["script"] is not None:
-            answer = self.run_script(arguments["script"], arguments["stdin"])
+            process = self.run_script(arguments["script"], arguments["stdin"])
         else:
-            words = arguments["argv"] or shlex.split(arguments["cmd"] or "")
-            answer = self.run_words(words, arguments["stdin"])
-        # As Ansible's own: what is compared with a word ends with it.
+            argv = arguments["argv"] or shlex.split(arguments["cmd"] or "")
+            process = self.run_argv(argv, arguments["stdin"])
+        # Strip trailing newlines, as ansible.builtin.command does.
         for stream in ("stdout", "stderr"):
-            answer[stream] = answer[stream].rstrip("\r\n")
-            answer[f"{stream}_lines"] = answer[stream].splitlines()
-        result.update(answer, changed=True)
-        if answer["rc"] != 0:
-            # The agent gives its reason on standard output, which nobody shows of a task that failed.
-            reason = [] if answer["stderr"] else answer["stdout_lines"][-1:]
-            result.update(failed=True, msg=": ".join([f"exit code {answer['rc']}", *reason]))
+            process[stream] = process[stream].rstrip("\r\n")
+            process[f"{stream}_lines"] = process[stream].splitlines()
+        result.update(process, changed=True)
+        if process["rc"] != 0:
+            # The agent prints its error to stdout, which Ansible does not show for a failed task.
+            reason = [] if process["stderr"] else process["stdout_lines"][-1:]
+            result.update(failed=True, msg=": ".join([f"exit code {process['rc']}", *reason]))
         return result

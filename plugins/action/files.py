@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Renders the templates of ``trivet.commerce.files`` on the controller, then applies the tree on the node."""
+"""Action plugin for ``trivet.commerce.files``."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ FILE_OPTIONS = {
     **ATTRIBUTES,
     "src": {"type": "str"},
     "vars": {"type": "dict", "default": {}},
-    # Without no_log=False Ansible warns of the name; what is secret is for the task to say.
+    # no_log=False suppresses Ansible's warning about the name. Tasks with secrets set no_log themselves.
     "content": {"type": "str", "no_log": False},
     "content_base64": {"type": "str"},
     "dest": {"type": "path", "required": True},
@@ -45,7 +45,7 @@ OPTIONS = {
 
 
 class ActionModule(ActionOnNode):
-    """One program on the node for the whole configuration tree of a service."""
+    """Render templates on the controller, then apply all files on the node in one execution."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
@@ -59,7 +59,7 @@ class ActionModule(ActionOnNode):
         source, variables = entry.pop("src"), entry.pop("vars")
         if source is None:
             if entry["content"] is None and entry["content_base64"] is None:
-                raise AnsibleActionFail(f"{entry['dest']}: one of src, content and content_base64 is needed")
+                raise AnsibleActionFail(f"{entry['dest']}: one of src, content and content_base64 is required")
             return entry
         try:
             path = self._find_needle("templates", source)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks the agent of a node for the state of its Galera member, for ``trivet.commerce.galera_state``."""
+"""Action plugin for ``trivet.commerce.galera_state``."""
 
 from __future__ import annotations
 
@@ -11,23 +11,23 @@ from ansible_collections.trivet.commerce.plugins.plugin_utils.on_node import Act
 
 OPTIONS = {"members": {"type": "dict"}}
 NOT_FOUND = 127
-"""Exit code of a shell that finds no such program."""
-NOTHING_YET = {"unit": "inactive", "synced": False, "standalone": False, "primary": False}
+"""The shell's exit code for a missing command."""
+STATE_WITHOUT_AGENT = {"unit": "inactive", "synced": False, "standalone": False, "primary": False}
 
 
 class ActionModule(ActionOnNode):
-    """The agent's answers, without a module."""
+    """Query the node's agent for the state of its Galera member."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
         members = arguments["members"]
         if members is None:
-            return {**result, "changed": False, **self._ask_agent("report")}
-        decision = self._ask_agent("elect", json.dumps(members))
+            return {**result, "changed": False, **self._query_agent("report")}
+        decision = self._query_agent("elect", json.dumps(members))
         if decision["formation"] is None:
             raise AnsibleActionFail(
-                "No member of the Galera cluster is primary and there is data: "
+                "No member of the Galera cluster is primary, but some have data: "
                 "starting a node now could lose committed orders.\n"
                 f"{decision['evidence']}\n{decision['reason']}\n"
                 "next: `trivet recover ENV database --plan` elects the member with the newest data "
@@ -35,18 +35,18 @@ class ActionModule(ActionOnNode):
             )
         return {**result, "changed": False, "formation": decision["formation"]}
 
-    def _ask_agent(self, *words: str) -> dict[str, Any]:
-        """The answer of ``trivet-agent database …`` on this node."""
-        ended = self.run_words(["trivet-agent", "database", *words])
-        if ended["rc"] == NOT_FOUND:
+    def _query_agent(self, *args: str) -> dict[str, Any]:
+        """Run ``trivet-agent database ...`` on this node and return its JSON response."""
+        process = self.run_argv(["trivet-agent", "database", *args])
+        if process["rc"] == NOT_FOUND:
             if self._task.check_mode:
-                return dict(NOTHING_YET)
-            raise AnsibleActionFail("trivet-agent is not installed: role trivet.commerce.agent comes first")
+                return dict(STATE_WITHOUT_AGENT)
+            raise AnsibleActionFail("trivet-agent is not installed: run the role trivet.commerce.agent first")
         try:
-            answer: dict[str, Any] = json.loads(ended["stdout"])
+            response: dict[str, Any] = json.loads(process["stdout"])
         except ValueError:
-            said = ended["stderr"].strip() or ended["stdout"].strip() or "no answer"
-            raise AnsibleActionFail(f"trivet-agent database {words[0]}: {said}") from None
-        if "node" not in answer and "outcome" not in answer:
-            raise AnsibleActionFail(f"trivet-agent database {words[0]}: {answer.get('error')}")
-        return answer
+            output = process["stderr"].strip() or process["stdout"].strip() or "no output"
+            raise AnsibleActionFail(f"trivet-agent database {args[0]}: {output}") from None
+        if "node" not in response and "outcome" not in response:
+            raise AnsibleActionFail(f"trivet-agent database {args[0]}: {response.get('error')}")
+        return response

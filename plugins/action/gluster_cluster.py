@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Forms the cluster of GlusterFS and its volume for ``trivet.commerce.gluster_cluster``."""
+"""Action plugin for ``trivet.commerce.gluster_cluster``."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ OPTIONS = {
 
 
 class ActionModule(ActionOnNode):
-    """One program on the node for peers, volume and options."""
+    """Configure the peers, the volume and its options in one execution on the node."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)

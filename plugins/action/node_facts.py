@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks at a node for ``trivet.commerce.node_facts``.
+"""Action plugin for ``trivet.commerce.node_facts``.
 
-Not by ``set_fact``: what that remembers carries where it was written, and Ansible reads a host's facts anew for every
-task and every look into ``hostvars``, most of whose time went into that (docs/internals/ansible.md).
+It avoids ``set_fact``, whose values carry origin metadata. Ansible reprocesses a host's facts for every task and every
+access to ``hostvars``, and that metadata dominates the cost (docs/internals/ansible.md).
 """
 
 from __future__ import annotations
@@ -27,52 +27,44 @@ dpkg-query --show --showformat='${db:Status-Status} package ${Package} ${Version
 
 
 class ActionModule(ActionOnNode):
-    """One look at a node, as facts."""
+    """Gather a node's facts with one shell script."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
-        ended = self.run_script(SCRIPT + (PACKAGES if arguments["packages"] else ""))
-        said = str(ended["stdout"])
+        process = self.run_script(SCRIPT + (PACKAGES if arguments["packages"] else ""))
+        output = str(process["stdout"])
         try:
-            facts = _facts(said)
+            facts = _parse_facts(output)
         except MissingFact:
-            raise AnsibleActionFail(f"the node does not say what it is: {ended['stderr'].strip() or said}") from None
+            raise AnsibleActionFail(f"cannot gather the node's facts: {process['stderr'].strip() or output}") from None
         if arguments["packages"]:
-            facts["packages"] = dict(re.findall(r"(?m)^package (\S+) (\S+)\r?$", said))
+            facts["packages"] = dict(re.findall(r"(?m)^package (\S+) (\S+)\r?$", output))
         return {**result, "changed": False, "ansible_facts": facts}
 
 
 class MissingFact(Exception):
-    """The script did not say what it says of every node."""
+    """The script's output lacks a required fact."""
 
 
-def _said(pattern: str, said: str) -> re.Match[str]:
-    """A line of what the script said.
-
-    Raises:
-        MissingFact: When it is not there.
-    """
-    if found := re.search(rf"(?m)^{pattern}\r?$", said):
-        return found
+def _match_line(pattern: str, output: str) -> re.Match[str]:
+    """Return the match for a whole output line, or raise MissingFact."""
+    if match := re.search(rf"(?m)^{pattern}\r?$", output):
+        return match
     raise MissingFact(pattern)
 
 
-def _facts(said: str) -> dict[str, Any]:
-    """The facts in what the script said.
-
-    Raises:
-        MissingFact: When one of those that every node has is missing.
-    """
-    system = _said(r"system (\S+) (\S*)", said)
-    cores = _said(r"cores (\d+)", said)
-    memory = _said(r"memory (\d+)", said)
-    interface = re.search(r"(?m)^interface (\S+)\r?$", said)
+def _parse_facts(output: str) -> dict[str, Any]:
+    """Parse the script's output, raising MissingFact if a required fact is absent."""
+    system = _match_line(r"system (\S+) (\S*)", output)
+    cores = _match_line(r"cores (\d+)", output)
+    memory = _match_line(r"memory (\d+)", output)
+    interface = re.search(r"(?m)^interface (\S+)\r?$", output)
     return {
         "ansible_distribution": system.group(1).capitalize(),
         "ansible_distribution_major_version": system.group(2),
         "ansible_processor_nproc": int(cores.group(1)),
         "ansible_memtotal_mb": int(memory.group(1)),
-        # A node without a default route has none.
+        # Empty on a node without a default route.
         "ansible_default_ipv4": {"interface": interface.group(1)} if interface else {},
     }

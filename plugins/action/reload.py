@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has services take the changed configuration that waits for them, for ``trivet.commerce.reload``."""
+"""Action plugin for ``trivet.commerce.reload``."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ OPTIONS = {"services": {"type": "list", "elements": "dict", "required": True, "o
 
 
 class ActionModule(ActionOnNode):
-    """One program on the node for all services of a role."""
+    """Reload the listed services that have pending changes, in one execution on the node."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings units of systemd into a state for ``trivet.commerce.unit``, by one shell script on the node."""
+"""Action plugin for ``trivet.commerce.unit``."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ OPTIONS = {
     "daemon_reload": {"type": "bool", "default": False},
     "no_block": {"type": "bool", "default": False},
 }
-# Each verb does what is missing and says so. A unit on its way is neither up nor down: its job is waited for.
-VERBS = """\
+# Each function acts only if needed and prints what it did. A unit in transition is neither up nor down.
+SHELL_FUNCTIONS = """\
 set -e
 act() {
     verb=$1 unit=$2
     shift 2
     case $verb in
         start|restart|reload)
-            # Its files may have been changed by a run that failed before it came here.
+            # An earlier run may have changed the unit's files and failed before reloading systemd.
             changed=$(systemctl show --property NeedDaemonReload --value -- "$unit")
-            [ "$changed" != yes ] || $instead systemctl daemon-reload ;;
+            [ "$changed" != yes ] || $dry_run systemctl daemon-reload ;;
     esac
-    $instead systemctl "$verb" "$@" -- "$unit"
+    $dry_run systemctl "$verb" "$@" -- "$unit"
     echo "$verb $unit"
 }
-is_there() {
+require_unit() {
     [ "$(systemctl show --property LoadState --value -- "$1")" != not-found ] || {
         echo "Unit $1 could not be found." >&2
         return 5
@@ -49,36 +49,32 @@ reloaded() { if is_up "$1"; then act reload "$@"; else act start "$@"; fi; }
 """
 
 
-def script(arguments: dict[str, Any], check_mode: bool) -> str:
-    """A shell script that prints a line for each thing that it does, or in check mode would do.
-
-    Args:
-        arguments: those of the action, with every default filled in.
-    """
+def build_script(arguments: dict[str, Any], check_mode: bool) -> str:
+    """Return a shell script that prints one line per change that it makes, or would make in check mode."""
     calls: list[list[str]] = []
     if arguments["daemon_reload"] and not check_mode:
         calls.append(["systemctl", "daemon-reload"])
     options = ["--no-block"] if arguments["no_block"] else []
     for name in arguments["name"]:
-        # In check mode its package may be one of those that would be installed.
+        # In check mode, the unit's package may not be installed yet.
         if not check_mode:
-            calls.append(["is_there", name])
+            calls.append(["require_unit", name])
         if arguments["enabled"] is not None:
             calls.append(["enabled" if arguments["enabled"] else "disabled", name])
         if arguments["state"] is not None:
             calls.append([arguments["state"], name, *options])
-    return "\n".join([f"instead={':' if check_mode else ''}", VERBS, *map(shlex.join, calls)])
+    return "\n".join([f"dry_run={':' if check_mode else ''}", SHELL_FUNCTIONS, *map(shlex.join, calls)])
 
 
 class ActionModule(ActionOnNode):
-    """Units of systemd without a module."""
+    """Manage systemd units with one shell script on the node."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         _, arguments = self.validate_argument_spec(OPTIONS)
-        answer = self.run_script(script(arguments, self._task.check_mode))
-        result.update(changed=bool(answer["stdout_lines"]), done=answer["stdout_lines"])
-        if answer["rc"] != 0:
-            said = answer["stderr"].strip() or f"systemctl ended with exit code {answer['rc']}"
-            result.update(failed=True, msg=said)
+        process = self.run_script(build_script(arguments, self._task.check_mode))
+        result.update(changed=bool(process["stdout_lines"]), done=process["stdout_lines"])
+        if process["rc"] != 0:
+            message = process["stderr"].strip() or f"systemctl failed with exit code {process['rc']}"
+            result.update(failed=True, msg=message)
         return result

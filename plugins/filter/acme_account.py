@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filter ``trivet.commerce.acme_account``: a secret → the key of an ACME account, and its thumbprint."""
+"""Filter that derives an ACME account key and its thumbprint from a secret."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ import json
 
 DOCUMENTATION = r"""
 name: acme_account
-short_description: The key of an ACME account
-version_added: 0.2.0
+short_description: Derive an ACME account key from a secret
+version_added: 0.3.0
 author: Trivet
 description:
-  - The key follows from the secret of the environment. So every node has the same account, and every HAProxy can
-    answer a challenge that it has never heard of.
+  - The key is derived from the environment's secret, so all nodes share one account and any HAProxy can answer any
+    challenge.
 options:
   _input:
     description: C(trivet_secrets.acme_secret).
@@ -29,35 +29,32 @@ thumbprint: "{{ (trivet_secrets.acme_secret | trivet.commerce.acme_account).thum
 
 RETURN = r"""
 _value:
-  description: C(key) as PEM, and C(thumbprint) by RFC 7638.
+  description: C(key) in PEM format, and its RFC 7638 C(thumbprint).
   type: dict
 """
 
 
 def acme_account(secret: str) -> dict[str, str]:
-    """A key of the curve P-256."""
-    # Not at the head: ansible-test reads plugins where this library is not installed.
+    """Return a P-256 key and its thumbprint."""
+    # Imported here because ansible-test loads plugins without this library.
     from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, derive_private_key
     from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-    # One bit less is below the order of the curve.
+    # Drop one bit to stay below the order of the curve.
     number = int.from_bytes(hmac.digest(secret.encode(), b"trivet acme account", "sha256")) >> 1
     key = derive_private_key(number + 1, SECP256R1())
     point = key.public_key().public_numbers()
-    public = {"crv": "P-256", "kty": "EC", "x": _encoded(point.x.to_bytes(32)), "y": _encoded(point.y.to_bytes(32))}
+    public = {"crv": "P-256", "kty": "EC", "x": _base64url(point.x.to_bytes(32)), "y": _base64url(point.y.to_bytes(32))}
     return {
         "key": key.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption()).decode(),
-        "thumbprint": _encoded(hashlib.sha256(json.dumps(public, separators=(",", ":")).encode()).digest()),
+        "thumbprint": _base64url(hashlib.sha256(json.dumps(public, separators=(",", ":")).encode()).digest()),
     }
 
 
-def _encoded(data: bytes) -> str:
+def _base64url(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
 
 class FilterModule:
-    """What Ansible looks for."""
-
     def filters(self) -> dict[str, object]:
-        """The filter by its name."""
         return {"acme_account": acme_account}

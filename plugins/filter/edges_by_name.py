@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filter ``trivet.commerce.edges_by_name``: the variables of edges → their addresses by their names in the DNS."""
+"""Filter that groups edge addresses by DNS name."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from ansible_collections.trivet.commerce.plugins.plugin_utils.source import modu
 
 DOCUMENTATION = r"""
 name: edges_by_name
-short_description: The addresses of edges, by their edge_names
-version_added: 0.2.0
+short_description: Group edge addresses by their edge_names
+version_added: 0.3.0
 author: Trivet
 description:
-  - An edge's address is its C(edge_address), else where Ansible reaches it. Nothing is checked here.
+  - An edge's address is its C(edge_address), or else its Ansible host. The values are not validated.
 options:
   _input:
-    description: The variables of each edge.
+    description: The host variables of each edge.
     type: list
     elements: dict
     required: true
@@ -29,26 +29,23 @@ edges: "{{ groups['trivet_edge'] | map('extract', hostvars) | trivet.commerce.ed
 
 RETURN = r"""
 _value:
-  description: A list of addresses by each name.
+  description: A list of addresses for each name.
   type: dict
 """
 
 
 def edges_by_name(edges: Iterable[Mapping[str, Any]]) -> dict[str, list[str]]:
-    """One name may stand without a list."""
+    """Return the addresses for each name. ``edge_names`` may be a list or a single name."""
     host = module("trivet.user_input").host
-    found: dict[str, list[str]] = {}
+    addresses: dict[str, list[str]] = {}
     for edge in edges:
         address = str(edge.get("edge_address") or edge.get("ansible_host") or edge["inventory_hostname"])
         names = edge.get("edge_names") or []
         for name in dict.fromkeys(host(str(name)) for name in (names if isinstance(names, list) else [names])):
-            found.setdefault(name, []).append(address)
-    return found
+            addresses.setdefault(name, []).append(address)
+    return addresses
 
 
 class FilterModule:
-    """What Ansible looks for."""
-
     def filters(self) -> dict[str, object]:
-        """The filter by its name."""
         return {"edges_by_name": edges_by_name}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The filter ``trivet.commerce.host_names``: domains as people write them → host names as browsers ask for them."""
+"""Filter that normalizes domains to the host names that browsers send."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from ansible_collections.trivet.commerce.plugins.plugin_utils.source import modu
 
 DOCUMENTATION = r"""
 name: host_names
-short_description: Host names as browsers ask for them
+short_description: Normalize domains to ASCII host names
 version_added: 0.2.0
 author: Trivet (@trivet)
 description:
-  - Gives each in lower case, and with C(xn--) where it has other letters than English.
+  - Converts each name to lower case, and internationalized names to Punycode (C(xn--)).
 options:
   _input:
     description: The value of C(trivet_domains).
@@ -36,13 +36,11 @@ _value:
 
 
 def host_names(domains: list[str]) -> list[str]:
-    """Each as :func:`trivet.user_input.host` has it."""
+    """Normalize each domain with :func:`trivet.user_input.host`."""
     host = module("trivet.user_input").host
     return [host(str(domain)) for domain in domains]
 
 
 class FilterModule:
-    """Filters of the collection."""
-
     def filters(self) -> dict[str, Any]:
         return {"host_names": host_names}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filter ``trivet.commerce.no_networks``: those of some words that are no network."""
+"""Filter that selects the values that are not IP addresses or networks."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from collections.abc import Iterable
 
 DOCUMENTATION = r"""
 name: no_networks
-short_description: What is neither an IP address nor a network
-version_added: 0.2.0
+short_description: Select the values that are not IP addresses or networks
+version_added: 0.3.0
 author: Trivet
 description:
-  - For checks of input. IPv4 and IPv6 are taken.
+  - Used to validate input. Accepts IPv4 and IPv6.
 options:
   _input:
-    description: What should be addresses or networks.
+    description: The values to check.
     type: list
     elements: str
     required: true
@@ -27,29 +27,26 @@ that: haproxy_cdn_networks | trivet.commerce.no_networks == []
 
 RETURN = r"""
 _value:
-  description: The others.
+  description: The invalid values, in their original order.
   type: list
   elements: str
 """
 
 
-def no_networks(words: Iterable[object]) -> list[str]:
-    """In their order."""
-    return [word for word in map(str, words) if not _is_network(word)]
+def no_networks(values: Iterable[object]) -> list[str]:
+    """Return the values that are not valid addresses or networks."""
+    return [value for value in map(str, values) if not _is_network(value)]
 
 
-def _is_network(word: str) -> bool:
+def _is_network(value: str) -> bool:
     try:
-        ipaddress.ip_network(word)
+        ipaddress.ip_network(value)
     except ValueError:
         return False
-    # Python takes any text for the zone of an address.
-    return "%" not in word
+    # Python accepts any text as an IPv6 zone ID.
+    return "%" not in value
 
 
 class FilterModule:
-    """What Ansible looks for."""
-
     def filters(self) -> dict[str, object]:
-        """The filter by its name."""
         return {"no_networks": no_networks}

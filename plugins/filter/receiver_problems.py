@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filter ``trivet.commerce.receiver_problems``: what is wrong with a list of receivers of alerts."""
+"""Filter that validates a list of alert receivers."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from collections.abc import Iterator, Mapping
 
 DOCUMENTATION = r"""
 name: receiver_problems
-short_description: What is wrong with receivers of alerts
-version_added: 0.2.0
+short_description: List the problems of alert receivers
+version_added: 0.3.0
 author: Trivet
 description:
-  - For checks of input. It repeats no address, since that of a webhook is a secret.
+  - Used to validate input. The messages never include an address, because webhook URLs are secrets.
 positional: relay
 options:
   _input:
@@ -20,7 +20,7 @@ options:
     type: raw
     required: true
   relay:
-    description: The mail relay of the nodes; empty for none.
+    description: The nodes' mail relay, or an empty string.
     type: str
     required: true
 """
@@ -31,7 +31,7 @@ that: agent_alert_receivers | trivet.commerce.receiver_problems(base_mail_relay_
 
 RETURN = r"""
 _value:
-  description: A sentence for each problem.
+  description: One message per problem.
   type: list
   elements: str
 """
@@ -39,9 +39,9 @@ _value:
 _URL = (
     "url",
     r"https?://[A-Za-z0-9\[][A-Za-z0-9.:\[\]-]*([/?][!-~]*)?",
-    "an address that begins with https:// or http://",
+    "a URL that starts with https:// or http://",
 )
-_TAKES = {
+_TARGET_BY_KIND = {
     "mail": ("to", r"[\w.!#$%&'*+/=?^`{|}~][\w.!#$%&'*+/=?^`{|}~-]*@[A-Za-z0-9.-]+", "one e-mail address"),
     "slack": _URL,
     "teams": _URL,
@@ -51,32 +51,33 @@ _TAKES = {
 
 
 def receiver_problems(receivers: object, relay: str) -> list[str]:
-    """In their order."""
+    """Return one message per problem, in the order of the receivers."""
     if not isinstance(receivers, list) or not all(isinstance(item, Mapping) for item in receivers):
-        return ["it takes a list, such as [{kind: mail, to: you@example.com}]"]
-    return [f"number {at} {problem}" for at, item in enumerate(receivers, 1) for problem in _problems(item, relay)]
+        return ["must be a list, such as [{kind: mail, to: you@example.com}]"]
+    return [
+        f"receiver {position} {problem}"
+        for position, item in enumerate(receivers, 1)
+        for problem in _problems(item, relay)
+    ]
 
 
 def _problems(item: Mapping[str, object], relay: str) -> Iterator[str]:
-    if str(item.get("kind")) not in _TAKES:
-        yield f"needs a kind: {', '.join(_TAKES)}"
+    if str(item.get("kind")) not in _TARGET_BY_KIND:
+        yield f"needs a kind: {', '.join(_TARGET_BY_KIND)}"
         return
-    key, pattern, takes = _TAKES[str(item["kind"])]
+    key, pattern, expected = _TARGET_BY_KIND[str(item["kind"])]
     value = item.get(key)
-    fits = isinstance(value, str) and re.fullmatch(pattern, value, re.ASCII) if pattern else isinstance(value, list)
-    if not (value and fits):
-        yield f"needs as its {key} {takes}"
+    is_valid = isinstance(value, str) and re.fullmatch(pattern, value, re.ASCII) if pattern else isinstance(value, list)
+    if not (value and is_valid):
+        yield f"needs {expected} as its {key}"
     if unknown := sorted(map(str, item.keys() - {"kind", key, "escalated_only"})):
-        yield f"has the key {unknown[0]}; it takes kind, {key} and escalated_only"
+        yield f"has the unknown key {unknown[0]}; valid keys are kind, {key} and escalated_only"
     if not isinstance(item.get("escalated_only", False), bool):
-        yield "takes true or false as escalated_only"
+        yield "needs true or false as escalated_only"
     if key == "to" and not relay:
-        yield "sends mail, and base_mail_relay_host is not set"
+        yield "sends mail, but base_mail_relay_host is not set"
 
 
 class FilterModule:
-    """What Ansible looks for."""
-
     def filters(self) -> dict[str, object]:
-        """The filter by its name."""
         return {"receiver_problems": receiver_problems}

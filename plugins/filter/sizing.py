@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The filter ``trivet.commerce.sizing``: what a node has → the settings of its services."""
+"""Filter that computes service settings from a node's CPU and memory."""
 
 from __future__ import annotations
 
@@ -11,18 +11,17 @@ from ansible.errors import AnsibleFilterError
 
 DOCUMENTATION = r"""
 name: sizing
-short_description: Turn what a node has into the settings of its services
+short_description: Compute service settings from a node's CPU and memory
 version_added: 0.1.0
 author: Trivet (@trivet)
 description:
-  - One place for every figure that follows from the size of a node. The formulas are explained in C(docs/sizing.md).
+  - Computes every setting that depends on the size of a node. C(docs/sizing.md) explains the formulas.
 options:
   _input:
     description:
-      - C(cpus) (number of virtual CPUs) and C(memory_mib) (MiB of RAM) of the node, and C(nodes), how many nodes the
-        environment has (3).
-      - C(web_nodes), how many nodes with nginx and PHP-FPM only it has beside them (0), and C(web_only), whether this
-        is one.
+      - C(cpus) (virtual CPUs) and C(memory_mib) (RAM in MiB) of the node, and C(nodes), the number of service nodes
+        (default 3).
+      - C(web_nodes), the number of web nodes (default 0), and C(web_only), whether this node is one of them.
     type: dict
     required: true
 """
@@ -33,7 +32,7 @@ trivet_sizing: "{{ {'cpus': 2, 'memory_mib': 3840, 'nodes': 3} | trivet.commerce
 
 RETURN = r"""
 _value:
-  description: Settings by name, in MiB, or counts.
+  description: Settings by name, as MiB or counts.
   type: dict
 """
 
@@ -42,7 +41,7 @@ PHP_RESERVED_MIB = 70
 PHP_REQUEST_MIB = 45
 PHP_CAP_FROM = 25
 PHP_CAP_PER_CPU = 5
-# What a web node keeps for the system, nginx, HAProxy, the agent and the client of GlusterFS.
+# Reserved on a web node for the system, nginx, HAProxy, the agent and the GlusterFS client.
 WEB_RESERVED_MIB = 384
 
 
@@ -55,15 +54,7 @@ def php_children(memory_for_php_mib: float, cpus: int) -> int:
 
 
 def sizing(node: dict[str, Any]) -> dict[str, int]:
-    """Settings for a node that runs every service, or the web tier only (MiB, counts).
-
-    Args:
-        node: ``cpus`` (int), ``memory_mib`` (int), ``nodes`` (int, default 3), ``web_nodes`` (int, default 0),
-            ``web_only`` (bool, default false).
-
-    Raises:
-        AnsibleFilterError: when a figure is missing or not positive.
-    """
+    """Return the settings for a service node or a web node, as MiB or counts."""
     try:
         cpus, memory, nodes = int(node["cpus"]), int(node["memory_mib"]), int(node.get("nodes", 3))
         web_nodes = int(node.get("web_nodes", 0))
@@ -72,7 +63,7 @@ def sizing(node: dict[str, Any]) -> dict[str, int]:
     if min(cpus, memory, nodes) < 1 or web_nodes < 0:
         raise AnsibleFilterError("sizing needs cpus, memory_mib and nodes of at least 1")
     unified_children = php_children(memory * 0.25, cpus)
-    # Only what is used of it takes memory. With 10 MiB of strings Magento filled them at once.
+    # OPcache uses memory only as it fills. Magento immediately fills 10 MiB of interned strings.
     opcache = min(512, max(128, memory // 12))
     web_children = php_children(memory - WEB_RESERVED_MIB - opcache, cpus)
     return {
@@ -81,14 +72,14 @@ def sizing(node: dict[str, Any]) -> dict[str, int]:
         "nodes": nodes,
         "php_fpm_max_children": web_children if node.get("web_only") else unified_children,
         "opcache_mib": opcache,
-        # A part of it.
+        # Part of opcache_mib.
         "opcache_strings_mib": min(64, opcache // 5),
         # A unified node leaves 25 % of RAM to InnoDB; half would starve the other services.
         "mariadb_buffer_pool_mib": max(128, memory // 4),
-        # Every child of every node may talk to the one writer, and a neighbour may be one size ahead (twice the
-        # children), as may a web node.
+        # Every child of every node may connect to the one writer. During a resize, another node or a web node may
+        # already have twice as many children.
         "mariadb_max_connections": max(300, 2 * (unified_children * nodes + web_children * web_nodes) + 50),
-        # A node must find its absence in the cache (IST); a rotation keeps it away for minutes.
+        # Must cover a node's absence for an incremental transfer (IST); a rollout stops it for minutes.
         "mariadb_gcache_mib": min(4096, max(128, memory // 8)),
         "redis_cache_maxmemory_mib": max(64, memory // 16),
         "redis_session_maxmemory_mib": max(64, memory // 24),
@@ -100,7 +91,5 @@ def sizing(node: dict[str, Any]) -> dict[str, int]:
 
 
 class FilterModule:
-    """Filters of the collection."""
-
     def filters(self) -> dict[str, Any]:
         return {"sizing": sizing}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The variables that every Trivet environment shares, for an inventory of the operator's own."""
+"""Inventory plugin that adds Trivet's common variables to a user's inventory."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ version_added: 0.2.0
 author: Trivet (@trivet)
 description:
   - Sets the variables of C(inventories/common/group_vars/all/common.yml) of this collection on the group C(all).
-  - Everything that an inventory sets itself wins over them, when its file comes after this one in the folder.
-    Files are read in the order of their names; C(trivet init) calls this one C(00-trivet.yml).
+  - The inventory's own values override them if its file is read after this one. Files are read in name order, so
+    C(trivet init) names this one C(00-trivet.yml).
 options:
   plugin:
     description: Always C(trivet.commerce.shared).
@@ -34,7 +34,7 @@ VARIABLES = os.path.join(
 
 
 class InventoryModule(BaseInventoryPlugin):
-    """Reads the file that the inventories of the collection link to."""
+    """Load the common.yml that the collection's example inventories link to."""
 
     NAME = "trivet.commerce.shared"
 

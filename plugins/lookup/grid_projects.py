@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The projects that a grid machine keeps, checked."""
+"""Lookup that validates the grid machine's projects."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ DOCUMENTATION = r"""
 name: grid_projects
 author: Trivet (@trivet)
 version_added: 0.2.0
-short_description: The projects of C(trivet_projects), checked
+short_description: Validate and normalize C(trivet_projects)
 description:
-  - The check is that of the Python package C(trivet), so that C(trivet) and a playbook refuse the same.
+  - Uses the validation of the Python package C(trivet), so the command and the playbooks reject the same input.
 options:
   _terms:
     description: The value of C(trivet_projects).
@@ -26,8 +26,8 @@ EXAMPLES = r"""
 RETURN = r"""
 _raw:
   description:
-    - One dictionary, C(projects) by name with C(branches), C(pushers) and C(roles), and C(keys), each once with
-      its C(name). C(roles) are those that there are.
+    - One dictionary. C(projects) maps each name to its C(branches), C(pushers) and C(roles). C(keys) lists each SSH
+      key once, with its C(name). C(roles) lists the valid roles.
   type: list
   elements: dict
 """
@@ -40,16 +40,13 @@ from ansible_collections.trivet.commerce.plugins.plugin_utils.source import modu
 
 
 class LookupModule(LookupBase):
-    """Called with the value of ``trivet_projects``."""
-
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[dict[str, Any]]:
-        """Check and give the projects."""
         self.set_options(var_options=variables, direct=kwargs)
         if len(terms) != 1:
             raise AnsibleLookupError("grid_projects takes one term, the value of trivet_projects")
         projects = module("trivet.model.projects")
         try:
-            found = projects.projects_of(terms[0], "the inventory")
+            validated = projects.projects_of(terms[0], "the inventory")
         except module("trivet.errors").InputError as error:
             raise AnsibleLookupError(error.message) from error
         return [
@@ -60,14 +57,14 @@ class LookupModule(LookupBase):
                         "pushers": list(project.pushers),
                         "integration": project.integration,
                         "origin": project.origin,
-                        "roles": {name: dict(own) for name, own in project.roles.items()},
+                        "roles": {name: dict(user_roles) for name, user_roles in project.roles.items()},
                     }
-                    for name, project in found.items()
+                    for name, project in validated.items()
                 },
                 "roles": list(module("trivet.model.roles").ROLES),
                 "keys": [
                     {"name": name, "key": key}
-                    for name, key in dict.fromkeys(pair for project in found.values() for pair in project.keys)
+                    for name, key in dict.fromkeys(pair for project in validated.values() for pair in project.keys)
                 ],
             }
         ]

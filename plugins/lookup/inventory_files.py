@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The files of the inventory of this run, as they are."""
+"""Lookup for the unmodified files of this run's inventory."""
 
 from __future__ import annotations
 
@@ -8,15 +8,15 @@ DOCUMENTATION = r"""
 name: inventory_files
 author: Trivet (@trivet)
 version_added: 0.2.0
-short_description: The files of the inventory of this run, as they are
+short_description: Read the unmodified files of this run's inventory
 description:
-  - Gives the inventory, and what C(group_vars) and C(host_vars) beside it have.
-  - Of several inventories it is the last one.
-  - Signing keys in its folder, which C(php_source) and C(database_source) name, are included.
-  - What is encrypted by C(ansible-vault) stays so. The lookup C(file) would decrypt it.
+  - Returns the inventory and the files in its C(group_vars) and C(host_vars).
+  - If the run has several inventories, the last one is used.
+  - Signing keys in its directory that C(php_source) or C(database_source) refer to are included.
+  - Vault files stay encrypted, whereas the C(file) lookup would decrypt them.
 options:
   _terms:
-    description: The folder of the node that they go to.
+    description: The destination directory on the node.
     required: true
 """
 
@@ -28,7 +28,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _raw:
-  description: For each file a dictionary as M(trivet.commerce.files) takes it. Only its owner may read it.
+  description: One entry for M(trivet.commerce.files) per file, readable only by its owner.
   type: list
   elements: dict
 """
@@ -41,31 +41,28 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 from ansible_collections.trivet.commerce.plugins.plugin_utils.source import module
 
-ENDINGS = (".yml", ".yaml", ".ini")
+SUFFIXES = (".yml", ".yaml", ".ini")
 
 
 class LookupModule(LookupBase):
-    """Called with the folder that they go to."""
-
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[dict[str, str]]:
-        """Read the files of the folder that the run's inventory is in."""
         self.set_options(var_options=variables, direct=kwargs)
         if len(terms) != 1:
-            raise AnsibleLookupError("inventory_files takes a folder")
+            raise AnsibleLookupError("inventory_files takes one term, the destination directory")
         sources = [Path(str(item)) for item in (variables or {}).get("ansible_inventory_sources", [])]
-        # Of several the last one wins. A list of hosts on the command line is no file.
+        # Use the last inventory that is a path; a host list on the command line is not.
         source = next((path for path in reversed(sources) if path.exists()), None)
         if source is None:
             return []
-        folder = source if source.is_dir() else source.parent
-        found = [*(folder.iterdir() if source.is_dir() else [source])]
-        found += [path for name in ("group_vars", "host_vars") for path in (folder / name).rglob("*")]
-        paths = sorted(path for path in found if path.is_file() and path.suffix in ENDINGS)
+        directory = source if source.is_dir() else source.parent
+        candidates = [*(directory.iterdir() if source.is_dir() else [source])]
+        candidates += [path for name in ("group_vars", "host_vars") for path in (directory / name).rglob("*")]
+        paths = sorted(path for path in candidates if path.is_file() and path.suffix in SUFFIXES)
         contents = {path: {"content": path.read_text(encoding="utf-8")} for path in paths}
         for key in module("trivet.model.package_sources").key_files(variables or {}, source).values():
-            if key.is_file() and key.is_relative_to(folder) and ".." not in key.parts:
+            if key.is_file() and key.is_relative_to(directory) and ".." not in key.parts:
                 contents[key] = {"content_base64": base64.b64encode(key.read_bytes()).decode()}
         return [
-            {"dest": str(Path(str(terms[0]), path.relative_to(folder))), **content, "mode": "0600"}
+            {"dest": str(Path(str(terms[0]), path.relative_to(directory))), **content, "mode": "0600"}
             for path, content in contents.items()
         ]

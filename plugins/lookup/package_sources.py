@@ -7,15 +7,15 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: package_sources
 author: Trivet (@trivet)
-version_added: 0.2.0
+version_added: 0.3.0
 short_description: The apt configuration for C(php_source) and C(database_source)
 description:
   - Validates both settings, and verifies each key against its fingerprint. It fails if one does not match.
-  - The key of a preset is downloaded on the controller when it is first needed.
+  - The key of a preset is downloaded on the controller on first use.
   - The suite is the Debian release of the host.
 options:
   release:
-    description: Another Debian release than the host's, for an upgrade.
+    description: Debian release to use instead of the host's, for an upgrade.
     type: str
 """
 
@@ -28,9 +28,9 @@ EXAMPLES = r"""
 RETURN = r"""
 _raw:
   description:
-    - One dictionary. C(files) and C(absent) are as M(trivet.commerce.files) takes them.
-    - C(sources) has, for each source, C(setting), C(address), C(host), C(suite), C(component), C(key) in base64,
-      C(packages) that it must have with the start of their version, and C(checksums) as C(sha256sum) prints them.
+    - One dictionary. C(files) and C(absent) are arguments for M(trivet.commerce.files).
+    - Each entry of C(sources) has C(setting), C(address), C(host), C(suite), C(component), C(key) in base64, the
+      required C(packages) with their version prefixes, and C(checksums) in C(sha256sum) format.
   type: list
   elements: dict
 """
@@ -42,23 +42,25 @@ from typing import Any
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.trivet.commerce.plugins.plugin_utils.source import inventory_source, module, own, seen_release
+from ansible_collections.trivet.commerce.plugins.plugin_utils.source import (
+    detected_release,
+    inventory_source,
+    module,
+    user_set_names,
+)
 
 SERIES = "database_series"
 RELEASE = "base_debian_release"
 
 
 class LookupModule(LookupBase):
-    """Called without terms."""
-
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[dict[str, Any]]:
-        """The configuration for this host."""
         self.set_options(var_options=variables, direct=kwargs)
         variables = variables or {}
         model = module("trivet.model.package_sources")
         settings = {name: variables[name] for name in (*model.SETTINGS, SERIES) if name in variables}
-        values = {name: self._templar.template(settings[name]) for name in own(settings)}
-        if release := self.get_option("release") or seen_release(variables) or variables.get(RELEASE):
+        values = {name: self._templar.template(settings[name]) for name in user_set_names(settings)}
+        if release := self.get_option("release") or detected_release(variables) or variables.get(RELEASE):
             values[RELEASE] = self._templar.template(release)
         try:
             sources = {
@@ -66,13 +68,13 @@ class LookupModule(LookupBase):
             }
         except module("trivet.errors").InputError as error:
             raise AnsibleLookupError("; ".join(filter(None, (error.message, error.next_command)))) from None
-        files = {path: content for of_source in sources.values() for path, content in of_source.items()}
+        files = {path: content for source_files in sources.values() for path, content in source_files.items()}
         paths = [path for setting in model.SETTINGS for path in dataclasses.astuple(model.apt_paths(setting))]
         return [
             {
                 "files": [_file(path, content) for path, content in files.items()],
                 "absent": [path for path in paths if path not in files],
-                "sources": [_description(source, of_source) for source, of_source in sources.items()],
+                "sources": [_description(source, source_files) for source, source_files in sources.items()],
             }
         ]
 

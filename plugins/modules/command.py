@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The documentation of the action ``trivet.commerce.command``, which does the work without a module."""
+"""Documentation for ``trivet.commerce.command``, which is implemented as an action plugin."""
 
 from __future__ import annotations
 
@@ -9,38 +9,38 @@ DOCUMENTATION = r"""
 module: command
 short_description: Run a command on a node without a module
 description:
-  - As M(ansible.builtin.command), at the price of a shell. A module costs the node 0.3 to 0.6 seconds of processor
-    before it does anything; a node's turn in a rotation is made of dozens of commands.
-  - Give one of O(cmd), O(argv) and O(script). No variable of the node's environment is expanded in the first two.
-  - The words of a command can be seen on the node while it runs; give a secret by O(stdin).
+  - Like M(ansible.builtin.command), but needs only a shell on the node. Starting a module costs 0.3 to 0.6 seconds of
+    CPU, and a rollout runs dozens of commands per node.
+  - Specify one of O(cmd), O(argv) and O(script). The first two do not expand environment variables.
+  - Command arguments are visible in the node's process list, so pass secrets in O(stdin).
 version_added: 0.1.0
 author: Trivet (@trivet)
 options:
   cmd:
-    description: The command, split into words as a shell would; no shell reads them.
+    description: The command, split with shell quoting rules but not interpreted by a shell.
     type: str
   argv:
-    description: The words of the command.
+    description: The command as a list of arguments.
     type: list
     elements: str
   script:
     description: A script for the node's C(sh).
     type: str
   stdin:
-    description: What the command reads; nothing by default.
+    description: Standard input of the command.
     type: str
     default: ""
 attributes:
   check_mode:
-    description: Skipped, unless the task says C(check_mode) is false.
+    description: Skipped, unless the task sets C(check_mode) to false.
     support: none
   diff_mode:
-    description: Shows no difference.
+    description: Not supported.
     support: none
 """
 
 EXAMPLES = r"""
-- name: Tell every proxy that the database of this node drains
+- name: Drain this node's database in every proxy
   trivet.commerce.command:
     cmd: trivet-agent drain database --owner ansible --expires 3600
   register: drained
@@ -49,20 +49,20 @@ EXAMPLES = r"""
 
 RETURN = r"""
 rc:
-  description: Exit code of the command; 254 also where it was 255, by which ssh means a node that cannot be reached.
+  description: Exit code of the command. 255 is reported as 254, because ssh uses it for an unreachable node.
   type: int
   returned: always
 stdout:
-  description: What it wrote.
+  description: Standard output.
   type: str
   returned: always
 stdout_lines:
-  description: What it wrote, by lines.
+  description: Standard output, split into lines.
   type: list
   elements: str
   returned: always
 stderr:
-  description: What it wrote to its error output.
+  description: Standard error.
   type: str
   returned: always
 """

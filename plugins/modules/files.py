@@ -1,7 +1,7 @@
 #!/usr/bin/python
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The documentation of the action ``trivet.commerce.files``, which does the work without a module."""
+"""Documentation for ``trivet.commerce.files``, which is implemented as an action plugin."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ DOCUMENTATION = r"""
 module: files
 short_description: Apply a set of files, directories and links in one call
 description:
-  - Writes the whole configuration of a service by one short program on the node, by Python's standard library alone.
-  - The cost of Ansible is module executions, not SSH, so this is none.
+  - Writes a service's whole configuration with one short program on the node, which needs only Python's standard
+    library. This avoids module executions, which are Ansible's main cost.
   - Templates are rendered on the controller.
-  - All or nothing. When the validation of one file fails, no file is changed.
+  - If any file fails validation, no file is changed.
 version_added: 0.1.0
 author: Trivet (@trivet)
 options:
@@ -23,10 +23,10 @@ options:
     default: []
     suboptions:
       src:
-        description: Template in the role's C(templates/) folder, rendered on the controller.
+        description: Template in the role's C(templates/) directory, rendered on the controller.
         type: str
       vars:
-        description: Variables for the template O(files[].src), above those of the play.
+        description: Variables for the template O(files[].src). They override those of the play.
         type: dict
         default: {}
       content:
@@ -52,14 +52,14 @@ options:
         type: str
         default: "0644"
       validate:
-        description: Command that checks the staged file, with C(%s) for its path.
+        description: Command that validates the staged file, with C(%s) for its path.
         type: str
       force:
-        description: When false, a file that exists and is not empty is left as it is (content, owner and mode).
+        description: If false, an existing non-empty file keeps its content, owner and mode.
         type: bool
         default: true
   directories:
-    description: Directories to have, before the files.
+    description: Directories to create before the files.
     type: list
     elements: dict
     default: []
@@ -81,7 +81,7 @@ options:
         type: str
         default: "0755"
   links:
-    description: Symbolic links to have, after the files.
+    description: Symbolic links to create after the files.
     type: list
     elements: dict
     default: []
@@ -101,22 +101,22 @@ options:
     default: []
   pending:
     description:
-      - What has to be reloaded or restarted when something of this changes. It is marked in
-        C(/etc/trivet/pending-reload/) or C(/etc/trivet/pending-restart/) before the first change, shown by
-        C(trivet status), and not forgotten when a later task fails.
-      - M(trivet.commerce.reload) reloads what is marked. What is marked for a restart, the next rotation restarts.
+      - Services to reload or restart if anything changes. Before the first change, a marker is written to
+        C(/etc/trivet/pending-reload/) or C(/etc/trivet/pending-restart/). It survives the failure of a later task, and
+        C(trivet status) shows it.
+      - M(trivet.commerce.reload) performs pending reloads. The next rollout performs pending restarts.
     type: list
     elements: dict
     default: []
     suboptions:
       reload:
-        description: Name of the service that is to be reloaded.
+        description: Name of the service to reload.
         type: str
       restart:
-        description: Name of the service that is to be restarted.
+        description: Name of the service to restart.
         type: str
       path:
-        description: Regular expression that a changed file, link or removed file must match. By default any does.
+        description: Regular expression that a changed file, link or removed file must match. By default, all match.
         type: str
         default: ""
 attributes:
@@ -129,7 +129,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Write the configuration of HAProxy
+- name: Write the HAProxy configuration
   trivet.commerce.files:
     files:
       - src: haproxy.cfg.j2

@@ -1,27 +1,27 @@
 #!/usr/bin/python
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The documentation of the action ``trivet.commerce.galera_state``, which does the work without a module."""
+"""Documentation for ``trivet.commerce.galera_state``, which is implemented as an action plugin."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: galera_state
-short_description: State of a Galera member, and how its cluster may come up
+short_description: Read a Galera member's state, or decide how to start the cluster
 description:
-  - Without O(members), reports the state of the member on this node; it reads only.
-  - With O(members), the reports of all nodes, decides how the cluster may come up, and fails with the
-    evidence when starting it could lose data. It never trusts one node alone.
-  - Both are asked of C(trivet-agent) on the node, which has the rules; role C(agent) comes first.
+  - Without O(members), reports the state of this node's member and changes nothing.
+  - With O(members), decides from the reports of all nodes how to start the cluster. If starting could lose data, it
+    fails and shows each member's state.
+  - Both queries go to C(trivet-agent) on the node, so run the C(agent) role first.
 version_added: 0.1.0
 author: Trivet (@trivet)
 options:
   members:
-    description: Report of every node by its inventory name, as they were returned without O(members).
+    description: The report of every node by inventory name, as returned without O(members).
     type: dict
 attributes:
   check_mode:
-    description: Reads only. A node without the agent has no member yet.
+    description: Changes nothing. A node without the agent is reported as inactive.
     support: full
 """
 
@@ -41,11 +41,11 @@ unit:
   type: str
   returned: without members
 synced:
-  description: The server is ready, in the primary component and in step with it.
+  description: The server is ready, in the primary component, and synced.
   type: bool
   returned: without members
 standalone:
-  description: A server answers that was started without Galera.
+  description: The server is running without Galera.
   type: bool
   returned: without members
 primary:
@@ -53,11 +53,11 @@ primary:
   type: bool
   returned: without members
 uuid:
-  description: Cluster UUID of the data on the disk; empty when there is none.
+  description: Cluster UUID of the data on disk; empty if there is none.
   type: str
   returned: without members
 seqno:
-  description: Position of the data on the disk; -1 when it is not known.
+  description: Sequence number of the data on disk; -1 if unknown.
   type: int
   returned: without members
 safe_to_bootstrap:
@@ -65,11 +65,11 @@ safe_to_bootstrap:
   type: bool
   returned: without members
 view_saved:
-  description: A saved view of the primary component is there (the server did not stop cleanly).
+  description: A saved view of the primary component exists (the server did not stop cleanly).
   type: bool
   returned: without members
 databases:
-  description: Databases beside the system's own.
+  description: Databases other than the system databases.
   type: list
   elements: str
   returned: without members

@@ -1,24 +1,23 @@
 #!/usr/bin/python
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The documentation of the action ``trivet.commerce.gluster_cluster``, which does the work without a module."""
+"""Documentation for ``trivet.commerce.gluster_cluster``, which is implemented as an action plugin."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: gluster_cluster
-short_description: Peers, one replicated volume and its options
+short_description: Manage GlusterFS peers and one replicated volume
 description:
-  - Run on one node, it makes the other nodes peers, creates the volume with one brick on each node, sets its
-    options and starts it.
-  - The bricks of a volume that exists are never changed. A difference fails, since moving data is no work
-    of a converge.
-  - Options that are not named keep their value.
+  - Run it on one node. It adds the other nodes as peers, creates the volume with one brick per node, sets its options
+    and starts it.
+  - It never changes the bricks of an existing volume, and fails if they differ, because a converge must not move data.
+  - Options that are not listed keep their values.
 version_added: 0.1.0
 author: Trivet (@trivet)
 options:
   address:
-    description: Address of the node that this runs on; one of O(nodes).
+    description: Address of the node that runs the task; one of O(nodes).
     type: str
     required: true
   nodes:
@@ -41,11 +40,11 @@ options:
     type: dict
     default: {}
   force:
-    description: Create the volume although its bricks lie on the root file system.
+    description: Create the volume even if its bricks are on the root file system.
     type: bool
     default: false
   timeout_seconds:
-    description: How long to wait for new peers, and for another transaction of the cluster to end.
+    description: How long to wait for new peers, and for another cluster transaction to finish.
     type: int
     default: 60
 attributes:
@@ -55,7 +54,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Form the cluster and its volume
+- name: Create the GlusterFS cluster and volume
   trivet.commerce.gluster_cluster:
     address: 192.0.2.11
     nodes: [192.0.2.11, 192.0.2.12, 192.0.2.13]

@@ -1,33 +1,33 @@
 #!/usr/bin/python
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The documentation of the action ``trivet.commerce.node_facts``, which does the work without a module."""
+"""Documentation for ``trivet.commerce.node_facts``, which is implemented as an action plugin."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_facts
-short_description: What the roles have to know of a node, as facts
+short_description: Gather the facts that Trivet's roles need
 description:
-  - Looks at system, cores, memory, network and, when asked, packages of a node in one execution of a shell, and
-    remembers them under the names of Ansible's own facts.
-  - Stands for C(ansible.builtin.setup) and C(ansible.builtin.package_facts), which take a second or two of each node.
-    Who runs the roles from a play of their own may gather facts by these as usual.
+  - Reads a node's distribution, cores, memory, network interface and, optionally, packages with one shell script,
+    and stores them under Ansible's standard fact names.
+  - Replaces C(ansible.builtin.setup) and C(ansible.builtin.package_facts), which take one or two seconds per node.
+    Your own plays may use those modules instead.
 version_added: 0.1.0
 author: Trivet (@trivet)
 options:
   packages:
-    description: Look at the installed packages, too.
+    description: Also gather the installed packages.
     type: bool
     default: false
 attributes:
   check_mode:
-    description: Reads only.
+    description: Changes nothing.
     support: full
 """
 
 EXAMPLES = r"""
-- name: Look at what the node has
+- name: Gather node facts
   trivet.commerce.node_facts:
     packages: true
 """

@@ -1,19 +1,19 @@
 #!/usr/bin/python
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The documentation of the action ``trivet.commerce.reload``, which does the work without a module."""
+"""Documentation for ``trivet.commerce.reload``, which is implemented as an action plugin."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: reload
-short_description: Have services take the changed configuration that waits for them
+short_description: Reload services that have pending configuration changes
 description:
-  - Reloads the services that M(trivet.commerce.files) has marked in C(/etc/trivet/pending-reload/), and removes a mark
-    only when its service has taken its configuration. A mark is written before the files it is about, so whatever fails
-    between the two, the next run reloads.
-  - A unit that does not run is left alone, and its mark removed. It reads its configuration when it starts.
-  - One service that fails does not keep the next from being reloaded.
+  - Reloads the services that M(trivet.commerce.files) has marked in C(/etc/trivet/pending-reload/), and removes each
+    marker only after a successful reload. Markers are written before the files, so after any failure the next run
+    still reloads.
+  - A stopped unit is not started, and its marker is removed, because it reads its configuration at startup.
+  - If one service fails, the remaining services are still reloaded.
 version_added: 0.1.0
 author: Trivet (@trivet)
 options:
@@ -24,59 +24,59 @@ options:
     required: true
     suboptions:
       name:
-        description: Name of the mark, as O(trivet.commerce.files#module:pending[].reload) has it.
+        description: Name of the marker, as in O(trivet.commerce.files#module:pending[].reload).
         type: str
         required: true
       unit:
-        description: Its unit; by default the name with C(.service).
+        description: The systemd unit. Defaults to the name plus C(.service).
         type: str
       verb:
-        description: What makes the unit take its configuration.
+        description: The systemctl command that applies the configuration.
         type: str
         choices: [reload, restart]
         default: reload
       script:
         description:
-          - A shell script to run instead, for what is no unit. It fails with its first command that fails.
-          - The exit code 75 says that nothing can be taken now. The mark is left, and nothing has failed.
+          - A shell script to run instead of reloading a unit. It stops at the first failing command.
+          - Exit code 75 defers the reload. The marker is kept, and the task does not fail.
         type: str
       files:
         description:
-          - Also reload when one of these was written after the youngest process of the unit began. For units whose
-            reload begins a process.
+          - Also reload if one of these files is newer than the unit's newest process. Use it for units whose reload
+            starts a new process.
         type: list
         elements: path
         default: []
       force:
-        description: Reload without a mark, too.
+        description: Reload even without a marker.
         type: bool
         default: false
       new_process:
-        description: A reload is done when the unit has a process that it did not have before.
+        description: Wait for the unit to have a new process after the reload.
         type: bool
         default: false
       timeout_seconds:
-        description: How long the unit may take.
+        description: How long to wait for the unit.
         type: float
         default: 60.0
 attributes:
   check_mode:
-    description: Says what would be done.
+    description: Reports what would be done.
     support: full
   diff_mode:
-    description: Shows no difference.
+    description: Not supported.
     support: none
 """
 
 EXAMPLES = r"""
-- name: Write the configuration of HAProxy
+- name: Write the HAProxy configuration
   trivet.commerce.files:
     files:
       - {src: haproxy.cfg.j2, dest: /etc/haproxy/haproxy.cfg, validate: haproxy -c -f %s}
     pending:
       - {reload: haproxy}
 
-- name: Reload HAProxy where a changed configuration waits
+- name: Apply pending changes to HAProxy
   trivet.commerce.reload:
     services:
       - {name: haproxy, new_process: true}

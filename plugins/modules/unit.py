@@ -1,46 +1,46 @@
 #!/usr/bin/python
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The documentation of the action ``trivet.commerce.unit``, which does the work without a module."""
+"""Documentation for ``trivet.commerce.unit``, which is implemented as an action plugin."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: unit
-short_description: Bring units of systemd into a state, without a module
+short_description: Manage systemd units without a module
 description:
-  - As M(ansible.builtin.systemd_service), for several units at once and at the price of a shell. A module costs the
-    node 0.6 seconds of processor before it asks systemd for anything.
-  - A unit that is on its way up or down is waited for; one that is not there fails, but for check mode.
+  - Like M(ansible.builtin.systemd_service), but handles several units at once and needs only a shell on the node.
+    Starting that module costs 0.6 seconds of CPU.
+  - Waits for a unit that is starting or stopping. Fails for a missing unit, except in check mode.
 version_added: 0.1.0
 author: Trivet (@trivet)
 options:
   name:
-    description: Units, in the order in which they are brought there.
+    description: The units, in the order in which they are processed.
     type: list
     elements: str
     default: []
   state:
-    description: What they are to be. V(restarted) and V(reloaded) act always; V(reloaded) starts what does not run.
+    description: Desired state. V(restarted) and V(reloaded) always act; V(reloaded) starts a stopped unit.
     type: str
     choices: [started, stopped, restarted, reloaded]
   enabled:
-    description: Whether they start with the machine.
+    description: Whether the units start at boot.
     type: bool
   daemon_reload:
-    description: Have systemd read its files first. By itself this counts as no change.
+    description: Run C(systemctl daemon-reload) first. This alone does not count as a change.
     type: bool
     default: false
   no_block:
-    description: Ask for the state and do not wait for it.
+    description: Do not wait for the units to reach the state.
     type: bool
     default: false
 attributes:
   check_mode:
-    description: Says what would be done.
+    description: Reports what would be done.
     support: full
   diff_mode:
-    description: Shows no difference.
+    description: Not supported.
     support: none
 """
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the collection's own actions run on a node: a command, or a Python program, without a module.
+"""Base class for actions that run a command or a Python program on a node without a module.
 
-A module unpacks, compiles and imports half of Ansible on the node first: 0.3 to 0.6 s of its processor before it does
-anything (docs/internals/ansible.md). These need a shell, or Python's standard library, and cost some hundredths.
+A module first unpacks, compiles and imports much of Ansible on the node, which costs 0.3 to 0.6 s of CPU
+(docs/internals/ansible.md). These actions need only a shell or Python's standard library, and cost well under 0.1 s.
 """
 
 from __future__ import annotations
@@ -17,59 +17,56 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-# Reads the program and its arguments from its input, where nobody else on the node can see secrets.
-STARTER = (
+# Reads the program and its arguments from stdin, so that secrets do not appear in the process list.
+PYTHON_LOADER = (
     "import json, sys; source, arguments = json.load(sys.stdin); exec(compile(source, 'program', 'exec'), globals())"
 )
 
-MARK = "trivet-answer-begins"
-"""Printed before a script: what a login's shell says unasked comes before it."""
+OUTPUT_MARKER = "trivet-answer-begins"
+"""Printed before a script, to separate its output from any login banner."""
 
 
 class ActionOnNode(ActionBase):
-    """An action that needs nothing on the node but its shell, and for a program its Python."""
+    """An action that needs only a shell on the node, and Python to run a program."""
 
     TRANSFERS_FILES = False
 
-    def run_words(self, words: Sequence[str], stdin: str = "") -> dict[str, Any]:
-        """Run a command; no shell reads its words. See ``run_script`` for the answer."""
-        return self.run_script(shlex.join(words), stdin)
+    def run_argv(self, argv: Sequence[str], stdin: str = "") -> dict[str, Any]:
+        """Run a command without shell interpretation. Return the same result as ``run_script``."""
+        return self.run_script(shlex.join(argv), stdin)
 
     def run_script(self, script: str, stdin: str = "") -> dict[str, Any]:
-        """Run a shell script as the play's user, by its connection and with its privileges.
-
-        Args:
-            stdin: what the script's commands read; nothing by default.
+        """Run a shell script with the play's connection, user and privileges.
 
         Returns:
-            rc, stdout, stdout_lines, stderr and stderr_lines. An exit code of 255 is told as 254: it is ssh's own word
-            for a node that cannot be reached.
+            rc, stdout, stdout_lines, stderr and stderr_lines. Exit code 255 is reported as 254, because ssh uses it for
+            an unreachable node.
         """
-        # A command with input gets no terminal, which would mix its output with its errors; so there always is one.
-        given = stdin or "\n"
-        whole = f"(\n{script}\n){'' if stdin else ' </dev/null'}"
-        text = f"echo {MARK}; {whole}; code=$?; [ $code -ne 255 ] || code=254; exit $code"
-        # In one word, because Ansible appends to it.
-        answer = self._low_level_execute_command(shlex.join(["/bin/sh", "-c", text]), in_data=given.encode())
-        said = answer["stdout"].partition(f"{MARK}\n")[2]
-        errors = {key: answer.get(key) for key in ("rc", "stderr", "stderr_lines")}
-        return {**errors, "stdout": said, "stdout_lines": said.splitlines()}
+        # Always send input: without it, Ansible allocates a terminal, which merges stdout and stderr.
+        input_text = stdin or "\n"
+        subshell = f"(\n{script}\n){'' if stdin else ' </dev/null'}"
+        text = f"echo {OUTPUT_MARKER}; {subshell}; code=$?; [ $code -ne 255 ] || code=254; exit $code"
+        # Quoted as one argument, because Ansible appends to the command.
+        process = self._low_level_execute_command(shlex.join(["/bin/sh", "-c", text]), in_data=input_text.encode())
+        output = process["stdout"].partition(f"{OUTPUT_MARKER}\n")[2]
+        errors = {key: process.get(key) for key in ("rc", "stderr", "stderr_lines")}
+        return {**errors, "stdout": output, "stdout_lines": output.splitlines()}
 
     def run_program(self, program: ModuleType, arguments: Mapping[str, Any]) -> dict[str, Any]:
-        """Run a program's ``main(arguments)`` on the node's Python; it prints its result as one line of JSON.
+        """Run a module's ``main(arguments)`` with the node's Python, and return the JSON line that it prints.
 
         Args:
-            program: a module of this collection that imports the standard library alone.
+            program: A module of this collection that imports only the standard library.
 
         Raises:
-            AnsibleActionFail: when it gave no result, with what it said.
+            AnsibleActionFail: The program printed no result.
         """
-        given = json.dumps([f"{inspect.getsource(program)}\nmain(arguments)\n", arguments])
-        answer = self.run_script(shlex.join(["python3", "-I", "-S", "-c", STARTER]), given)
-        lines = answer["stdout_lines"]
+        input_text = json.dumps([f"{inspect.getsource(program)}\nmain(arguments)\n", arguments])
+        process = self.run_script(shlex.join(["python3", "-I", "-S", "-c", PYTHON_LOADER]), input_text)
+        lines = process["stdout_lines"]
         try:
             result: dict[str, Any] = json.loads(lines[-1])
         except (IndexError, ValueError):
-            said = answer["stderr"].strip() or answer["stdout"].strip() or "nothing"
-            raise AnsibleActionFail(f"no result from the node, exit code {answer['rc']}; it said: {said}") from None
+            output = process["stderr"].strip() or process["stdout"].strip() or "no output"
+            raise AnsibleActionFail(f"no result from the node, exit code {process['rc']}: {output}") from None
         return result

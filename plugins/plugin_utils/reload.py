@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ``trivet.commerce.reload`` does on the node; by the standard library alone."""
+"""The program that ``trivet.commerce.reload`` runs on the node. It uses only the standard library."""
 
 from __future__ import annotations
 
@@ -11,24 +11,24 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-MARKS = Path("/etc/trivet/pending-reload")
-"""Where ``trivet.commerce.files`` marks what waits."""
+MARKER_DIRECTORY = Path("/etc/trivet/pending-reload")
+"""Where ``trivet.commerce.files`` writes its pending-reload markers."""
 CONTROL_GROUPS = (Path("/sys/fs/cgroup/system.slice"), Path("/sys/fs/cgroup/systemd/system.slice"))
 PROCESSES = Path("/proc")
 POLL_SECONDS = 0.1
 CLOCK_TOLERANCE_SECONDS = 1.0
-"""What the start of a process, counted in ticks since the boot, may be off."""
-NOT_NOW = 75
-"""Exit code of a script whose service can take nothing now (EX_TEMPFAIL): the mark is left, and nothing has failed."""
+"""Allowed error in a process start time, which is counted in ticks since boot."""
+EX_TEMPFAIL = 75
+"""Exit code with which a script defers its reload. The marker is kept, and the task does not fail."""
 NOT_RUNNING = ("inactive", "failed", "unknown")
 
 
-class NotTaken(Exception):
-    """The daemon did not take its changed configuration."""
+class ReloadError(Exception):
+    """A service did not apply its changed configuration."""
 
 
 class Service:
-    """A service whose changed configuration may wait for a reload."""
+    """A service that may have a pending reload."""
 
     def __init__(self, entry: dict[str, Any], *, check_mode: bool) -> None:
         self.name: str = entry["name"]
@@ -40,36 +40,36 @@ class Service:
         self.new_process: bool = entry["new_process"]
         self.timeout: float = entry["timeout_seconds"]
         self.check_mode = check_mode
-        self.mark: Path = MARKS / self.name
+        self.marker: Path = MARKER_DIRECTORY / self.name
 
-    def why(self) -> str | None:
-        """Why it is to be reloaded; None when nothing waits."""
-        if self.mark.exists():
+    def reload_reason(self) -> str | None:
+        """Return why the service must be reloaded, or None."""
+        if self.marker.exists():
             return "marked"
         if self.force:
-            return "asked for"
+            return "forced"
         if self.script is None and (newer := self.newer_files()):
             return f"older than {', '.join(newer)}"
         return None
 
     def newer_files(self) -> list[str]:
-        """The files that were written after the youngest process of the unit began."""
+        """Return the files that were modified after the unit's newest process started."""
         if not self.files:
             return []
-        began = [started for _pid, started in self.processes()]
-        if not began:
+        start_times = [started for _pid, started in self.processes()]
+        if not start_times:
             return []
-        youngest = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + max(began) / os.sysconf("SC_CLK_TCK")
-        return [path for path in self.files if modified(path) > youngest + CLOCK_TOLERANCE_SECONDS]
+        newest = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + max(start_times) / os.sysconf("SC_CLK_TCK")
+        return [path for path in self.files if modification_time(path) > newest + CLOCK_TOLERANCE_SECONDS]
 
-    def take(self) -> str | None:
-        """Have it take its configuration, and remove the mark; what was done, None where there is nothing to do.
+    def apply(self) -> str | None:
+        """Reload the service and remove its marker. Return what was done, or None if nothing was.
 
         Raises:
-            NotTaken: it did not. The mark is left.
+            ReloadError: The reload failed. The marker is kept.
         """
-        # Read before: what is written meanwhile waits for the next time.
-        seen = self.marked()
+        # Read the marker first, so that a change made during the reload stays pending.
+        before_reload = self.read_marker()
         if self.script is not None:
             if not self.run_script(self.script):
                 return None
@@ -79,78 +79,74 @@ class Service:
             done = None
         else:
             done = self.run_verb()
-        if not self.check_mode and self.marked() == seen:
-            self.mark.unlink(missing_ok=True)
+        if not self.check_mode and self.read_marker() == before_reload:
+            self.marker.unlink(missing_ok=True)
         return done
 
-    def marked(self) -> bytes | None:
-        """What the mark says; None without one."""
+    def read_marker(self) -> bytes | None:
+        """Return the marker's content, or None if there is no marker."""
         try:
-            return self.mark.read_bytes()
+            return self.marker.read_bytes()
         except FileNotFoundError:
             return None
 
     def run_script(self, script: str) -> bool:
-        """Run the command of a service that has no unit to reload; whether it could take anything now."""
-        return self.check_mode or run(["/bin/sh", "-ec", script], self.name) != NOT_NOW
+        """Run the service's reload script. Return False if it deferred the reload."""
+        return self.check_mode or run(["/bin/sh", "-ec", script], self.name) != EX_TEMPFAIL
 
     def run_verb(self) -> str:
-        """Reload or restart the unit, and wait until it has taken its configuration."""
+        """Reload or restart the unit, and wait for it to complete."""
         if not self.check_mode:
-            if shown(self.unit, "NeedDaemonReload") == "yes":
+            if unit_property(self.unit, "NeedDaemonReload") == "yes":
                 run(["systemctl", "daemon-reload"], self.name)
             before = self.processes()
             run(["systemctl", self.verb, "--", self.unit], self.name)
-            self.wait("is active again", lambda: unit_state(self.unit) == "active")
+            self.wait("become active again", lambda: unit_state(self.unit) == "active")
             if self.new_process and self.verb == "reload":
-                self.wait("has a new process", lambda: bool(self.processes() - before))
+                self.wait("start a new process", lambda: bool(self.processes() - before))
         return f"{self.verb} {self.unit}"
 
-    def wait(self, what: str, is_so: Callable[[], bool]) -> None:
-        """Wait until something is so.
-
-        Raises:
-            NotTaken: it is not in time.
-        """
-        end = time.monotonic() + self.timeout
-        while not is_so():
-            if time.monotonic() > end:
-                raise NotTaken(
-                    f"{self.name}: {self.unit} was told to {self.verb}, and not one look in "
-                    f"{self.timeout:.0f} s found that it {what}; see journalctl -u {self.unit}"
+    def wait(self, description: str, condition: Callable[[], bool]) -> None:
+        """Wait for a condition, raising ReloadError on timeout."""
+        deadline = time.monotonic() + self.timeout
+        while not condition():
+            if time.monotonic() > deadline:
+                raise ReloadError(
+                    f"{self.name}: {self.unit} did not {description} within {self.timeout:.0f} s "
+                    f"after the {self.verb}; see journalctl -u {self.unit}"
                 )
             time.sleep(POLL_SECONDS)
 
     def processes(self) -> set[tuple[int, int]]:
-        """The processes of the unit: number, and start in ticks since the boot, which tells a number used again."""
-        found = set()
-        for folder in CONTROL_GROUPS:
-            for pid in numbers(folder / self.unit / "cgroup.procs"):
-                started = start_of(pid)
+        """Return the unit's processes as (PID, start time in ticks since boot), which distinguishes a reused PID."""
+        entries = set()
+        for directory in CONTROL_GROUPS:
+            for pid in read_pids(directory / self.unit / "cgroup.procs"):
+                started = start_ticks(pid)
                 if started is not None:
-                    found.add((pid, started))
-        return found
+                    entries.add((pid, started))
+        return entries
 
 
-def numbers(path: Path) -> list[int]:
-    """The process numbers in a file of a control group."""
+def read_pids(path: Path) -> list[int]:
+    """Return the PIDs in a cgroup.procs file."""
     try:
         return [int(word) for word in path.read_text().split()]
     except OSError:
         return []
 
 
-def start_of(pid: int) -> int | None:
-    """When a process began; None when it has ended."""
+def start_ticks(pid: int) -> int | None:
+    """Return a process's start time in ticks since boot, or None if it has exited."""
     try:
-        # The name of the program, in parentheses, may hold anything.
+        # The command name, in parentheses, may contain any character.
         return int((PROCESSES / str(pid) / "stat").read_text().rpartition(")")[2].split()[19])
     except (OSError, IndexError, ValueError):
         return None
 
 
-def modified(path: str) -> float:
-    """When a file was written; 0 for one that is not there."""
+def modification_time(path: str) -> float:
+    """Return a file's modification time, or 0 if it does not exist."""
     try:
         return os.stat(path).st_mtime
     except OSError:
@@ -158,25 +154,20 @@ def modified(path: str) -> float:
 
 
 def unit_state(unit: str) -> str:
-    """As systemd has it: active, reloading, inactive, failed …"""
-    ended = subprocess.run(["systemctl", "is-active", "--", unit], capture_output=True, text=True, check=False)
-    return ended.stdout.strip() or "unknown"
+    """Return the unit's systemd state, such as active, reloading, inactive or failed."""
+    process = subprocess.run(["systemctl", "is-active", "--", unit], capture_output=True, text=True, check=False)
+    return process.stdout.strip() or "unknown"
 
 
-def shown(unit: str, name: str) -> str:
-    """A property of a unit."""
+def unit_property(unit: str, name: str) -> str:
     command = ["systemctl", "show", f"--property={name}", "--value", "--", unit]
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip()
 
 
-def run(words: list[str], name: str) -> int:
-    """Run a command; its exit code, which is 0 or "not now".
-
-    Raises:
-        NotTaken: it failed.
-    """
-    ended = subprocess.run(
-        words,
+def run(argv: list[str], name: str) -> int:
+    """Run a command and return 0 or EX_TEMPFAIL. Raise ReloadError for any other exit code."""
+    process = subprocess.run(
+        argv,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -184,29 +175,29 @@ def run(words: list[str], name: str) -> int:
         errors="replace",
         check=False,
     )
-    if ended.returncode not in (0, NOT_NOW):
-        said = ended.stdout.strip() or f"exit code {ended.returncode}"
-        raise NotTaken(f"{name} did not take its changed configuration: {said}")
-    return ended.returncode
+    if process.returncode not in (0, EX_TEMPFAIL):
+        message = process.stdout.strip() or f"exit code {process.returncode}"
+        raise ReloadError(f"{name} did not apply its changed configuration: {message}")
+    return process.returncode
 
 
 def main(arguments: dict[str, Any]) -> None:
-    """Reload what waits, in order, and print the result of the action as one line of JSON.
+    """Perform the pending reloads in order, and print the action's result as one line of JSON.
 
-    One that fails does not keep the others from being reloaded; its mark stays.
+    A service that fails keeps its marker, and the others are still reloaded.
     """
     done: list[str] = []
-    problems: list[str] = []
+    errors: list[str] = []
     for entry in arguments["services"]:
         service = Service(entry, check_mode=arguments["check_mode"])
-        if service.why() is None:
+        if service.reload_reason() is None:
             continue
         try:
-            if said := service.take():
-                done.append(said)
-        except (NotTaken, OSError) as problem:
-            problems.append(str(problem))
+            if message := service.apply():
+                done.append(message)
+        except (ReloadError, OSError) as error:
+            errors.append(str(error))
     result: dict[str, Any] = {"changed": bool(done), "done": done}
-    if problems:
-        result |= {"failed": True, "msg": "; ".join(problems)}
+    if errors:
+        result |= {"failed": True, "msg": "; ".join(errors)}
     print(json.dumps(result))

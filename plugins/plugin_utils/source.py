@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Python source of Trivet that belongs to this collection."""
+"""Access to the Trivet Python package that belongs to this collection."""
 
 from __future__ import annotations
 
@@ -15,48 +15,44 @@ from ansible.errors import AnsibleError
 
 
 def package_root() -> Path:
-    """The folder of the package ``trivet``: ``src/trivet`` of the collection, else that of the installed package.
-
-    Raises:
-        AnsibleError: neither the collection nor the interpreter has it.
-    """
-    beside = Path(__file__).resolve().parents[2] / "src" / "trivet"
-    if (beside / "node").is_dir():
-        return beside
+    """Return the directory of the ``trivet`` package: the collection's ``src/trivet``, or else the installed one."""
+    bundled = Path(__file__).resolve().parents[2] / "src" / "trivet"
+    if (bundled / "node").is_dir():
+        return bundled
     spec = importlib.util.find_spec("trivet")
     for location in (spec.submodule_search_locations or ()) if spec else ():
         if (Path(location) / "node").is_dir():
             return Path(location)
-    raise AnsibleError(f"the source of Trivet is neither in {beside} nor in an installed package «trivet»")
+    raise AnsibleError(f"cannot find Trivet's source in {bundled} or in an installed trivet package")
 
 
 def module(name: str) -> ModuleType:
-    """A module of the package ``trivet``. One of standard library alone any Python that runs Ansible can import."""
-    folder = str(package_root().parent)
-    if "trivet" not in sys.modules and folder not in sys.path:
-        sys.path.insert(0, folder)
+    """Import a module of the ``trivet`` package. One that needs only the standard library works with any Ansible."""
+    directory = str(package_root().parent)
+    if "trivet" not in sys.modules and directory not in sys.path:
+        sys.path.insert(0, directory)
     return importlib.import_module(name)
 
 
-def own(variables: Mapping[str, Any]) -> list[str]:
-    """The variables that the user has set. A role's default queries the lookup ``contract``, and does not count."""
+def user_set_names(variables: Mapping[str, Any]) -> list[str]:
+    """Return the names of the variables that the user set, excluding role defaults that use the ``contract`` lookup."""
     lookup = "trivet.commerce.contract"
     return [name for name, value in variables.items() if not (isinstance(value, str) and lookup in value)]
 
 
-def seen_release(variables: Mapping[str, Any]) -> str | None:
-    """The Debian release in a host's facts; None before they are gathered, or if it is not supported."""
+def detected_release(variables: Mapping[str, Any]) -> str | None:
+    """Return the Debian release in a host's facts, or None if it is not gathered yet or not supported."""
     version = variables.get("ansible_facts", {}).get("distribution_major_version")
     release = module("trivet.node.specs.debian").release_of_version(str(version))
     return release.name if release else None
 
 
 def inventory_source(variables: Mapping[str, Any]) -> Path:
-    """The inventory of a run: the last one that is a file or directory, else the working directory."""
+    """Return the run's last inventory that is a file or directory, or else the working directory."""
     sources = [Path(str(item)) for item in variables.get("ansible_inventory_sources", [])]
     return next((path for path in reversed(sources) if path.exists()), Path.cwd())
 
 
 def registry() -> ModuleType:
-    """The contracts of all services."""
+    """Return the registry of service specs."""
     return module("trivet.node.specs.registry")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ``trivet.commerce.files`` does on the node; by the standard library alone."""
+"""The program that ``trivet.commerce.files`` runs on the node. It uses only the standard library."""
 
 from __future__ import annotations
 
@@ -18,25 +18,24 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
-MARKS = "/etc/trivet"
-"""Folders in it keep the marks of what waits: ``pending-reload`` and ``pending-restart``."""
+MARKER_ROOT = "/etc/trivet"
+"""Parent of the marker directories ``pending-reload`` and ``pending-restart``."""
 DIFF_LIMIT = 200_000
-"""Bytes of a file whose difference is shown."""
+"""Maximum file size in bytes for which a diff is shown."""
 
 
-class Refused(Exception):
-    """Nothing was changed. The arguments are the reason, and what a check said."""
+class ChangeRejected(Exception):
+    """The change was rejected before any file was replaced. The arguments are the reason and the validator's output."""
 
 
-def wanted_bytes(entry: dict[str, Any]) -> bytes:
-    """What a file is to hold."""
+def desired_content(entry: dict[str, Any]) -> bytes:
     if entry.get("content_base64") is not None:
         return base64.b64decode(entry["content_base64"])
     return (entry.get("content") or "").encode()
 
 
 def current_state(path: str) -> tuple[bytes | None, os.stat_result | None]:
-    """What a file holds and its attributes; None for what is not there, or no file."""
+    """Return a file's content and status. The content is None unless it is a regular file; both if it is missing."""
     try:
         status = os.lstat(path)
     except FileNotFoundError:
@@ -47,13 +46,13 @@ def current_state(path: str) -> tuple[bytes | None, os.stat_result | None]:
         return stream.read(), status
 
 
-def same_attributes(status: os.stat_result, entry: dict[str, Any], uid: int, gid: int) -> bool:
-    """Whether owner, group and mode are those that are wanted."""
+def has_attributes(status: os.stat_result, entry: dict[str, Any], uid: int, gid: int) -> bool:
+    """Return whether the owner, group and mode match the entry."""
     return (status.st_uid, status.st_gid, stat.S_IMODE(status.st_mode)) == (uid, gid, int(entry["mode"], 8))
 
 
 class Tree:
-    """Stages every change first, then applies all of them."""
+    """A set of file changes that are all staged before any is applied."""
 
     def __init__(self, arguments: dict[str, Any]) -> None:
         self.arguments = arguments
@@ -61,33 +60,33 @@ class Tree:
         self.changed_files: list[str] = []
         self.diffs: list[dict[str, str]] = []
         self.staged: list[tuple[str, str]] = []
-        self.links_to_make: list[dict[str, str]] = []
+        self.links_to_create: list[dict[str, str]] = []
         self.to_remove: list[str] = []
 
     def user_id(self, name: str) -> int:
-        """The numeric id of a user; in check mode a user that is not there yet counts as root."""
+        """Return a user's UID. In check mode, a user that does not exist yet counts as root."""
         try:
             return int(name) if name.isdigit() else pwd.getpwnam(name).pw_uid
         except KeyError:
             if self.check_mode:
                 return 0
-            raise Refused(f"user {name!r} does not exist on this node") from None
+            raise ChangeRejected(f"user {name!r} does not exist on this node") from None
 
     def group_id(self, name: str) -> int:
-        """The numeric id of a group; in check mode a group that is not there yet counts as root's."""
+        """Return a group's GID. In check mode, a group that does not exist yet counts as root."""
         try:
             return int(name) if name.isdigit() else grp.getgrnam(name).gr_gid
         except KeyError:
             if self.check_mode:
                 return 0
-            raise Refused(f"group {name!r} does not exist on this node") from None
+            raise ChangeRejected(f"group {name!r} does not exist on this node") from None
 
-    def directories(self) -> None:
-        """Make the directories, or give them their attributes."""
+    def create_directories(self) -> None:
+        """Create the directories, or correct their owner and mode."""
         for entry in self.arguments["directories"]:
             path = entry["path"]
             uid, gid = self.user_id(entry["owner"]), self.group_id(entry["group"])
-            if os.path.isdir(path) and same_attributes(os.stat(path), entry, uid, gid):
+            if os.path.isdir(path) and has_attributes(os.stat(path), entry, uid, gid):
                 continue
             self.changed_files.append(path)
             if self.check_mode:
@@ -97,56 +96,55 @@ class Tree:
             os.chmod(path, int(entry["mode"], 8))
 
     def stage_files(self) -> None:
-        """Write what differs beside the files, and check it there."""
         for entry in self.arguments["files"]:
             self.stage_file(entry)
 
     def stage_file(self, entry: dict[str, Any]) -> None:
-        """Write one file beside its place, when it differs."""
+        """Stage and validate a file if it differs from its destination."""
         destination = entry["dest"]
         content, status = current_state(destination)
-        # An empty one is what a full disk leaves of a file that its daemon was rewriting.
-        if status is not None and not entry["force"] and (content != b"" or not wanted_bytes(entry)):
+        # Replace an empty file even without force: a full disk can truncate a file that its daemon is rewriting.
+        if status is not None and not entry["force"] and (content != b"" or not desired_content(entry)):
             return
         if status is not None and not stat.S_ISREG(status.st_mode) and not stat.S_ISLNK(status.st_mode):
-            raise Refused(f"{destination} exists and is not a file")
-        wanted = wanted_bytes(entry)
+            raise ChangeRejected(f"{destination} exists and is not a file")
+        desired = desired_content(entry)
         uid, gid = self.user_id(entry["owner"]), self.group_id(entry["group"])
-        if content == wanted and status is not None and same_attributes(status, entry, uid, gid):
+        if content == desired and status is not None and has_attributes(status, entry, uid, gid):
             return
         self.changed_files.append(destination)
-        if content != wanted:
-            self.record_diff(destination, content, wanted)
-        self.stage_content(entry, destination, wanted, uid, gid)
+        if content != desired:
+            self.record_diff(destination, content, desired)
+        self.stage_content(entry, destination, desired, uid, gid)
 
-    def stage_content(self, entry: dict[str, Any], destination: str, wanted: bytes, uid: int, gid: int) -> None:
-        """Write a file's content, attributes and all, beside its place and have it checked."""
-        folder = os.path.dirname(destination)
-        if not os.path.isdir(folder):
+    def stage_content(self, entry: dict[str, Any], destination: str, desired: bytes, uid: int, gid: int) -> None:
+        """Write a temporary file with the final content and attributes next to the destination, and validate it."""
+        parent = os.path.dirname(destination)
+        if not os.path.isdir(parent):
             if self.check_mode:
                 return
-            raise Refused(f"the folder of {destination} does not exist")
+            raise ChangeRejected(f"the directory of {destination} does not exist")
         # The suffix is kept, since daemons choose how to read a file by it.
-        handle, staged = tempfile.mkstemp(prefix=".trivet-", suffix=os.path.splitext(destination)[1], dir=folder)
+        handle, staged = tempfile.mkstemp(prefix=".trivet-", suffix=os.path.splitext(destination)[1], dir=parent)
         self.staged.append((staged, destination))
         with os.fdopen(handle, "wb") as stream:
-            stream.write(wanted)
+            stream.write(desired)
         os.chown(staged, uid, gid)
         os.chmod(staged, int(entry["mode"], 8))
         if entry.get("validate"):
             self.validate(entry["validate"], staged, destination)
 
     def validate(self, command: str, staged: str, destination: str) -> None:
-        """Have a daemon check its file; in check mode it may not be installed yet."""
-        words = [word.replace("%s", staged) for word in shlex.split(command)]
-        program = shutil.which(words[0])
+        """Run the validation command on a staged file. In check mode, skip a command that is not installed yet."""
+        argv = [word.replace("%s", staged) for word in shlex.split(command)]
+        program = shutil.which(argv[0])
         if program is None and self.check_mode:
             return
-        failed = f"{destination} was not written, nothing was changed: its check {command!r} failed"
+        failed = f"{destination} was not written, nothing was changed: validation with {command!r} failed"
         if program is None:
-            raise Refused(failed, f"{words[0]} is not installed")
-        ended = subprocess.run(
-            [program, *words[1:]],
+            raise ChangeRejected(failed, f"{argv[0]} is not installed")
+        process = subprocess.run(
+            [program, *argv[1:]],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -154,11 +152,11 @@ class Tree:
             errors="replace",
             check=False,
         )
-        if ended.returncode != 0:
-            raise Refused(failed, ended.stdout.strip())
+        if process.returncode != 0:
+            raise ChangeRejected(failed, process.stdout.strip())
 
     def record_diff(self, destination: str, before: bytes | None, after: bytes) -> None:
-        """Keep the difference of a file for Ansible's diff mode."""
+        """Record a file's diff for Ansible's diff mode."""
         if not self.arguments["diff"] or len(after) > DIFF_LIMIT:
             return
         self.diffs.append(
@@ -171,7 +169,7 @@ class Tree:
         )
 
     def apply(self) -> None:
-        """Put what is staged into its place."""
+        """Move the staged files to their destinations."""
         if self.check_mode:
             self.discard()
             return
@@ -179,81 +177,79 @@ class Tree:
             os.replace(staged, destination)
         self.staged = []
 
-    def mark(self) -> None:
-        """Mark on the node what waits for a reload or a restart, before the first change.
+    def write_markers(self) -> None:
+        """Write the pending reload and restart markers.
 
-        So no change is without its mark. Whoever ends between the two leaves a mark without a change, and a reload that
-        is not needed harms nobody.
+        This runs before the first change, so every change has its marker. An interruption between the two only causes
+        an unnecessary reload.
         """
         changes = [
             *(destination for _staged, destination in self.staged),
-            *(entry["path"] for entry in self.links_to_make),
+            *(entry["path"] for entry in self.links_to_create),
             *self.to_remove,
         ]
         for entry in [] if self.check_mode else self.arguments["pending"]:
             changed = [path for path in changes if re.search(entry["path"], path)]
             for kind in ("reload", "restart"):
                 if changed and entry[kind]:
-                    write_mark(os.path.join(MARKS, f"pending-{kind}"), entry[kind], changed)
+                    write_mark(os.path.join(MARKER_ROOT, f"pending-{kind}"), entry[kind], changed)
 
-    def refuse_directories_in_the_way(self) -> None:
-        """Fail before the first change when a link or a removal would meet a directory."""
+    def reject_directory_conflicts(self) -> None:
+        """Fail before the first change if a link or a removal targets a directory."""
         for path in [entry["path"] for entry in self.arguments["links"]]:
             if os.path.isdir(path) and not os.path.islink(path):
-                raise Refused(f"{path} is a directory, a link is wanted")
+                raise ChangeRejected(f"{path} is a directory and cannot be replaced with a link")
         for path in self.arguments["absent"]:
             if os.path.isdir(path) and not os.path.islink(path):
-                raise Refused(f"{path} is a directory, it is not removed")
+                raise ChangeRejected(f"{path} is a directory; only files and links can be removed")
 
     def plan(self) -> None:
-        """Find the links that are not there or lead elsewhere, and what is there and is not to be."""
+        """Find the links to create or correct, and the paths to remove."""
         for entry in self.arguments["links"]:
             path, target = entry["path"], entry["target"]
             if not (os.path.islink(path) and os.readlink(path) == target):
-                self.links_to_make.append(entry)
+                self.links_to_create.append(entry)
         self.to_remove = [path for path in self.arguments["absent"] if os.path.lexists(path)]
-        self.changed_files += [*(entry["path"] for entry in self.links_to_make), *self.to_remove]
+        self.changed_files += [*(entry["path"] for entry in self.links_to_create), *self.to_remove]
 
-    def links(self) -> None:
-        """Make the links that are to be made."""
-        for entry in [] if self.check_mode else self.links_to_make:
+    def create_links(self) -> None:
+        for entry in [] if self.check_mode else self.links_to_create:
             path, target = entry["path"], entry["target"]
-            fresh = f"{path}.trivet-link"
-            if os.path.lexists(fresh):
-                os.unlink(fresh)
-            os.symlink(target, fresh)
-            os.replace(fresh, path)
+            temporary = f"{path}.trivet-link"
+            if os.path.lexists(temporary):
+                os.unlink(temporary)
+            os.symlink(target, temporary)
+            os.replace(temporary, path)
 
-    def absent(self) -> None:
-        """Remove what is not to be there."""
+    def remove_absent(self) -> None:
         for path in [] if self.check_mode else self.to_remove:
             os.unlink(path)
 
     def discard(self) -> None:
-        """Remove what is staged."""
+        """Remove the staged files."""
         for staged, _destination in self.staged:
             if os.path.exists(staged):
                 os.unlink(staged)
         self.staged = []
 
 
-def write_mark(folder: str, name: str, changed: Iterable[str]) -> None:
-    """Note on the disk what waits, since when and for which files; what an earlier mark says is kept."""
-    os.makedirs(folder, exist_ok=True)
-    path = os.path.join(folder, name)
+def write_mark(parent: str, name: str, changed: Iterable[str]) -> None:
+    """Durably record a pending reload or restart, keeping the time and files of an existing marker."""
+    os.makedirs(parent, exist_ok=True)
+    path = os.path.join(parent, name)
     before = read_mark(path)
     files = sorted({*before.get("files", []), *changed})
     since = before.get("since") or round(time.time(), 3)
-    mark = {"service": name, "since": since, "reason": f"changed: {', '.join(files)}", "files": files}
-    # Who reads the folder takes a name with a dot for one that is being written.
-    handle, staged = tempfile.mkstemp(prefix=f".{name}.", dir=folder)
+    marker = {"service": name, "since": since, "reason": f"changed: {', '.join(files)}", "files": files}
+    # Readers ignore names that start with a dot.
+    handle, staged = tempfile.mkstemp(prefix=f".{name}.", dir=parent)
     with os.fdopen(handle, "w", encoding="utf-8") as stream:
-        stream.write(json.dumps({**mark, "written": time.time()}))
+        stream.write(json.dumps({**marker, "written": time.time()}))
         stream.flush()
         os.fsync(stream.fileno())
     os.chmod(staged, 0o644)
     os.replace(staged, path)
-    directory = os.open(folder, os.O_RDONLY)
+    directory = os.open(parent, os.O_RDONLY)
     try:
         os.fsync(directory)
     finally:
@@ -261,35 +257,35 @@ def write_mark(folder: str, name: str, changed: Iterable[str]) -> None:
 
 
 def read_mark(path: str) -> dict[str, Any]:
-    """What a mark says; nothing for one that is not there or says it in another way."""
+    """Return a marker's content, or an empty dict if it is missing or malformed."""
     try:
         with open(path, encoding="utf-8") as stream:
-            mark = json.load(stream)
+            marker = json.load(stream)
     except (OSError, ValueError):
         return {}
-    return mark if isinstance(mark, dict) else {}
+    return marker if isinstance(marker, dict) else {}
 
 
 def main(arguments: dict[str, Any]) -> None:
-    """Apply a tree and print the result of the action as one line of JSON.
+    """Apply the changes and print the action's result as one line of JSON.
 
     Args:
-        arguments: those of ``trivet.commerce.files`` with every default filled in, rendered, and ``check_mode`` and
-            ``diff``.
+        arguments: The options of ``trivet.commerce.files`` with defaults applied and templates rendered, plus
+            ``check_mode`` and ``diff``.
     """
     tree = Tree(arguments)
     try:
-        tree.refuse_directories_in_the_way()
-        tree.directories()
+        tree.reject_directory_conflicts()
+        tree.create_directories()
         tree.stage_files()
         tree.plan()
-        tree.mark()
+        tree.write_markers()
         tree.apply()
-        tree.links()
-        tree.absent()
+        tree.create_links()
+        tree.remove_absent()
         result = {"changed": bool(tree.changed_files), "changed_files": tree.changed_files, "diff": tree.diffs}
-    except Refused as refusal:
-        message, *detail = refusal.args
+    except ChangeRejected as rejection:
+        message, *detail = rejection.args
         result = {"failed": True, "msg": message, "detail": "".join(detail)}
     except OSError as error:
         result = {"failed": True, "msg": str(error), "detail": ""}

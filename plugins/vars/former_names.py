@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Gives a host under the new name what its inventory sets under a former one."""
+"""Vars plugin that copies deprecated inventory variables to their current names."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: former_names
-short_description: Variables of an inventory that was written for an earlier Trivet
+short_description: Translate deprecated inventory variables
 version_added: 0.2.0
 author: Trivet (@trivet)
 description:
-  - Sets C(database_port) for a host that has C(mariadb_galera_port), and so for every variable that was renamed.
-  - The new name wins, wherever the inventory sets it for that host.
+  - Sets C(database_port) for a host that has C(mariadb_galera_port), and likewise for every renamed variable.
+  - The current name takes precedence, wherever the inventory sets it for that host.
 requirements:
-  - Enabled by C(vars_plugins_enabled); the command C(trivet) does that.
+  - Must be enabled in C(vars_plugins_enabled). The C(trivet) command does this.
 options:
   stage:
     description: It runs once, when the inventory is read.
@@ -31,19 +31,19 @@ from ansible_collections.trivet.commerce.plugins.plugin_utils.source import modu
 
 
 class VarsModule(BaseVarsPlugin):
-    """Looks at hosts alone: only they have all their groups."""
+    """Handles only hosts, because only a host knows all of its groups."""
 
     is_stateless = True
 
     def get_vars(self, loader: Any, path: str, entities: list[Any]) -> dict[str, Any]:
-        """The variables that a host has under a former name alone."""
+        """Return the current names and values of variables that a host sets only under a deprecated name."""
         files = host_group_vars.VarsModule()
-        found: dict[str, Any] = {}
+        translated: dict[str, Any] = {}
         for host in (entity for entity in entities if isinstance(entity, Host)):
             groups = sort_groups(host.get_groups())
             # In Ansible's order of precedence.
-            given = get_group_vars(groups) | files.get_vars(loader, path, groups)
-            given |= host.vars | files.get_vars(loader, path, [host])
-            renamed = module("trivet.node.specs.deprecated").renamed(given)
-            found |= {name: value for name, value in renamed.items() if name not in given}
-        return found
+            variables = get_group_vars(groups) | files.get_vars(loader, path, groups)
+            variables |= host.vars | files.get_vars(loader, path, [host])
+            renamed = module("trivet.node.specs.deprecated").renamed(variables)
+            translated |= {name: value for name, value in renamed.items() if name not in variables}
+        return translated

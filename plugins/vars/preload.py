@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Loads once what nearly every task needs. Ansible forks a worker for each task, which would load it anew."""
+"""Vars plugin that preloads what most tasks need. Otherwise each of Ansible's per-task workers would load it again."""
 
 from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: preload
-short_description: Load filters, tests and contracts once, before the first task
+short_description: Load filters, tests and service specs once, before the first task
 version_added: 0.3.0
 author: Trivet (@trivet)
 description:
-  - Sets no variable. Playbooks do the same without it, and take more processor time.
+  - Sets no variables. Playbooks work the same without it, but use more CPU time.
 requirements:
-  - Enabled by C(vars_plugins_enabled); the command C(trivet) does that.
+  - Must be enabled in C(vars_plugins_enabled). The C(trivet) command does this.
 options:
   stage:
     description: It runs once, when the inventory is read.
@@ -33,12 +33,12 @@ from ansible_collections.trivet.commerce.plugins.plugin_utils.source import regi
 
 
 class VarsModule(BaseVarsPlugin):
-    """A vars plugin, because those run in the process that forks."""
+    """Implemented as a vars plugin because those run in the parent process, before it forks."""
 
     is_stateless = True
 
     def get_vars(self, loader: Any, path: str, entities: list[Any]) -> dict[str, Any]:
-        """None."""
+        """Preload the plugins and return no variables."""
         # Only programs that run tasks have this option.
         if "forks" in context.CLIARGS:
             preload()
@@ -47,12 +47,12 @@ class VarsModule(BaseVarsPlugin):
 
 @cache
 def preload() -> None:
-    """Load them. One filter or test of a collection brings all of its others."""
+    """Load the common plugins. Loading one filter or test also loads the others of its collection."""
     registry()
     lookup_loader.get("trivet.commerce.contract")
     filter_loader.get("ansible.builtin.bool")
     filter_loader.get("trivet.commerce.host_names")
     test_loader.get("ansible.builtin.match")
-    # A collection of garbage would write to every page that the processes share.
+    # Garbage collection would write to every page that the workers share.
     gc.freeze()
     os.register_at_fork(after_in_child=gc.freeze)

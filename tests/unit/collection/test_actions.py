@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The collection's actions, with this machine's shell and Python in place of a node's, and a systemctl of the test."""
+"""Tests of the action plugins, using the local shell and Python as the node, and a fake systemctl."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from ansible.plugins.loader import init_plugin_loader
 
 from trivet.paths import collections_path
 
-# A unit is a file that holds its state; one that is enabled has a second file beside it.
+# Each unit is a file that contains its state. An enabled unit also has a .enabled file.
 SYSTEMCTL = """\
 #!/bin/sh
 echo "$*" >> "$UNITS/calls"
@@ -51,7 +51,7 @@ def _loader() -> None:
 
 @pytest.fixture
 def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """First on the path of what the actions run; units live in it."""
+    """Return a directory that is first on PATH and holds the fake units."""
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     monkeypatch.setenv("UNITS", str(tmp_path))
     program(tmp_path, "systemctl", SYSTEMCTL)
@@ -65,18 +65,18 @@ def program(folder: Path, name: str, text: str) -> None:
 
 
 def act(action_name: str, /, check_mode: bool = False, **arguments: Any) -> dict[str, Any]:
-    """Run an action of the collection as Ansible does."""
+    """Run an action plugin the way Ansible does."""
     module = importlib.import_module(f"ansible_collections.trivet.commerce.plugins.action.{action_name}")
     task = MagicMock(args=arguments, check_mode=check_mode, diff=False, async_val=0)
     action = module.ActionModule(task, MagicMock(), MagicMock(), MagicMock(), MagicMock(), MagicMock())
 
     def here(text: str, in_data: bytes) -> dict[str, Any]:
-        # A login whose shell says something unasked, as one with a banner in its .bashrc does.
+        # Simulate a login shell that prints a banner.
         login = f"echo Welcome; {text} && sleep 0"
-        ended = subprocess.run(["/bin/sh", "-c", login], input=in_data, capture_output=True, check=False)
-        out, err = ended.stdout.decode(), ended.stderr.decode()
+        process = subprocess.run(["/bin/sh", "-c", login], input=in_data, capture_output=True, check=False)
+        out, err = process.stdout.decode(), process.stderr.decode()
         return {
-            "rc": ended.returncode,
+            "rc": process.returncode,
             "stdout": out,
             "stdout_lines": out.splitlines(),
             "stderr": err,
@@ -89,7 +89,7 @@ def act(action_name: str, /, check_mode: bool = False, **arguments: Any) -> dict
 
 
 def calls(folder: Path) -> list[str]:
-    """What systemctl was called to change."""
+    """Return the systemctl calls that change state."""
     path = folder / "calls"
     lines = path.read_text().splitlines() if path.exists() else []
     return [line for line in lines if line.split()[0] not in ("is-active", "is-enabled", "show")]
@@ -98,39 +98,39 @@ def calls(folder: Path) -> list[str]:
 # --------------------------------------------------------------------------------------------------------- command
 
 
-def test_no_shell_reads_the_words_of_a_command() -> None:
+def test_command_arguments_are_not_shell_expanded() -> None:
     result = act("command", cmd="printf '%s|' 'a b' $HOME ;")
     assert (result["stdout"], result["rc"], result["changed"]) == ("a b|$HOME|;|", 0, True)
     assert act("command", argv=["printf", "%s|", "$(date)"])["stdout_lines"] == ["$(date)|"]
 
 
-def test_a_script_is_one() -> None:
+def test_script_runs_in_a_shell() -> None:
     assert act("command", script="for n in 1 2; do echo $n; done")["stdout_lines"] == ["1", "2"]
 
 
-def test_a_command_reads_what_it_is_given_and_else_nothing() -> None:
+def test_command_reads_only_the_given_stdin() -> None:
     assert act("command", cmd="cat", stdin="SELECT 1;\nSELECT 2;\n")["stdout"] == "SELECT 1;\nSELECT 2;"
     assert act("command", cmd="cat")["stdout"] == ""
 
 
-def test_a_command_that_fails_fails_with_its_exit_code_and_words() -> None:
+def test_failed_command_reports_its_exit_code_and_output() -> None:
     result = act("command", script="echo why >&2; exit 3")
     assert (result["failed"], result["rc"], result["stderr"], result["msg"]) == (True, 3, "why", "exit code 3")
     assert act("command", script="echo why; exit 3")["msg"] == "exit code 3: why"
 
 
-def test_the_exit_code_by_which_ssh_means_an_unreachable_node_is_never_a_commands() -> None:
+def test_exit_code_255_is_reported_as_254() -> None:
     assert act("command", script="exit 255")["rc"] == 254
     assert act("command", script="cat >/dev/null; exit 255", stdin="x")["rc"] == 254
 
 
-def test_a_command_is_not_run_in_check_mode(tmp_path: Path) -> None:
+def test_command_is_skipped_in_check_mode(tmp_path: Path) -> None:
     assert act("command", check_mode=True, argv=["touch", str(tmp_path / "x")])["skipped"]
     assert not (tmp_path / "x").exists()
 
 
 @pytest.mark.parametrize("arguments", [{}, {"cmd": "a", "script": "b"}, {"cmd": "a", "chdir": "/"}])
-def test_a_command_is_given_once_and_nothing_unknown(arguments: dict[str, str]) -> None:
+def test_command_rejects_missing_conflicting_or_unknown_options(arguments: dict[str, str]) -> None:
     with pytest.raises(AnsibleError):
         act("command", **arguments)
 
@@ -138,9 +138,9 @@ def test_a_command_is_given_once_and_nothing_unknown(arguments: dict[str, str]) 
 # ------------------------------------------------------------------------------------------------------------ unit
 
 
-def test_what_is_missing_is_done_once_and_in_order(folder: Path) -> None:
-    wanted = {"name": ["b", "a"], "state": "started", "enabled": True, "daemon_reload": True}
-    first = act("unit", **wanted)
+def test_unit_applies_missing_changes_once_in_order(folder: Path) -> None:
+    arguments = {"name": ["b", "a"], "state": "started", "enabled": True, "daemon_reload": True}
+    first = act("unit", **arguments)
     assert (first["changed"], first["done"]) == (True, ["enable b", "start b", "enable a", "start a"])
     assert calls(folder) == [
         "daemon-reload",
@@ -149,11 +149,11 @@ def test_what_is_missing_is_done_once_and_in_order(folder: Path) -> None:
         "enable --quiet -- a",
         "start -- a",
     ]
-    second = act("unit", **wanted)
+    second = act("unit", **arguments)
     assert (second["changed"], second["done"], second.get("failed")) == (False, [], None)
 
 
-def test_check_mode_says_the_same_and_does_nothing(folder: Path) -> None:
+def test_unit_check_mode_reports_without_changing(folder: Path) -> None:
     (folder / "up").write_text("active\n")
     (folder / "up.enabled").touch()
     result = act("unit", check_mode=True, name="up", state="stopped", enabled=False, daemon_reload=True)
@@ -178,25 +178,27 @@ def test_check_mode_says_the_same_and_does_nothing(folder: Path) -> None:
         ("inactive", "reloaded", ["start u"]),
     ],
 )
-def test_a_unit_on_its_way_is_neither_up_nor_down(before: str, state: str, done: list[str], folder: Path) -> None:
+def test_unit_in_transition_is_neither_started_nor_stopped(
+    before: str, state: str, done: list[str], folder: Path
+) -> None:
     (folder / "u").write_text(f"{before}\n")
     assert act("unit", name="u", state=state)["done"] == done
 
 
-@pytest.mark.parametrize("wanted", [{"state": "stopped"}, {"state": "started"}, {"enabled": False}])
-def test_a_unit_that_is_not_there_is_not_taken_for_one_that_is_down(wanted: dict[str, Any], folder: Path) -> None:
-    result = act("unit", name="missing.service", **wanted)
+@pytest.mark.parametrize("arguments", [{"state": "stopped"}, {"state": "started"}, {"enabled": False}])
+def test_missing_unit_fails_except_in_check_mode(arguments: dict[str, Any], folder: Path) -> None:
+    result = act("unit", name="missing.service", **arguments)
     assert (result["failed"], result["msg"]) == (True, "Unit missing.service could not be found.")
-    assert "failed" not in act("unit", check_mode=True, name="missing.service", **wanted)
+    assert "failed" not in act("unit", check_mode=True, name="missing.service", **arguments)
     assert calls(folder) == []
 
 
-def test_a_start_need_not_be_waited_for(folder: Path) -> None:
+def test_no_block_starts_a_unit_without_waiting(folder: Path) -> None:
     act("unit", name="u", state="started", no_block=True)
     assert calls(folder) == ["start --no-block -- u"]
 
 
-def test_the_first_unit_that_does_not_come_up_ends_it_with_the_words_of_systemd(folder: Path) -> None:
+def test_first_failing_unit_stops_the_task_with_the_systemd_error(folder: Path) -> None:
     result = act("unit", name=["broken", "later"], state="started")
     assert (result["failed"], result["msg"]) == (True, "Job for broken failed.")
     assert not (folder / "later").exists()
@@ -208,21 +210,21 @@ def test_the_first_unit_that_does_not_come_up_ends_it_with_the_words_of_systemd(
 MINE = {"owner": pwd.getpwuid(os.geteuid()).pw_name, "group": grp.getgrgid(os.getegid()).gr_name}
 
 
-def test_the_tree_is_applied_by_the_nodes_python(tmp_path: Path) -> None:
+def test_files_are_applied_with_the_node_python(tmp_path: Path) -> None:
     path = tmp_path / "secret"
-    wanted = {
+    arguments = {
         "files": [{"dest": str(path), "content": "pässword\n", "mode": "0600", **MINE}],
         "links": [{"path": str(tmp_path / "link"), "target": "secret"}],
     }
-    assert act("files", check_mode=True, **wanted)["changed"]
+    assert act("files", check_mode=True, **arguments)["changed"]
     assert not path.exists()
-    first, second = act("files", **wanted), act("files", **wanted)
+    first, second = act("files", **arguments), act("files", **arguments)
     assert (first["changed_files"], second["changed"]) == ([str(path), str(tmp_path / "link")], False)
     assert path.read_text() == "pässword\n"
     assert path.stat().st_mode & 0o777 == 0o600
 
 
-def test_a_check_that_fails_is_told_with_its_words(tmp_path: Path) -> None:
+def test_failed_validation_reports_its_output(tmp_path: Path) -> None:
     entry = {"dest": str(tmp_path / "a"), "content": "x", "validate": "sh -c 'echo line 7; exit 1' %s", **MINE}
     result = act("files", files=[entry])
     assert result["failed"] and "nothing was changed" in result["msg"]
@@ -230,14 +232,14 @@ def test_a_check_that_fails_is_told_with_its_words(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("entry", [{"dest": "/a"}, {"content": "x"}, {"dest": "/a", "content": "x", "mood": "0644"}])
-def test_wrong_arguments_are_refused_before_the_node_is_asked(entry: dict[str, str]) -> None:
+def test_files_rejects_invalid_arguments(entry: dict[str, str]) -> None:
     with pytest.raises(AnsibleError):
         act("files", files=[entry])
 
 
-def test_a_node_without_python_is_told_with_what_it_said(folder: Path) -> None:
+def test_broken_node_python_reports_its_output(folder: Path) -> None:
     program(folder, "python3", "#!/bin/sh\necho no such interpreter >&2\nexit 126\n")
-    with pytest.raises(AnsibleActionFail, match="exit code 126; it said: no such interpreter"):
+    with pytest.raises(AnsibleActionFail, match="exit code 126: no such interpreter"):
         act("files", absent=["/nonexistent"])
 
 
@@ -250,28 +252,28 @@ def agent(folder: Path, answer: dict[str, Any]) -> None:
     )
 
 
-def test_the_state_is_what_the_agent_says(folder: Path) -> None:
+def test_galera_state_returns_the_agent_report(folder: Path) -> None:
     agent(folder, {"node": "n1", "unit": "active", "synced": True})
     result = act("galera_state")
     assert (result["changed"], result["unit"], result["synced"]) == (False, "active", True)
     assert (folder / "asked").read_text() == "database report\n"
 
 
-def test_a_missing_agent_is_never_taken_for_an_empty_member(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_agent_fails_except_in_check_mode(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", "/usr/bin:/bin")
     with pytest.raises(AnsibleActionFail, match="not installed"):
         act("galera_state")
     assert act("galera_state", check_mode=True)["synced"] is False
 
 
-@pytest.mark.parametrize("answer", [{"error": "no such key"}, {}])
-def test_an_answer_that_is_none_fails(answer: dict[str, str], folder: Path) -> None:
-    agent(folder, answer)
+@pytest.mark.parametrize("response", [{"error": "no such key"}, {}])
+def test_invalid_agent_response_fails(response: dict[str, str], folder: Path) -> None:
+    agent(folder, response)
     with pytest.raises(AnsibleActionFail, match="database report"):
         act("galera_state")
 
 
-def test_an_unsafe_start_is_refused_with_the_evidence(folder: Path) -> None:
+def test_unsafe_galera_start_fails_with_the_evidence(folder: Path) -> None:
     agent(folder, {"outcome": "refused", "formation": None, "evidence": "TABLE", "reason": "why"})
     with pytest.raises(AnsibleActionFail, match=r"(?s)TABLE.*trivet recover"):
         act("galera_state", members={"n1": {}})
@@ -297,27 +299,27 @@ VOLUME = """<volInfo><volumes><volume><status>1</status>
 
 
 def gluster(folder: Path, peers: str, volume: str) -> None:
-    """A gluster that tells of these peers and this volume, and accepts every change."""
-    answers = {name: f"<cliOutput><opRet>0</opRet>{body}</cliOutput>" for name, body in (("p", peers), ("v", volume))}
+    """Install a fake gluster that reports these peers and this volume, and accepts every change."""
+    responses = {name: f"<cliOutput><opRet>0</opRet>{body}</cliOutput>" for name, body in (("p", peers), ("v", volume))}
     text = f"""\
 #!/bin/sh
 case "$*" in
-  *"peer status"*) echo '{answers["p"]}' ;;
-  *"volume info"*) echo '{answers["v"]}' ;;
+  *"peer status"*) echo '{responses["p"]}' ;;
+  *"volume info"*) echo '{responses["v"]}' ;;
   *) echo "$*" >> {folder}/changes; echo '<cliOutput><opRet>0</opRet></cliOutput>' ;;
 esac
 """
     program(folder, "gluster", text)
 
 
-def test_a_settled_cluster_is_left_alone(folder: Path) -> None:
+def test_converged_gluster_cluster_is_unchanged(folder: Path) -> None:
     gluster(folder, PEERS, VOLUME.format(timeout=5))
     result = act("gluster_cluster", **WANTED)
     assert (result["changed"], result["actions"], result.get("failed")) == (False, [], None)
     assert not (folder / "changes").exists()
 
 
-def test_only_the_option_that_differs_is_set(folder: Path) -> None:
+def test_only_changed_volume_options_are_set(folder: Path) -> None:
     gluster(folder, PEERS, VOLUME.format(timeout=42))
     assert act("gluster_cluster", check_mode=True, **WANTED)["changed"]
     assert not (folder / "changes").exists()
@@ -325,13 +327,13 @@ def test_only_the_option_that_differs_is_set(folder: Path) -> None:
     assert "volume set shared network.ping-timeout 5" in (folder / "changes").read_text()
 
 
-def test_other_bricks_are_never_changed(folder: Path) -> None:
+def test_mismatched_bricks_fail(folder: Path) -> None:
     gluster(folder, PEERS, VOLUME.format(timeout=5).replace("192.0.2.12:", "192.0.2.13:"))
     result = act("gluster_cluster", **WANTED)
     assert result["failed"] and "a converge does not" in result["msg"]
 
 
-def test_a_new_cluster_is_described_before_gluster_is_installed(
+def test_check_mode_plans_a_new_cluster_without_gluster_installed(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     for name in ("python3", "sh"):
@@ -349,7 +351,7 @@ def test_a_new_cluster_is_described_before_gluster_is_installed(
 # ------------------------------------------------------------------------------------------------------ node_facts
 
 
-def test_a_node_is_looked_at_once_for_all_that_the_roles_ask(folder: Path) -> None:
+def test_node_facts_gathers_cores_memory_interface_and_packages(folder: Path) -> None:
     program(folder, "ip", "#!/bin/sh\necho 'default via 192.0.2.1 dev enp1s0 proto dhcp'\n")
     program(folder, "nproc", "#!/bin/sh\necho 6\n")
     listing = "installed package curl 7.88.1-10\ndeinstall package nano 7.2\n"
@@ -362,9 +364,9 @@ def test_a_node_is_looked_at_once_for_all_that_the_roles_ask(folder: Path) -> No
     assert "packages" not in act("node_facts")["ansible_facts"]
 
 
-def test_a_node_that_does_not_say_what_it_has_is_no_node_of_nothing(folder: Path) -> None:
+def test_node_facts_fails_when_a_fact_is_missing(folder: Path) -> None:
     program(folder, "nproc", "#!/bin/sh\necho no cores here >&2\nexit 1\n")
-    with pytest.raises(AnsibleActionFail, match=r"does not say what it is: .*no cores here"):
+    with pytest.raises(AnsibleActionFail, match=r"cannot gather the node's facts: .*no cores here"):
         act("node_facts")
 
 
@@ -372,18 +374,20 @@ def test_a_node_that_does_not_say_what_it_has_is_no_node_of_nothing(folder: Path
 
 
 def documented(options: dict[str, Any]) -> dict[str, Any]:
-    """Documented options, in the shape of those that are validated."""
+    """Convert documented options to the shape of an argument spec."""
     shape = {}
     for name, option in options.items():
-        kept = {key: option[key] for key in ("type", "elements", "default", "required", "choices") if key in option}
+        attributes = {
+            key: option[key] for key in ("type", "elements", "default", "required", "choices") if key in option
+        }
         if "suboptions" in option:
-            kept["options"] = documented(option["suboptions"])
-        shape[name] = kept
+            attributes["options"] = documented(option["suboptions"])
+        shape[name] = attributes
     return shape
 
 
 def validated(options: dict[str, Any]) -> dict[str, Any]:
-    """Validated options, without what is no matter of their documentation."""
+    """Return an argument spec without the keys that are not documented."""
     shape = {name: {key: value for key, value in option.items() if key != "no_log"} for name, option in options.items()}
     for option in shape.values():
         if "options" in option:
@@ -392,7 +396,7 @@ def validated(options: dict[str, Any]) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("name", ["command", "files", "galera_state", "gluster_cluster", "node_facts", "unit"])
-def test_the_documentation_of_an_action_is_what_it_takes(name: str) -> None:
+def test_documented_options_match_the_argument_spec(name: str) -> None:
     plugins = "ansible_collections.trivet.commerce.plugins"
     documentation = importlib.import_module(f"{plugins}.modules.{name}").DOCUMENTATION
     action = importlib.import_module(f"{plugins}.action.{name}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every role documents exactly the variables it has, with the defaults it has."""
+"""Every role's argument spec matches its variables and defaults."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ ROLES = sorted(path.parent.name for path in (ROOT / "roles").glob("*/defaults"))
 
 
 LOOKUP = re.compile(r"\{\{ lookup\('trivet\.commerce\.contract', '(\w+)'\) \}\}")
-"""A default that is a setting of a contract."""
+"""A default that looks up a service spec setting."""
 
 
 def defaults(role: str) -> dict[str, Any]:
-    found = yaml.safe_load((ROOT / "roles" / role / "defaults" / "main.yml").read_text()) or {}
-    return {name: contracts_default(name, value) for name, value in found.items()}
+    values = yaml.safe_load((ROOT / "roles" / role / "defaults" / "main.yml").read_text()) or {}
+    return {name: resolve_default(name, value) for name, value in values.items()}
 
 
-def contracts_default(name: str, value: Any) -> Any:
-    asked = LOOKUP.fullmatch(value) if isinstance(value, str) else None
-    # A setting of the whole environment belongs to no role.
-    if asked is None or asked[1].startswith("trivet_"):
+def resolve_default(name: str, value: Any) -> Any:
+    match = LOOKUP.fullmatch(value) if isinstance(value, str) else None
+    # Environment-wide settings belong to no role.
+    if match is None or match[1].startswith("trivet_"):
         return value
-    assert asked[1] == name, "a role's default asks for the setting of its own name"
+    assert match[1] == name, "a role default must look up the setting with the same name"
     return settings_of(SettingValues())[name]
 
 
@@ -40,7 +40,7 @@ def options(role: str) -> dict[str, Any]:
     return specs["argument_specs"]["main"].get("options") or {}
 
 
-def test_there_are_roles() -> None:
+def test_roles_are_found() -> None:
     assert len(ROLES) >= 10
 
 
@@ -51,20 +51,20 @@ def test_every_default_is_documented_and_every_option_exists(role: str) -> None:
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_documented_defaults_are_the_defaults(role: str) -> None:
+def test_documented_defaults_match_the_role_defaults(role: str) -> None:
     documented = {name: option["default"] for name, option in options(role).items() if "default" in option}
     assert documented == {name: value for name, value in defaults(role).items() if name in documented}
 
 
-def test_every_setting_of_a_contract_is_a_default_of_one_role() -> None:
+def test_every_spec_setting_is_a_default_of_one_role() -> None:
     texts = [(ROOT / "roles" / role / "defaults" / "main.yml").read_text() for role in ROLES]
-    found = [name for text in texts for name in LOOKUP.findall(text) if not name.startswith("trivet_")]
-    # What describes the topology belongs to no role.
-    assert sorted(found) == sorted(name for name in SETTINGS if not name.startswith("trivet_"))
+    names = [name for text in texts for name in LOOKUP.findall(text) if not name.startswith("trivet_")]
+    # Topology settings belong to no role.
+    assert sorted(names) == sorted(name for name in SETTINGS if not name.startswith("trivet_"))
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_the_verb_validate_checks_what_main_checks(role: str) -> None:
+def test_validate_and_main_have_the_same_options(role: str) -> None:
     specs = yaml.safe_load((ROOT / "roles" / role / "meta" / "argument_specs.yml").read_text())["argument_specs"]
     assert specs["validate"]["options"] == specs["main"]["options"]
 
@@ -75,5 +75,5 @@ def test_variables_have_the_prefix_of_their_role(role: str) -> None:
 
 
 @pytest.mark.parametrize("role", ROLES)
-def test_role_has_a_description_of_each_variable(role: str) -> None:
+def test_every_variable_has_a_description(role: str) -> None:
     assert [name for name, option in options(role).items() if not option.get("description")] == []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What trivet.commerce.files does on a node, done on this machine in a temporary folder."""
+"""Tests of the node program of trivet.commerce.files, run in a temporary directory."""
 
 from __future__ import annotations
 
@@ -26,37 +26,37 @@ Run = Callable[..., dict[str, Any]]
 
 @pytest.fixture
 def run(capsys: pytest.CaptureFixture[str]) -> Run:
-    """Runs the program; `check` and `diff` are Ansible's modes."""
+    """Return a function that runs the program. `check` and `diff` select Ansible's modes."""
 
     def call(check: bool = False, diff: bool = False, **arguments: Any) -> dict[str, Any]:
-        given = {kind: arguments.get(kind, []) for kind in ("files", "directories", "links", "absent", "pending")}
-        given["pending"] = [{"reload": None, "restart": None, "path": "", **entry} for entry in given["pending"]]
-        given["files"] = [{**ME, "mode": "0644", "force": True, **entry} for entry in given["files"]]
-        given["directories"] = [{**ME, "mode": "0755", **entry} for entry in given["directories"]]
-        module.main({**given, "check_mode": check, "diff": diff})
-        answer: dict[str, Any] = json.loads(capsys.readouterr().out)
-        return answer
+        options = {kind: arguments.get(kind, []) for kind in ("files", "directories", "links", "absent", "pending")}
+        options["pending"] = [{"reload": None, "restart": None, "path": "", **entry} for entry in options["pending"]]
+        options["files"] = [{**ME, "mode": "0644", "force": True, **entry} for entry in options["files"]]
+        options["directories"] = [{**ME, "mode": "0755", **entry} for entry in options["directories"]]
+        module.main({**options, "check_mode": check, "diff": diff})
+        result: dict[str, Any] = json.loads(capsys.readouterr().out)
+        return result
 
     return call
 
 
 def contents(folder: Path) -> dict[str, str]:
-    """Everything below a folder: files with their text, links with their target, folders."""
-    found = {}
+    """Map each path under a directory to its text, its link target, or "folder"."""
+    entries = {}
     for path in sorted(folder.rglob("*")):
         name = str(path.relative_to(folder))
         if path.is_symlink():
-            found[name] = f"-> {path.readlink()}"
+            entries[name] = f"-> {path.readlink()}"
         else:
-            found[name] = "folder" if path.is_dir() else path.read_text()
-    return found
+            entries[name] = "folder" if path.is_dir() else path.read_text()
+    return entries
 
 
 def mode(path: Path) -> int:
     return stat.S_IMODE(path.stat().st_mode)
 
 
-def test_a_tree_is_written_once_and_then_left_alone(run: Run, tmp_path: Path) -> None:
+def test_applying_a_tree_is_idempotent(run: Run, tmp_path: Path) -> None:
     tree = {
         "directories": [{"path": str(tmp_path / "etc" / "inner"), "mode": "0750"}],
         "files": [
@@ -86,12 +86,12 @@ def test_a_tree_is_written_once_and_then_left_alone(run: Run, tmp_path: Path) ->
     assert (tmp_path / "etc/text").stat() == before, "an equal file must not even be replaced"
 
 
-def test_one_failed_check_leaves_every_file_as_it_was(run: Run, tmp_path: Path) -> None:
+def test_failed_validation_changes_no_file(run: Run, tmp_path: Path) -> None:
     (tmp_path / "first").write_text("old first\n")
     (tmp_path / "second").write_text("old second\n")
     (tmp_path / "obsolete").write_text("still needed by the old files\n")
     before = contents(tmp_path)
-    answer = run(
+    result = run(
         files=[
             {"dest": str(tmp_path / "first"), "content": "new first\n", "validate": "grep -q new %s"},
             {"dest": str(tmp_path / "second"), "content": "new second\n", "validate": "grep wrong %s"},
@@ -99,34 +99,34 @@ def test_one_failed_check_leaves_every_file_as_it_was(run: Run, tmp_path: Path) 
         links=[{"path": str(tmp_path / "link"), "target": "first"}],
         absent=[str(tmp_path / "obsolete")],
     )
-    assert answer["failed"]
-    assert f"{tmp_path / 'second'} was not written, nothing was changed" in answer["msg"]
+    assert result["failed"]
+    assert f"{tmp_path / 'second'} was not written, nothing was changed" in result["msg"]
     assert contents(tmp_path) == before
 
 
-def test_the_check_sees_the_new_content_with_its_suffix_and_mode(run: Run, tmp_path: Path) -> None:
+def test_validation_sees_the_new_content_suffix_and_mode(run: Run, tmp_path: Path) -> None:
     script = tmp_path / "check.sh"
     script.write_text(
         f'#!/bin/sh\nstat -c %a "$1" > {tmp_path}/seen; cat "$1" >> {tmp_path}/seen\n'
         'case "$1" in *.cnf) ;; *) exit 1 ;; esac\n'
     )
     script.chmod(0o755)
-    answer = run(
+    result = run(
         files=[{"dest": str(tmp_path / "a.cnf"), "content": "x\n", "mode": "0600", "validate": f"{script} %s"}]
     )
-    assert answer.get("failed") is None
+    assert result.get("failed") is None
     assert (tmp_path / "seen").read_text() == "600\nx\n"
 
 
-def test_a_failed_check_says_what_the_program_said(run: Run, tmp_path: Path) -> None:
-    answer = run(
+def test_failed_validation_reports_its_output(run: Run, tmp_path: Path) -> None:
+    result = run(
         files=[{"dest": str(tmp_path / "a"), "content": "x", "validate": "sh -c 'echo line 7: no; exit 1' %s"}]
     )
-    assert answer["detail"] == "line 7: no"
+    assert result["detail"] == "line 7: no"
 
 
 @pytest.mark.parametrize("diff", [False, True])
-def test_check_mode_touches_nothing_and_reports_the_same(diff: bool, run: Run, tmp_path: Path) -> None:
+def test_check_mode_reports_without_changing(diff: bool, run: Run, tmp_path: Path) -> None:
     (tmp_path / "changed").write_text("old\n")
     (tmp_path / "old").write_text("gone\n")
     tree = {
@@ -146,8 +146,8 @@ def test_check_mode_touches_nothing_and_reports_the_same(diff: bool, run: Run, t
 
 
 def test_check_mode_validates_too(run: Run, tmp_path: Path) -> None:
-    answer = run(check=True, files=[{"dest": str(tmp_path / "a"), "content": "x", "validate": "grep wrong %s"}])
-    assert answer["failed"]
+    result = run(check=True, files=[{"dest": str(tmp_path / "a"), "content": "x", "validate": "grep wrong %s"}])
+    assert result["failed"]
     assert contents(tmp_path) == {}
 
 
@@ -155,14 +155,14 @@ def test_diff_mode_shows_each_changed_file(run: Run, tmp_path: Path) -> None:
     (tmp_path / "same").write_text("same\n")
     (tmp_path / "changed").write_text("old\n")
     files = [{"dest": str(tmp_path / name), "content": f"{name}\n"} for name in ("same", "changed", "new")]
-    answer = run(diff=True, files=files)
-    assert [(entry["after_header"], entry["before"], entry["after"]) for entry in answer["diff"]] == [
+    result = run(diff=True, files=files)
+    assert [(entry["after_header"], entry["before"], entry["after"]) for entry in result["diff"]] == [
         (str(tmp_path / "changed"), "old\n", "changed\n"),
         (str(tmp_path / "new"), "", "new\n"),
     ]
 
 
-def test_a_wrong_mode_alone_is_a_change(run: Run, tmp_path: Path) -> None:
+def test_wrong_mode_counts_as_a_change(run: Run, tmp_path: Path) -> None:
     path = tmp_path / "secret"
     path.write_text("x")
     path.chmod(0o644)
@@ -172,7 +172,7 @@ def test_a_wrong_mode_alone_is_a_change(run: Run, tmp_path: Path) -> None:
     assert not run(**tree)["changed"]
 
 
-def test_force_false_keeps_what_is_there(run: Run, tmp_path: Path) -> None:
+def test_force_false_keeps_an_existing_file(run: Run, tmp_path: Path) -> None:
     kept, fresh = tmp_path / "kept", tmp_path / "fresh"
     kept.write_text("the daemon's own\n")
     kept.chmod(0o644)
@@ -182,8 +182,8 @@ def test_force_false_keeps_what_is_there(run: Run, tmp_path: Path) -> None:
     assert not run(**tree)["changed"]
 
 
-def test_an_empty_file_is_none_that_a_daemon_owns(run: Run, tmp_path: Path) -> None:
-    """A full disk left Sentinel's own file empty, and no converge wrote it again."""
+def test_force_false_replaces_an_empty_file(run: Run, tmp_path: Path) -> None:
+    """A full disk can truncate Sentinel's file, which a converge must then rewrite."""
     path = tmp_path / "sentinel.conf"
     path.touch()
     owned = {"files": [{"dest": str(path), "content": "port 26379\n", "force": False}]}
@@ -193,7 +193,7 @@ def test_an_empty_file_is_none_that_a_daemon_owns(run: Run, tmp_path: Path) -> N
     assert run(**nothing)["changed"] and not run(**nothing)["changed"]
 
 
-def test_links_are_replaced_but_folders_never(run: Run, tmp_path: Path) -> None:
+def test_links_are_replaced_but_directories_are_not(run: Run, tmp_path: Path) -> None:
     (tmp_path / "link").symlink_to("elsewhere")
     (tmp_path / "file").write_text("x")
     (tmp_path / "folder").mkdir()
@@ -206,35 +206,35 @@ def test_links_are_replaced_but_folders_never(run: Run, tmp_path: Path) -> None:
     assert (tmp_path / "folder").is_dir()
 
 
-def test_a_file_takes_the_place_of_a_link_not_of_its_target(run: Run, tmp_path: Path) -> None:
+def test_file_replaces_a_link_and_not_its_target(run: Run, tmp_path: Path) -> None:
     (tmp_path / "target").write_text("untouched")
     (tmp_path / "link").symlink_to("target")
     run(files=[{"dest": str(tmp_path / "link"), "content": "x"}])
     assert contents(tmp_path) == {"link": "x", "target": "untouched"}
 
 
-def test_what_is_missing_is_named(run: Run, tmp_path: Path) -> None:
+def test_missing_directory_or_user_is_reported(run: Run, tmp_path: Path) -> None:
     missing = tmp_path / "missing" / "file"
-    answer = run(files=[{"dest": str(missing), "content": "x"}])
-    assert answer["msg"] == f"the folder of {missing} does not exist"
-    answer = run(files=[{"dest": str(tmp_path / "a"), "content": "x", "owner": "nobody-of-that-name"}])
-    assert answer["msg"] == "user 'nobody-of-that-name' does not exist on this node"
+    result = run(files=[{"dest": str(missing), "content": "x"}])
+    assert result["msg"] == f"the directory of {missing} does not exist"
+    result = run(files=[{"dest": str(tmp_path / "a"), "content": "x", "owner": "nobody-of-that-name"}])
+    assert result["msg"] == "user 'nobody-of-that-name' does not exist on this node"
     assert contents(tmp_path) == {}
 
 
-# ---- what waits
+# ---- pending markers
 
 
 @pytest.fixture
 def marks(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Where the marks are."""
+    """Return the marker directory."""
     folder = tmp_path_factory.mktemp("trivet")
-    monkeypatch.setattr(module, "MARKS", str(folder))
+    monkeypatch.setattr(module, "MARKER_ROOT", str(folder))
     return folder
 
 
 def marked(folder: Path) -> dict[str, list[str]]:
-    """The marks, each with the names of its files."""
+    """Map each marker to the names of its files."""
     return {
         str(path.relative_to(folder)): [Path(name).name for name in json.loads(path.read_text())["files"]]
         for path in sorted(folder.rglob("*"))
@@ -242,7 +242,7 @@ def marked(folder: Path) -> dict[str, list[str]]:
     }
 
 
-def test_what_waits_is_marked_with_the_files_and_nothing_else_is(run: Run, tmp_path: Path, marks: Path) -> None:
+def test_markers_list_only_the_matching_changes(run: Run, tmp_path: Path, marks: Path) -> None:
     (tmp_path / "old").write_text("gone")
     tree = {
         "directories": [{"path": str(tmp_path / "folder")}],
@@ -272,22 +272,22 @@ def test_what_waits_is_marked_with_the_files_and_nothing_else_is(run: Run, tmp_p
     for path in marks.rglob("*/*"):
         path.unlink()
     run(**tree)
-    assert marked(marks) == {}, "nothing changed, nothing waits"
+    assert marked(marks) == {}, "an unchanged tree must not write markers"
 
 
-def test_a_mark_keeps_since_when_and_what_an_earlier_run_changed(run: Run, tmp_path: Path, marks: Path) -> None:
+def test_marker_keeps_the_time_and_files_of_an_earlier_run(run: Run, tmp_path: Path, marks: Path) -> None:
     def write(name: str) -> dict[str, Any]:
         run(files=[{"dest": str(tmp_path / name), "content": "x"}], pending=[{"reload": "nginx"}])
-        found: dict[str, Any] = json.loads((marks / "pending-reload" / "nginx").read_text())
-        return found
+        marker: dict[str, Any] = json.loads((marks / "pending-reload" / "nginx").read_text())
+        return marker
 
     first, second = write("b"), write("a")
     assert second["since"] == first["since"]
     assert second["reason"] == f"changed: {tmp_path / 'a'}, {tmp_path / 'b'}"
-    assert second != first, "who reloads now must see that something was added meanwhile"
+    assert second != first, "a running reload must be able to detect the new change"
 
 
-def test_whatever_ends_the_program_no_change_is_without_its_mark(
+def test_marker_is_written_before_the_change(
     run: Run, tmp_path: Path, marks: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def killed(*_unused: Any) -> None:
@@ -300,7 +300,7 @@ def test_whatever_ends_the_program_no_change_is_without_its_mark(
     assert marked(marks) == {"pending-reload/haproxy": ["a"]}
 
 
-def test_what_is_refused_is_not_marked(run: Run, tmp_path: Path, marks: Path) -> None:
+def test_rejected_change_writes_no_marker(run: Run, tmp_path: Path, marks: Path) -> None:
     files = [{"dest": str(tmp_path / "a"), "content": "x", "validate": "grep wrong %s"}]
     assert run(files=files, pending=[{"reload": "haproxy"}])["failed"]
     assert marked(marks) == {}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the controller brings to the grid machine: an inventory of its own, and wheels named by their source."""
+"""Tests of the lookups that build the grid machine's inventory and wheels."""
 
 from __future__ import annotations
 
@@ -50,47 +50,47 @@ def lookup(name: str) -> ModuleType:
     return module
 
 
-def test_the_inventory_has_the_nodes_and_how_the_machine_reaches_them() -> None:
-    made = lookup("grid_inventory").inventory_of(LISTING, ["trivet_secrets"], "/key", "/known")["all"]
-    assert set(made["hosts"]) == {"n1", "w1"}
-    assert made["children"]["trivet_nodes"]["hosts"] == {"n1": {}}
-    assert made["children"]["trivet_web"]["children"] == {"trivet_web_serving": {}}
-    assert made["children"]["trivet_web_serving"]["hosts"] == {"w1": {}}
-    node = made["hosts"]["n1"]
+def test_inventory_has_the_nodes_and_the_grid_ssh_settings() -> None:
+    inventory = lookup("grid_inventory").build_inventory(LISTING, ["trivet_secrets"], "/key", "/known")["all"]
+    assert set(inventory["hosts"]) == {"n1", "w1"}
+    assert inventory["children"]["trivet_nodes"]["hosts"] == {"n1": {}}
+    assert inventory["children"]["trivet_web"]["children"] == {"trivet_web_serving": {}}
+    assert inventory["children"]["trivet_web_serving"]["hosts"] == {"w1": {}}
+    node = inventory["hosts"]["n1"]
     assert node["ansible_ssh_private_key_file"] == "/key"
     assert node["ansible_ssh_common_args"] == "-o UserKnownHostsFile=/known -o StrictHostKeyChecking=yes"
     assert node["trivet_provider"] == "none"
     assert not {"trivet_lab", "trivet_projects", "trivet_secrets"} & set(node)
 
 
-def test_what_is_no_template_stays_none() -> None:
-    node = lookup("grid_inventory").inventory_of(LISTING, [], "/key", "/known")["all"]["hosts"]["n1"]
+def test_unsafe_strings_are_escaped() -> None:
+    node = lookup("grid_inventory").build_inventory(LISTING, [], "/key", "/known")["all"]["hosts"]["n1"]
     assert node["template"] == "{{ ansible_host }}"
     assert node["literal"] == "{% raw %}{{ not a template }}{% endraw %}"
     assert node["plain"] == "text"
 
 
-def test_wheels_are_not_made_for_a_python_older_than_the_controller_s() -> None:
-    with pytest.raises(AnsibleError, match=r"has Python 3\.10, older than that of the controller"):
+def test_wheelhouse_rejects_a_python_older_than_the_controller() -> None:
+    with pytest.raises(AnsibleError, match=r"has Python 3\.10, which is older than the controller's"):
         lookup("wheelhouse").LookupModule().run(["3.10"])
 
 
-def test_wheels_are_named_by_what_goes_into_them(tmp_path: Path) -> None:
+def test_wheelhouse_digest_depends_on_source_and_python(tmp_path: Path) -> None:
     module = lookup("wheelhouse")
-    for part in module.PARTS:
+    for part in module.SOURCE_PATHS:
         path = tmp_path / part
         if "." in part:
             path.write_text("x")
         else:
             path.mkdir(parents=True)
             (path / "file.py").write_text("x")
-    first = module.digest_of(tmp_path, "3.11")
-    assert module.digest_of(tmp_path, "3.11") == first
-    assert module.digest_of(tmp_path, "3.13") != first
+    first = module.source_digest(tmp_path, "3.11")
+    assert module.source_digest(tmp_path, "3.11") == first
+    assert module.source_digest(tmp_path, "3.13") != first
     (tmp_path / "src/trivet/file.pyc").write_text("compiled")
-    assert module.digest_of(tmp_path, "3.11") == first
+    assert module.source_digest(tmp_path, "3.11") == first
     (tmp_path / "src/trivet/file.py").write_text("y")
-    assert module.digest_of(tmp_path, "3.11") != first
+    assert module.source_digest(tmp_path, "3.11") != first
 
 
 def test_vault_files_are_recognised_by_their_content(tmp_path: Path) -> None:

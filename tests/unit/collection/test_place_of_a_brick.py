@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A machine that takes another one's place gets no brick on its root file system, unless that is allowed."""
+"""A replacement machine rejects a brick on its root file system unless that is allowed."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ PLAY = """
 
 
 @pytest.mark.parametrize(
-    ("place", "allowed", "code"), [("/none/b", "no", 2), ("/none/b", "yes", 0), ("/proc/b", "no", 0)]
+    ("brick", "allowed", "code"), [("/none/b", "no", 2), ("/none/b", "yes", 0), ("/proc/b", "no", 0)]
 )
-def test_the_root_file_system_is_refused(place: str, allowed: str, code: int, tmp_path: Path) -> None:
+def test_brick_on_the_root_file_system_is_rejected(brick: str, allowed: str, code: int, tmp_path: Path) -> None:
     (tmp_path / "play.yml").write_text(PLAY)
-    variables = json.dumps({"files_brick": place, "files_brick_on_root_filesystem": allowed})
-    words = [program("ansible-playbook"), str(tmp_path / "play.yml"), "--extra-vars", variables]
-    done = subprocess.run(words, env={**os.environ, **ansible_environment()}, capture_output=True, text=True)
-    assert done.returncode == code, done.stdout + done.stderr
-    assert ("would lie on the root file system: mount one" in done.stdout) == (code != 0)
+    variables = json.dumps({"files_brick": brick, "files_brick_on_root_filesystem": allowed})
+    argv = [program("ansible-playbook"), str(tmp_path / "play.yml"), "--extra-vars", variables]
+    process = subprocess.run(argv, env={**os.environ, **ansible_environment()}, capture_output=True, text=True)
+    assert process.returncode == code, process.stdout + process.stderr
+    assert ("is on the root file system: mount a separate" in process.stdout) == (code != 0)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every YAML file of the roles and playbooks begins alike."""
+"""Every YAML file of the roles and playbooks has the same header."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 
 
-def test_a_file_begins_with_its_document_and_its_licence() -> None:
+def test_files_start_with_a_document_marker_and_the_license() -> None:
     files = [path for folder in ("roles", "playbooks", "meta") for path in (ROOT / folder).rglob("*.yml")]
     assert files
     header = "---\n# SPDX-License-Identifier: GPL-3.0-or-later\n"
