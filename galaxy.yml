@@ -4,11 +4,11 @@ version: 0.2.0
 readme: README.md
 authors:
   - Trivet
-description: Three redundant nodes for a Magento shop, made larger one after the other while customers keep buying
+description: Run Magento on three redundant nodes, and resize them one at a time without downtime
 license_file: LICENSE
 tags: [infrastructure, database, linux, ha, magento]
-# It comes with the PyPI package "ansible", which pyproject.toml pins; >= keeps both of its majors. So does amazon.aws, which
-# only trivet_provider aws needs.
+# The PyPI package "ansible", pinned in pyproject.toml, includes community.general; >= allows all supported major versions.
+# It also includes amazon.aws, which only trivet_provider aws needs.
 dependencies:
   community.general: ">=10.0.0"
 repository: https://example.org/trivet/commerce
@@ -30,3 +30,6 @@ build_ignore:
   - .ansible
   - __pycache__
   - .ci
+  - tests
+  - molecule
+  - benchmarks
