@@ -131,14 +131,16 @@ def decide(limits: Limits, demand: Demand, service_nodes: int, web_nodes: int) -
         return clamp(web_nodes, "no load was recorded in the last minute")
     forecast = min(demand.last_week or 0.0, demand.week_before or 0.0)
     load = max(demand.now, forecast)
-    summary = f"{load:.1f} machines"
-    summary = f"the load fills {summary}" if load == demand.now else f"around now, both previous weeks filled {summary}"
-    summary += f"; {service_nodes + web_nodes} are running, with a target of {limits.target_percent} %"
+    summary = "the current load" if load == demand.now else "the load forecast from the last two weeks"
+    summary += f" would fill {load:.1f} machines"
+    summary += f" ({service_nodes + web_nodes} running, utilization target {limits.target_percent} %)"
     if needed(load) > web_nodes:
         if limits.max_node_hours and (demand.node_hours or 0) >= limits.max_node_hours:
-            return clamp(web_nodes, f"{summary}; the 30-day max_node_hours of {limits.max_node_hours} is used up")
+            return clamp(web_nodes, f"{summary}; max_node_hours ({limits.max_node_hours} per 30 days) is used up")
         return clamp(needed(load), summary)
     peak = max(load, demand.peak or 0.0)
     if max(0, needed(peak)) < web_nodes:
-        return clamp(max(0, needed(peak)), f"the load filled at most {peak:.1f} machines for {limits.calm_seconds} s")
+        return clamp(
+            max(0, needed(peak)), f"the load has needed at most {peak:.1f} machines for {limits.calm_seconds} s"
+        )
     return clamp(web_nodes, summary if peak == load else f"{summary}; the {limits.calm_seconds} s peak was {peak:.1f}")

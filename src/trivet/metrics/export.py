@@ -20,7 +20,6 @@ ROUTES = Chart(
 
 
 def of_environment(query: str, environment: str) -> str:
-    """Restrict a query to one environment's series."""
     selector = f'{{environment="{environment}"'
     return re.sub(r"\b(trivet_\w+)(\{)?", lambda match: f"{match[1]}{selector}{',' if match[2] else '}'}", query)
 

@@ -37,7 +37,6 @@ ROUTE_COLUMNS = ("requests", "failed", "median", "p95", "total time", "CPU", "wa
 
 
 def statement_told(statement: Mapping[str, Any]) -> str:
-    """Summarize a slow statement's count, duration and examined rows."""
     scan = ", without an index" if statement["full_scan"] else ""
     longest = amount(statement["longest_seconds"], "seconds")
     return f"{statement['count']:,} times, up to {longest} and {statement['rows_examined']:,} rows{scan}"

@@ -27,7 +27,6 @@ LONGEST_QUERY = 8000
 
 
 def need_metrics(environment: Environment) -> None:
-    """Raise :class:`InputError` if metrics are disabled in the environment."""
     if not environment.terms[ENABLED]:
         raise InputError(
             f"metrics are not enabled in {environment.label}",
@@ -54,7 +53,6 @@ class Reader:
         return self._told(**summary, statements=merge.statements(details), errors=merge.errors(details))
 
     def errors(self, seconds: int) -> Data:
-        """Return the errors of the last ``seconds``."""
         return self._told(errors=merge.errors(self._asked(self._environment.proxies, "details", _period(seconds))))
 
     def route(self, route: str, seconds: int) -> Data:

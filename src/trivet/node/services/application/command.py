@@ -152,7 +152,6 @@ def run_runtime(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 
 
 def run_mounts(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Create an instance's directories and initial settings on the shared volume."""
     store = Store(NodeConfig.from_mapping(config))
     store.ready()
     target = Instance.from_dict(json.load(sys.stdin))
@@ -164,7 +163,6 @@ def run_mounts(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 
 
 def run_prepare(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Start a candidate instance, which receives no traffic, and request its warm-up pages."""
     target = Instance.from_dict(json.load(sys.stdin))
     _start(target, NodeConfig.from_mapping(config))
     web.offer(target)
@@ -249,7 +247,6 @@ def run_hook(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, A
 
 
 def run_take(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Publish the files written by the deploy hook to all nodes."""
     store = Store(NodeConfig.from_mapping(config))
     return {
         "instance": args.instance,
@@ -286,7 +283,6 @@ def run_serve(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
 
 
 def run_retire(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Stop the inactive instances. The most recent releases are retained for rollback."""
     if instance.current() != args.instance:
         raise AgentError(f"the active instance on this node is {instance.current()}, not {args.instance}")
     active = instance.load(args.instance).together
@@ -307,7 +303,6 @@ def run_retire(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str,
 
 
 def run_discard(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Remove a candidate instance and undo the changes of its deploy hook."""
     web.withdraw()
     active_name = instance.current()
     active_names = {app.name for app in instance.load(active_name).together} - {args.instance} if active_name else set()
@@ -367,11 +362,11 @@ def _install_kept(
     warnings = php_packages.add_monitoring([wanted], inventory, profiler=bool(installed))
     if installed:
         _reload_serving(node, inventory)
-    kept = store.kept()
+    retained = store.kept()
     try:
-        if for_rollback := php_packages.install(kept, inventory):
+        if for_rollback := php_packages.install(retained, inventory):
             installed += for_rollback
-            warnings += php_packages.add_monitoring(kept, inventory, profiler=True)
+            warnings += php_packages.add_monitoring(retained, inventory, profiler=True)
     except AgentError as error:
         # An unreachable package repository must not keep a node out of service if it can run the active release.
         warnings.append(f"a rollback may fail on this node: {error}")
@@ -379,7 +374,6 @@ def _install_kept(
 
 
 def run_rest(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Stop crons and workers, honouring their shutdown timeouts."""
     ended = cron_units.stop_all()
     return {"crons": ended, "workers": [worker for app in _serving() for worker in workers.stop(app)]}
 
@@ -399,7 +393,6 @@ def _serving() -> tuple[Instance, ...]:
 
 
 def run_reload(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Reload PHP-FPM. Does nothing if no active instance is running."""
     node = NodeConfig.from_mapping(config)
     inventory = InventoryPhp.read(node)
     running = [app for app in _serving() if instance.is_active(app.unit)]
@@ -413,7 +406,6 @@ def run_reload(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str
 
 
 def _reload_serving(node: NodeConfig, inventory: InventoryPhp) -> None:
-    """Reload the active instances with the node's current PHP settings and extensions."""
     running = [app for app in _serving() if instance.is_active(app.unit)]
     for app in running:
         php.link_settings(app, inventory)
@@ -422,7 +414,6 @@ def _reload_serving(node: NodeConfig, inventory: InventoryPhp) -> None:
 
 
 def run_stop(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Stop every instance after its in-flight requests have finished."""
     instances = [instance.load(name) for name in instance.known()]
     running = [app for app in instances if instance.is_active(app.unit)]
     # Stop workers first: they can take minutes to exit.

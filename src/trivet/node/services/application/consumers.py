@@ -31,7 +31,6 @@ def _is_consumer(process: Path) -> bool:
 
 
 def end() -> int:
-    """Send SIGTERM to the consumers and return their count."""
     pids = running()
     for pid in pids:
         with contextlib.suppress(ProcessLookupError):

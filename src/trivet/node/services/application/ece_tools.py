@@ -56,7 +56,6 @@ def is_known(scenario: bytes) -> bool:
 
 
 def shortened(scenario: bytes, *, upgrade: bool, static: bool) -> str:
-    """Return the scenario with ``setup:upgrade`` and the static content steps each included or omitted."""
     root = ElementTree.fromstring(scenario)
     if not static:
         root[:] = [step for step in root if step.get("name") not in STATIC_STEPS]
@@ -67,7 +66,6 @@ def shortened(scenario: bytes, *, upgrade: bool, static: bool) -> str:
 
 
 def static_alone(scenario: bytes) -> str:
-    """Return the scenario with only its static content steps."""
     root = ElementTree.fromstring(scenario)
     root[:] = [step for step in root if step.get("name") in STATIC_STEPS]
     return ElementTree.tostring(root, encoding="unicode")

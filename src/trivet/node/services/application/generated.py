@@ -113,17 +113,14 @@ def _empty(found: Instance) -> None:
 
 
 def remove(name: str) -> None:
-    """Remove an instance's generated content from this node."""
     shutil.rmtree(GENERATED.default / name, ignore_errors=True)
 
 
 def forget(name: str, store: Store) -> None:
-    """Remove an instance's archive from the shared volume."""
     _archive(name, store).unlink(missing_ok=True)
 
 
 def kept(store: Store) -> list[str]:
-    """Return the names of the instances that have an archive on the shared volume."""
     return [path.name.removesuffix(ARCHIVE) for path in (store.directory / FOLDER).glob(f"*{ARCHIVE}")]
 
 

@@ -15,5 +15,4 @@ def commands(hook: str) -> list[str]:
 
 
 def upgrades(hook: str) -> bool:
-    """Return whether a hook calls ``setup:upgrade`` directly."""
     return any("setup:up" in line for line in commands(hook))

@@ -55,7 +55,6 @@ def run_hook(instance: Instance, hook: str, seconds: float, seen: Mapping[str, s
 
 
 def run_script(instance: Instance, hook: str, script: str, seconds: float, seen: Mapping[str, str]) -> None:
-    """Run a script in place of a hook. See :func:`run_hook`."""
     unit = unit_of(instance, hook)
     wait_for_earlier(instance, hook, seconds)
     argv = within(instance, unit, seconds, [SHELL, "-c", script], seen=seen)
@@ -90,7 +89,6 @@ def ask_php(instance: Instance, program: str, seconds: float, *properties: str) 
 
 
 def variables_of(instance: Instance) -> dict[str, Any]:
-    """Decode the instance's ``MAGENTO_CLOUD_VARIABLES``."""
     return dict(json.loads(base64.b64decode(instance.environment.get("MAGENTO_CLOUD_VARIABLES", "")) or b"{}"))
 
 
@@ -213,7 +211,6 @@ class LastLines:
 
 
 def wait_for_earlier(instance: Instance, hook: str, seconds: float) -> None:
-    """Wait for a hook started by an earlier runner to finish."""
     unit = unit_of(instance, hook)
     deadline = time.monotonic() + seconds
     while is_active(unit):
@@ -223,7 +220,6 @@ def wait_for_earlier(instance: Instance, hook: str, seconds: float) -> None:
 
 
 def stop_hooks(instance: Instance) -> None:
-    """Stop any of the instance's hooks that are still running."""
     for hook in instance.hooks:
         unit = unit_of(instance, hook)
         if is_active(unit):

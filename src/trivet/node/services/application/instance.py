@@ -97,7 +97,6 @@ class Instance:
 
     @property
     def php_program(self) -> Path:
-        """The instance's PHP command-line binary."""
         return PROGRAMS / f"php{self.php}"
 
     @property
@@ -111,7 +110,6 @@ class Instance:
         return tuple(cron for app in self.together for cron in app.crons)
 
     def owner(self, cron: Cron) -> Instance | None:
-        """Return the instance that defines a cron."""
         return next((app for app in self.together if cron in app.crons), None)
 
     def on_node(self, folder: str) -> Path | None:
@@ -123,17 +121,14 @@ class Instance:
 
     @property
     def directory(self) -> Path:
-        """The instance's directory on the node."""
         return INSTANCES.default / self.name
 
     @property
     def code(self) -> Path:
-        """The directory with the release's code."""
         return RELEASES.default / self.release / "app"
 
     @property
     def unit(self) -> str:
-        """The name of the instance's PHP-FPM unit."""
         return f"{UNIT}{self.name}.service"
 
     def to_dict(self) -> dict[str, Any]:
@@ -141,7 +136,6 @@ class Instance:
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> Instance:
-        """Parse and validate the output of :meth:`to_dict`."""
         try:
             formats.INSTANCE.checked(data)
             mounts = tuple(Mount(**formats.known_keys(Mount, item)) for item in data["mounts"])
@@ -191,12 +185,10 @@ class Instance:
 
 
 def known() -> list[str]:
-    """Return the names of the instances on this node."""
     return sorted(path.name for path in INSTANCES.default.glob("*") if NAME.fullmatch(path.name) and path.is_dir())
 
 
 def made_at(name: str) -> float:
-    """Return when an instance was created on this node, in epoch seconds."""
     return (INSTANCES.default / name).stat().st_mtime
 
 
@@ -322,12 +314,10 @@ def need_mount_point(instance: Instance, path: str, account: tuple[int, int]) ->
 
 
 def environment_file(values: Mapping[str, str]) -> str:
-    """Format variables as a systemd ``EnvironmentFile`` (systemd.exec)."""
     return "".join(f"{name}={quoted(value)}\n" for name, value in sorted(values.items()))
 
 
 def quoted(value: str) -> str:
-    """Double-quote a value, escaping special characters with a backslash."""
     return '"' + re.sub(r'(["\\$`])', r"\\\1", value) + '"'
 
 

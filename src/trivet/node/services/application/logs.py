@@ -34,7 +34,6 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_logs(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Replace this process with a log reader. Without a log name, list the available logs."""
     name = instance.current()
     app_logs = own_files(instance.load(name)) if name is not None else {}
     if not args.name:
@@ -55,10 +54,8 @@ def reader(name: str, own: Mapping[str, Path], lines: int, *, follow: bool) -> l
 
 
 def own_files(found: Instance) -> dict[str, Path]:
-    """Return the log files in the application's mounts, by name."""
     return {path.name: path for directory in own_folders(found) for path in sorted(directory.glob("*.log"))}
 
 
 def own_folders(found: Instance) -> list[Path]:
-    """Return the node paths of :data:`APP_LOG_DIRECTORIES`, in order."""
     return [path for directory in OWN_FOLDERS if (path := found.on_node(directory))]

@@ -176,9 +176,9 @@ class Merge:
         # A partial record comes from a killed process, which never performed that step.
         for line in filter(_is_whole, reversed(records)):
             changed += self._undo(json.loads(line))
-        for folder, _, names in os.walk(self._files):
+        for directory, _, names in os.walk(self._files):
             for name in names:
-                backup = Path(folder, name)
+                backup = Path(directory, name)
                 target = self._target / backup.relative_to(self._files)
                 target.parent.mkdir(parents=True, exist_ok=True)
                 backup.replace(target)
@@ -214,14 +214,14 @@ def _copy_renamed(overlay: Overlay) -> None:
     staged = overlay.renamed.with_name("renaming")
     shutil.rmtree(staged, ignore_errors=True)
     staged.mkdir(mode=0o700)
-    for folder, folders, files in os.walk(overlay.written):
-        for name in [name for name in (*folders, *files) if _mark(Path(folder, name), RENAMED)]:
-            path = Path(folder, name).relative_to(overlay.written)
+    for directory, directories, files in os.walk(overlay.written):
+        for name in [name for name in (*directories, *files) if _mark(Path(directory, name), RENAMED)]:
+            path = Path(directory, name).relative_to(overlay.written)
             (staged / path).parent.mkdir(parents=True, exist_ok=True)
             argv = ["cp", "--archive", "--no-target-directory", str(overlay.seen / path), str(staged / path)]
             run_command(argv, COPY_SECONDS)
-            if name in folders:
-                folders.remove(name)
+            if name in directories:
+                directories.remove(name)
     staged.rename(overlay.renamed)
 
 
@@ -244,7 +244,6 @@ def _written_at(path: Path) -> float:
 
 
 def _mark(path: Path, name: str) -> bool:
-    """Return whether an overlay entry has the given overlayfs attribute."""
     for namespace in SPACES:
         with contextlib.suppress(OSError):
             os.getxattr(path, f"{namespace}.{name}", follow_symlinks=False)

@@ -74,12 +74,10 @@ def _mount(place: Path) -> None:
 
 
 def has_view(found: Instance) -> bool:
-    """Return whether this node has unpublished overlays for the instance."""
     return (VIEWS / found.name / BEGAN).exists()
 
 
 def close_view(found: Instance) -> None:
-    """Unmount and remove the instance's overlays, if any."""
     directory = VIEWS / found.name
     for overlay_dir in directory.glob("*/seen"):
         if is_mounted(overlay_dir):
@@ -132,7 +130,7 @@ def take(found: Instance, store: Store) -> int:
 def _merge(found: Instance, store: Store, number: int, mount: Mount, place: Path, *, closed_by_failure: bool) -> Merge:
     root = Path(mount.target).relative_to(HOME)
 
-    def passed_over(path: str) -> bool:
+    def is_excluded(path: str) -> bool:
         if path in LOGS:
             return True
         return magento.ends_with_hook(
@@ -141,11 +139,10 @@ def _merge(found: Instance, store: Store, number: int, mount: Mount, place: Path
             closed_by_failure=closed_by_failure,
         )
 
-    return Merge(Path(mount.source), _kept(store, found.name) / str(number), passed_over)
+    return Merge(Path(mount.source), _kept(store, found.name) / str(number), is_excluded)
 
 
 def _is_there(found: Instance, path: str) -> bool:
-    """Return whether a file exists in the shared mounts, as the active release sees them."""
     for _, mount in _shared(found):
         relative = os.path.relpath(path, Path(mount.target).relative_to(HOME))
         if not relative.startswith("..") and os.path.lexists(Path(mount.source) / relative):
@@ -172,13 +169,11 @@ def give_back(found: Instance, store: Store) -> int:
 
 
 def forget(name: str, store: Store) -> None:
-    """Delete the backups of the files that an instance's hook replaced."""
     shutil.rmtree(_kept(store, name), ignore_errors=True)
 
 
 @contextlib.contextmanager
 def _locked(store: Store) -> Iterator[None]:
-    """Hold a cluster-wide lock."""
     store.ready()
     with (store.directory / LOCK).open("a") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)

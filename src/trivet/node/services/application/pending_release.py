@@ -27,7 +27,6 @@ DEPLOY = HOOKS[0]
 
 
 def begin(found: Instance, store: Store) -> None:
-    """Copy the active release's settings to a new instance and its companions."""
     active = store.recorded()
     for app in found.together:
         settings.begin(app, same_application(active, app))
@@ -67,7 +66,6 @@ def provide_static(found: Instance, serving: Instance, seconds: float) -> str:
 
 
 def _apart(found: Instance) -> dict[str, str]:
-    """Create the overlays, if this node supports them, and return the mount overrides."""
     if not mount_overlay.can_view():
         return {}
     mount_overlay.open_view(found)
@@ -129,7 +127,6 @@ def surplus(ended: list[str]) -> list[str]:
 
 
 def _forget_oldest(store: Store) -> None:
-    """Delete the descriptions of all but the most recent instances and the active one."""
     paths = sorted((store.directory / "instances").glob("*.json"), key=lambda path: path.stat().st_mtime)
     recorded = store.recorded()
     for path in paths[: -KEPT - 1]:
@@ -149,7 +146,6 @@ def _described(store: Store) -> list[str]:
 
 
 def same_application(serving: Instance | None, found: Instance) -> Instance | None:
-    """Return the active instance of the same application, if any."""
     if serving is None:
         return None
     return next((app for app in serving.together if app.application == found.application), None)

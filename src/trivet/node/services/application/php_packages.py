@@ -34,7 +34,6 @@ UPGRADED_PHP = re.compile(r"^Inst (php\d\S*) \[", re.MULTILINE)
 
 
 def required(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str]:
-    """Return the packages that the instances and their companions require."""
     packages: set[str] = set()
     for instance in _with_own_php(instances):
         unlisted = [
@@ -48,7 +47,6 @@ def required(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str
 
 
 def versions_of(instances: Iterable[Instance]) -> list[str]:
-    """Return the PHP versions recorded by the instances and their companions."""
     return sorted({instance.php for instance in _with_own_php(instances)})
 
 
@@ -64,7 +62,6 @@ def installed() -> dict[str, str]:
 
 
 def missing(instances: Iterable[Instance], inventory: InventoryPhp) -> list[str]:
-    """Return the required packages that are not installed."""
     packages = required(instances, inventory)
     return sorted(set(packages) - set(installed())) if packages else []
 
@@ -137,7 +134,6 @@ def _matching_installed(package: str, present: dict[str, str]) -> str:
 
 
 def _offered(package: str) -> list[str]:
-    """Return the versions of a package in apt's current lists."""
     lines = run_command(["apt-cache", "madison", package], INSTALL_SECONDS).stdout.splitlines()
     return [line.split("|")[1].strip() for line in lines if "|" in line]
 

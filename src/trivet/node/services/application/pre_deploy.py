@@ -62,7 +62,6 @@ def run_follow_up(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[
 
 
 def run_static(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Reuse or generate static content."""
     target = instance.load(args.instance)
     return {"done": pending_release.provide_static(target, _needed_before(target), args.timeout)}
 

@@ -36,7 +36,6 @@ class Recipe(ABC):
 
     @property
     def hook(self) -> str:
-        """The hook as the project defines it."""
         return self.instance.hooks["deploy"]
 
     @abstractmethod

@@ -51,11 +51,10 @@ class Store:
         """Check that the volume is mounted, and create the directories."""
         if not is_mounted(self.mount):
             raise AgentError(f"{self.mount} is not mounted")
-        for folder in (self.directory, self.directory / "releases", self.directory / "instances"):
-            folder.mkdir(mode=0o700, exist_ok=True)
+        for directory in (self.directory, self.directory / "releases", self.directory / "instances"):
+            directory.mkdir(mode=0o700, exist_ok=True)
 
     def archive(self, release: str) -> Path:
-        """Return the path of a release's archive."""
         if not NAME.fullmatch(release):
             raise AgentError(f"{release!r} is not a valid release name")
         return self.directory / "releases" / f"{release}.tar.zst"
@@ -84,7 +83,6 @@ class Store:
         return True
 
     def _remove_abandoned(self) -> None:
-        """Remove partial uploads left by killed runners."""
         for partial in (self.directory / "releases").glob("*.part"):
             with suppress(FileNotFoundError):
                 if time.time() - partial.stat().st_mtime > ABANDONED_SECONDS:
@@ -113,7 +111,6 @@ class Store:
             raise AgentError(f"cannot read {path}: {error}") from error
 
     def described(self, name: str) -> Instance:
-        """Load the description of a current or previous instance."""
         path = self.directory / "instances" / f"{name}.json"
         if not INSTANCE_NAME.fullmatch(name) or not path.is_file():
             raise AgentError(f"the shared volume has no instance {name}")
@@ -222,7 +219,6 @@ def _unpacked(archive: Path, release: str, place: Path) -> bool:
 
 
 def make_mount_points(instance: Instance) -> None:
-    """Create a mount point in the release's code for each mount."""
     for mount in instance.mounts:
         (instance.code / Path(mount.target).relative_to(HOME)).mkdir(mode=0o755, parents=True, exist_ok=True)
 
@@ -246,7 +242,6 @@ def _remove_half_made() -> None:
 
 
 def facts_of_store(store: Store) -> dict[str, Any]:
-    """Return the volume's recorded instance and archives, and the available disk space."""
     recorded = store.recorded()
     archives = sorted(release_of(path) for path in (store.directory / "releases").glob("*.tar.zst"))
     return {

@@ -11,7 +11,6 @@ from trivet.node.services.application.cron.problems import cron_problems
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """Yield a symptom for each cron that is overdue or keeps failing."""
     for problem in cron_problems(view.own):
         yield Symptom(
             service="application",

@@ -51,7 +51,6 @@ def _of_node(cluster: Cluster, node: str, facts: ApplicationFacts) -> Iterator[F
 
 
 def _change(cluster: Cluster) -> str | None:
-    """Describe the change in progress, if any."""
     votes = (facts.host.vote for _, facts in cluster.members() if facts.host.vote)
     vote = next((vote for vote in votes if vote.mode == LeaseMode.HANDS_OFF), None)
     return f"{vote.owner} holds the lease for: {vote.purpose}" if vote else None

@@ -34,7 +34,6 @@ READ_WHEN_NEEDED = re.compile(
 
 
 def changed(before: Path, after: Path) -> list[str]:
-    """Return the sorted names of the modules whose database declarations differ between two releases."""
     old, new = (set(_checksums(code, _declares)) for code in (before, after))
     return sorted(_named(old ^ new, before, after) | (modules(before) ^ modules(after)))
 
@@ -83,7 +82,6 @@ def modules(code: Path) -> set[str]:
 
 
 def _checksums(code: Path, counts: Callable[[str], bool]) -> Iterator[tuple[str, str]]:
-    """Yield the path and checksum of each relevant file."""
     for top in FOLDERS:
         for directory, directories, files in _walk(code / top):
             directories[:] = [name for name in directories if name not in PASSED_OVER]
@@ -101,7 +99,6 @@ def _walk(top: Path) -> Iterator[tuple[str, list[str], list[str]]]:
 
 
 def _name(module: Path) -> str:
-    """Return the name declared in a module's ``module.xml``, or an empty string."""
     try:
         match = NAMED.search((module / "etc" / "module.xml").read_text(encoding="utf-8", errors="replace"))
     except OSError:
@@ -110,7 +107,6 @@ def _name(module: Path) -> str:
 
 
 def _folder(path: str) -> str:
-    """Return the directory of the module that contains a file."""
     for part in (f"/{SETUP}/", "/etc/", "/theme.xml"):
         path = path.partition(part)[0]
     return path

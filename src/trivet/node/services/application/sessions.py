@@ -25,8 +25,6 @@ MIGRATE_MILLISECONDS = 5000
 
 @dataclass(frozen=True)
 class SessionStore:
-    """A Redis database configured in ``env.php``."""
-
     host: str
     port: int
     database: int
@@ -34,7 +32,6 @@ class SessionStore:
 
     @classmethod
     def of(cls, env_php: Mapping[str, Any]) -> SessionStore | None:
-        """Return the session store configured in ``env.php``, or None if sessions are not in Redis."""
         session = env_php.get("session") or {}
         redis = session.get("redis") or {}
         if session.get("save") != "redis" or "port" not in redis:

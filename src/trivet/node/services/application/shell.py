@@ -103,7 +103,6 @@ def run_shell(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoReturn:
 
 
 def run_database(args: argparse.Namespace, _config: Mapping[str, Any]) -> NoReturn:
-    """Replace this process with a database client that runs as the application's user."""
     app = serving(args.of)
     access = database_of(relationships(app), args.relationship)
     options = os.memfd_create("client", 0)
@@ -129,7 +128,6 @@ def relationships(found: Instance) -> dict[str, Mapping[str, Any]]:
 
 
 def database_of(known: Mapping[str, Mapping[str, Any]], name: str) -> Mapping[str, Any]:
-    """Return the endpoint of the named database relationship."""
     databases = [item for item, access in known.items() if access.get("scheme") == SCHEME]
     if name not in databases:
         raise AgentError(f"the application has no database {name!r} (available: {', '.join(databases) or 'none'})")

@@ -34,7 +34,6 @@ class Database:
     prefix: str = ""
 
     def table(self, name: str) -> str:
-        """Return the prefixed and quoted name of a Magento table."""
         return identifier(self.prefix + name)
 
     def ask(self, statements: str) -> str:
@@ -73,12 +72,10 @@ class Database:
 
 
 def settings_of(found: Instance) -> dict[str, Any]:
-    """Return the contents of a Magento instance's ``env.php``."""
     return hooks.ask_php(found, f"$answer = require '{magento.SETTINGS_FOLDER}/{magento.SETTINGS}';", SECONDS)
 
 
 def database_in(settings: Mapping[str, Any], user: str) -> Database:
-    """Return the default database configured in ``env.php``."""
     try:
         access = settings["db"]["connection"]["default"]
         host, _, port = access["host"].partition(":")

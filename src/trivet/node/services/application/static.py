@@ -53,7 +53,6 @@ def applies(found: Instance) -> bool:
 
 
 def is_made(found: Instance) -> bool:
-    """Return whether this node has the instance's static content."""
     return bool(_noted(found))
 
 

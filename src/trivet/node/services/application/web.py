@@ -54,7 +54,6 @@ class Warmed:
 
 
 def serving_server(instance: Instance, config: NodeConfig) -> str:
-    """Render the nginx configuration for the active instance."""
     port = config.terms[NGINX_PORT]
     applications = "".join(_upstream(app, port) for app in instance.together)
     companions = "".join(_server_beside(app, port) for app in instance.beside)
@@ -104,7 +103,6 @@ def _site_server(host: str, text: str, address: str, port: int) -> str:
 
 
 def candidate_server(instance: Instance) -> str:
-    """Render the server for an instance that receives no traffic yet."""
     return f"""server {{
     listen unix:{_candidate_socket(instance)};
     server_name _;
@@ -129,7 +127,6 @@ def offer(instance: Instance) -> None:
 
 
 def withdraw() -> None:
-    """Remove the candidate server, if any."""
     if CANDIDATE.exists():
         CANDIDATE.unlink()
         if is_active(NGINX):
@@ -240,7 +237,6 @@ def serve(instance: Instance, config: NodeConfig) -> float:
 
 
 def serves(instance: Instance, config: NodeConfig) -> bool:
-    """Return whether nginx has the up-to-date configuration for an instance."""
     with contextlib.suppress(OSError):
         return SERVING.read_text(encoding="utf-8") == serving_server(instance, config)
     return False

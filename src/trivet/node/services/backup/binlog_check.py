@@ -160,8 +160,8 @@ def _written(moment: float) -> str:
 
 
 def _whole(path: Path) -> bool:
-    done = subprocess.run([*READER, str(path)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=ENVIRONMENT)
-    return done.returncode == 0
+    result = subprocess.run([*READER, str(path)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=ENVIRONMENT)
+    return result.returncode == 0
 
 
 @contextmanager
@@ -175,7 +175,6 @@ def _read(path: Path) -> Iterator[IO[bytes]]:
 
 
 def _end(path: Path) -> _End:
-    """Find the end of the readable part of a log."""
     end, transaction = _End(_begin(path)[1]), None
     with _read(path) as lines:
         for line in lines:

@@ -144,7 +144,6 @@ def backup_of(data: Mapping[str, Any], manifest: str = "", proof: Verification |
 
 
 def proof_of(data: Mapping[str, Any]) -> Verification:
-    """Parse a verification result, or raise ``ValueError``."""
     try:
         verification: Verification = decode(Verification, formats.BACKUP_PROOF.checked(dict(data)))
     except TypeError as error:
@@ -159,12 +158,10 @@ def with_proofs(backups: Iterable[Backup], proofs: Mapping[str, Verification | N
 
 
 def last_proven(backups: Sequence[Backup]) -> Backup | None:
-    """Return the newest backup that has passed verification."""
     return next((backup for backup in reversed(backups) if backup.proven), None)
 
 
 def to_prove(backups: Sequence[Backup]) -> Backup | None:
-    """Return the newest backup if it has no verification result yet."""
     return backups[-1] if backups and backups[-1].proof is None else None
 
 

@@ -146,7 +146,6 @@ def run_create(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 
 def run_due(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Create a backup if one is due and this node is eligible."""
     node, settings = NodeConfig.from_mapping(config), load()
     last, now = (Notes(node).read(LAST) or {}).get("began"), time.time()
     hours = min(settings.hours, GAP_HOURS) if Notes(node).gap() else settings.hours
@@ -185,7 +184,6 @@ def _refuse_to_follow(node: NodeConfig) -> None:
 
 
 def run_log(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Upload the binary logs, unless this node is ineligible or another node is uploading."""
     node, settings = NodeConfig.from_mapping(config), load()
     Store(settings).tidy()
     state = Notes(node)
@@ -302,7 +300,6 @@ def run_dump(args: argparse.Namespace, _config: Config) -> NoReturn:
 
 
 def run_load(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Load a database from a backup under another name. The live tables are not changed."""
     repository = Store(load())
     backup = restore.chosen(repository, args.id, args.to)
     with restore.database_of(NodeConfig.from_mapping(config), repository, backup, args.to, say) as server:
@@ -311,12 +308,10 @@ def run_load(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 
 def run_exchange(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    """Swap in a restored database. The live tables are retained under another name."""
     return exchange.exchange(args.database, args.restored, args.kept)
 
 
 def run_prepare(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Prepare a restored data directory. The live data is not changed."""
     repository = Store(load())
     backup = restore.chosen(repository, args.id, args.to)
     restore.prepare(Restored(restore.FOLDER), NodeConfig.from_mapping(config), repository, backup, args.to, say)
@@ -331,13 +326,11 @@ def run_install(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 
 def run_give_way(_args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    """Stop MariaDB so that a full state transfer replaces its data at the next start."""
     restore.give_way()
     return {"stopped": True}
 
 
 def run_files(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Restore all shared files, or one path."""
     repository = Store(load())
     backup = restore.chosen(repository, args.id, args.to)
     result = restore.restore_files(NodeConfig.from_mapping(config), repository, backup, args.path, args.into)

@@ -57,7 +57,6 @@ def flags() -> FlagFiles:
 
 @contextlib.contextmanager
 def out_of_flow_control(config: NodeConfig, owner: str) -> Iterator[None]:
-    """Take this member out of flow control for the duration of the context."""
     if len(config.members) == 1:
         yield
         return
@@ -70,7 +69,6 @@ def out_of_flow_control(config: NodeConfig, owner: str) -> Iterator[None]:
 
 
 def take_part() -> None:
-    """Put this member back into flow control, if it is out."""
     if ask("SELECT @@global.wsrep_desync", Deadline(10)).strip() == "1":
         ask("SET GLOBAL wsrep_desync = OFF", Deadline(10))
     flags().clear(FLAG)
@@ -199,7 +197,6 @@ def _ended(process: subprocess.Popen[bytes]) -> Iterator[None]:
 
 @contextlib.contextmanager
 def _told(pid: int, tell: Tell) -> Iterator[None]:
-    """Report the amount copied at regular intervals."""
     finished = threading.Event()
 
     def watch() -> None:
@@ -217,6 +214,5 @@ def _told(pid: int, tell: Tell) -> Iterator[None]:
 
 
 def written(pid: int) -> int:
-    """Return the number of bytes that a process has written."""
     lines = Path(f"/proc/{pid}/io").read_text(encoding="ascii").splitlines()
     return int(dict(line.split(": ") for line in lines)["wchar"])

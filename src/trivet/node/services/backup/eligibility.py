@@ -42,7 +42,6 @@ def why_not(config: NodeConfig, *, in_changes: bool = False) -> str | None:
 
 
 def has_writer(config: NodeConfig) -> bool:
-    """Return whether this node is known to have the database writer."""
     try:
         return not config.web_only and proxy_writer(proxy.collect(config, Deadline(LOOK_SECONDS))) == config.name
     except NoAnswer:
@@ -52,7 +51,6 @@ def has_writer(config: NodeConfig) -> bool:
 def judged(
     config: NodeConfig, machine: HostFacts, member: DatabaseFacts, proxies: ProxiesFacts, *, in_changes: bool = False
 ) -> str | None:
-    """Return why a node with these facts cannot create a backup, or None if it can."""
     if not in_changes and machine.vote is not None and machine.vote.mode == LeaseMode.HANDS_OFF:
         return f"{machine.vote.owner} holds the lease for: {machine.vote.purpose}"
     if machine.drains:

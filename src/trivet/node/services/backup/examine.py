@@ -51,7 +51,6 @@ def database(backup: Backup, stream: IO[bytes], folder: Path = FOLDER) -> dict[s
 
 
 def _damaged(server: Restored) -> Iterator[str]:
-    """Yield the errors that ``CHECK TABLE`` reports."""
     tables = server.ask(
         "SELECT CONCAT('`', REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`')"
         f" FROM information_schema.TABLES WHERE {WITH_ROWS}"
@@ -65,7 +64,6 @@ def _damaged(server: Restored) -> Iterator[str]:
 
 
 def different(noted: Mapping[str, int], there: Mapping[str, int]) -> list[str]:
-    """Describe the tables whose row counts differ from the manifest."""
     mismatches = [
         f"{name}: expected {number} rows, found {there.get(name, 'no table')}"
         for name, number in sorted(noted.items())

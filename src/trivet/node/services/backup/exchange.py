@@ -84,14 +84,14 @@ def load_beside(server: Server, database: str, tables: Sequence[str], into: str,
     missing = [table for table in tables if table not in engines]
     if missing:
         raise AgentError(f"the backup of {database} has no table {', '.join(missing)}")
-    wanted = list(tables) or list(engines)
+    selected = list(tables) or list(engines)
     if live(f"SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = {literal(into)}"):
         raise AgentError(f"database {into} already exists: drop it or choose another name")
-    rows = {name: _rows(server.ask, database, name, engines[name]) for name in wanted}
+    rows = {name: _rows(server.ask, database, name, engines[name]) for name in selected}
     live(f"CREATE DATABASE {identifier(into)}")
-    tell(f"loading {len(wanted)} tables of {database} into {into}")
+    tell(f"loading {len(selected)} tables of {database} into {into}")
     try:
-        _fill(server, database, {name: engines[name] for name in wanted}, rows, into, tell)
+        _fill(server, database, {name: engines[name] for name in selected}, rows, into, tell)
         _define(server.ask, str(server.socket), database, definitions(into))
     except AgentError:
         # A partial database would look like a valid copy and block the next attempt.
@@ -196,7 +196,6 @@ def _for_large_rows() -> Iterator[str]:
 
 
 def live(statement: str) -> str:
-    """Run a statement on this node's live server and return its rows."""
     # Use standard input: a statement that names every table of a large shop is too long for an argument.
     argv = client(str(MARIADB_SOCKET))
     result = subprocess.run(argv, input=statement, capture_output=True, text=True, errors="replace", check=False)
@@ -207,7 +206,6 @@ def live(statement: str) -> str:
 
 
 def definitions(database: str) -> Path:
-    """Return the path of the file with a database's triggers, routines, events and views."""
     return DIRECTORY.default / f"{database}.sql"
 
 
@@ -235,9 +233,9 @@ def _make_defined(database: str, noted: Path) -> list[str]:
     with noted.open(encoding="utf-8") as stream:
         first = stream.readline()
     # Earlier Trivet versions did not list the objects.
-    wanted = json.loads(first[len(LIST) :]) if first.startswith(LIST) else []
+    selected = json.loads(first[len(LIST) :]) if first.startswith(LIST) else []
     existing = lines(live(DEFINED.format(literal(database))))
-    return [item.replace("\t", " ") for item in wanted if item not in existing]
+    return [item.replace("\t", " ") for item in selected if item not in existing]
 
 
 def exchange(database: str, restored: str, kept: str) -> dict[str, Any]:

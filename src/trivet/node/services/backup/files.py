@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import contextlib
-import hashlib
 import json
 import random
 import time
@@ -15,6 +14,7 @@ from trivet.node.common.errors import AgentError
 from trivet.node.common.mounts import is_mounted
 from trivet.node.health.config import NodeConfig
 from trivet.node.services.application.cron.state import CLAIMS, DONE, HOLDER, LOCK, PAUSED
+from trivet.node.services.application.releases import checksum
 from trivet.node.services.backup.catalogue import Files
 from trivet.node.services.backup.restic_errors import Unread
 from trivet.node.services.backup.settings import Settings
@@ -48,7 +48,7 @@ def copy_files(
     started = time.time()
     # The same file has a different inode and ctime on each node.
     options = ["--ignore-ctime", "--ignore-inode", *exclude_options]
-    with copied(config) if config.terms[solr.ENABLED] else contextlib.nullcontext("") as problem:
+    with copied(config) if config.terms[solr.ENABLED] else contextlib.nullcontext("") as solr_error:
         saved = store.take([*options, str(root)], tags, FILES_SECONDS, partly=True)
     files = Files(
         snapshot=saved.snapshot,
@@ -58,7 +58,7 @@ def copy_files(
         root=str(root),
         sample=dict(_sample(store, saved.snapshot, started - CLOCKS_SECONDS)),
     )
-    return files, (*saved.unread, *([Unread(str(root / solr.COPY), problem)] if problem else []))
+    return files, (*saved.unread, *([Unread(str(root / solr.COPY), solr_error)] if solr_error else []))
 
 
 def _sample(store: Store, snapshot: str, moment: float) -> Iterator[tuple[str, str]]:
@@ -73,8 +73,3 @@ def _sample(store: Store, snapshot: str, moment: float) -> Iterator[tuple[str, s
             digest = checksum(path)
             if path.stat().st_mtime < moment:
                 yield item["path"], digest
-
-
-def checksum(path: Path) -> str:
-    with path.open("rb") as stream:
-        return hashlib.file_digest(stream, "sha256").hexdigest()

@@ -68,7 +68,6 @@ def ask(backup: Backup, server: Restored) -> dict[str, Any]:
 
 
 def _unpack(instance: Instance, archive: Path) -> None:
-    """Unpack the code to /app and link its writable directories."""
     run_command(["tar", "--extract", "--zstd", "--file", str(archive), "--directory", "/", "--no-same-owner"], 900.0)
     for mount in instance.mounts:
         source, target = Path(mount.source), Path(HOME) / Path(mount.target).relative_to(HOME)

@@ -16,7 +16,6 @@ QUIET = ("none", "new")
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """Yield a cluster-wide symptom for each backup problem."""
     facts = view.own.of(BackupFacts)
     if not view.config.terms[ENABLED] or facts.error is not None:
         return

@@ -95,8 +95,6 @@ def lock_of(errors: str) -> str:
 
 @dataclass(frozen=True)
 class Unread:
-    """A file that could not be read, and why."""
-
     path: str
     reason: str
 

@@ -96,7 +96,6 @@ def prepare(
 
 
 def _fill(server: Restored, store: Store, backup: Backup) -> None:
-    """Download and unpack the database concurrently."""
     read_fd, write_fd = os.pipe()
     errors: list[AgentError] = []
 
@@ -121,7 +120,6 @@ def _fill(server: Restored, store: Store, backup: Backup) -> None:
 
 
 def need_room(size: int, folder: Path = DIRECTORY.default) -> None:
-    """Raise ``AgentError`` if the disk is too small for a database backup of ``size`` bytes."""
     folder.mkdir(parents=True, exist_ok=True, mode=0o711)
     free = shutil.disk_usage(folder).free
     if free < size * ROOM:
@@ -219,7 +217,6 @@ def install(name: str) -> str:
 
 
 def give_way() -> None:
-    """Stop this member and force a full state transfer at its next start."""
     run_command(["systemctl", "stop", "mariadb"], STOP_SECONDS)
     for name in GALERA_FILES:
         (MARIADB_DIRECTORY / name).unlink(missing_ok=True)
@@ -291,7 +288,6 @@ def _unused(path: Path) -> Path:
 
 
 def _literal(path: Path) -> str:
-    """Escape a path for use as a restic pattern."""
     return re.sub(r"([\\*?\[])", r"\\\1", str(path))
 
 

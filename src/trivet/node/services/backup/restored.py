@@ -110,7 +110,6 @@ class Restored:
             time.sleep(0.2)
 
     def end(self) -> None:
-        """Stop the server if it is running."""
         process, self._process = self._process, None
         if process is None:
             return
@@ -151,7 +150,6 @@ class Restored:
             raise AgentError(f"cannot read the binary log: {_complaint(read_errors.decode(errors='replace'))}")
 
     def ask(self, statement: str) -> str:
-        """Run a statement and return its rows, one per line and tab-separated."""
         return run_command([*client(str(self.socket)), f"--execute={statement}"], 6 * 3600.0).stdout
 
     def rows(self) -> dict[str, int]:
@@ -159,7 +157,6 @@ class Restored:
         return counted(line for statement in lines(self.ask(TABLES)) for line in lines(self.ask(statement)))
 
     def remove(self) -> None:
-        """Stop the server and delete its directory."""
         self.end()
         shutil.rmtree(self.folder, ignore_errors=True)
 

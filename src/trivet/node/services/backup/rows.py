@@ -45,8 +45,6 @@ def lines(answer: str) -> list[str]:
 
 
 class Rows:
-    """A connection that counts rows in a consistent snapshot."""
-
     def __init__(self, socket: str) -> None:
         self._process = subprocess.Popen(
             client(socket), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
@@ -70,7 +68,6 @@ class Rows:
         return position if position == after else ""
 
     def count(self) -> dict[str, int]:
-        """Return the row counts by ``database.table``."""
         statements = self._ask(TABLES)
         return counted(line for statement in statements for line in self._ask(statement))
 
@@ -95,5 +92,4 @@ class Rows:
 
 
 def counted(lines: Iterator[str]) -> dict[str, int]:
-    """Parse lines that contain a table name, a tab and a row count."""
     return {name: int(number) for name, _, number in (line.rpartition("\t") for line in lines)}

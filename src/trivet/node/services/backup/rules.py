@@ -22,8 +22,6 @@ SILENT_SECONDS = 120.0
 
 
 class Trouble(NamedTuple):
-    """A backup problem: its identifier, its description and the command to run next."""
-
     problem: str
     reason: str
     command: str
@@ -49,7 +47,6 @@ def under_way(facts: BackupFacts, now: float) -> Iterator[Trouble]:
 
 
 def _silent(facts: BackupFacts, now: float) -> bool:
-    """Return whether the running backup's heartbeat has stopped."""
     return facts.running_at is not None and abs(now - facts.running_at) > SILENT_SECONDS
 
 

@@ -44,7 +44,6 @@ class Settings:
 
     @classmethod
     def from_mapping(cls, data: Mapping[str, Any]) -> Settings:
-        """Parse the contents of ``backup.json``. Raises ``ValueError`` if a value is missing or invalid."""
         try:
             return cls(
                 environment=str(data["environment"]),

@@ -52,7 +52,6 @@ class Notes:
         return directory
 
     def read(self, name: str) -> dict[str, Any] | None:
-        """Return the contents of a state file, or None if it is missing or invalid."""
         with contextlib.suppress(FileNotFoundError, ValueError):
             content: dict[str, Any] = json.loads((self._folder / f"{name}.json").read_text(encoding="utf-8"))
             return content

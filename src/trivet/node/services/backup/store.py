@@ -190,7 +190,6 @@ class Store:
                     process.wait()
 
     def read(self, snapshot: str, path: str) -> str:
-        """Return the text of a file in a snapshot."""
         try:
             return self.run(["dump", snapshot, path])
         except AgentError:

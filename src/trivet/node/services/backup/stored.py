@@ -130,7 +130,6 @@ def _object(text: str) -> dict[str, object]:
 
 
 def _forget(kept: set[str]) -> None:
-    """Remove the cached files of snapshots that no longer exist."""
     for path in KNOWN.glob("*.json"):
         if path.stem not in kept:
             path.unlink(missing_ok=True)
@@ -142,7 +141,6 @@ def found(store: Store, name: str) -> Backup:
 
 
 def named(there: Stored, name: str) -> Backup:
-    """Like :func:`find_backup`, for contents that have already been read."""
     if reason := there.damaged.get(name):
         raise AgentError(f"backup {name} cannot be restored: {reason}")
     if not there.backups:

@@ -38,7 +38,6 @@ class Cdn:
         self._waiting = asyncio.Event()
 
     def owe(self, keys: Iterable[str]) -> None:
-        """Queue keys for the next call."""
         self._owed.update(key for key in keys if len(key) <= LONGEST_KEY)
         if ALL in self._owed or len(self._owed) > MOST_CALLS * KEYS_A_CALL[self._settings.cdn]:
             self._owed = {ALL}

@@ -18,13 +18,10 @@ MOST_EDGES = 100
 
 
 class Edges:
-    """The time at which each edge last polled for purges."""
-
     def __init__(self) -> None:
         self._heard: dict[str, float] = {}
 
     def hear(self, name: str) -> None:
-        """Record a poll from an edge."""
         self._heard = {other: self._heard[other] for other in self.following[-MOST_EDGES:]}
         self._heard[name[:253]] = time.monotonic()
 

@@ -35,5 +35,4 @@ def of_path(host: str, path: str) -> str:
 
 
 def tags_in(keys: str) -> list[str]:
-    """Return the application's tags among a page's keys."""
     return [key for key in keys.split() if key != ALL and not key.startswith(PATH)]

@@ -59,5 +59,4 @@ class Log:
         return [purge for _, purge in islice(reversed(self._entries), self.last - number)]
 
     def since(self, moment: float) -> list[Purge]:
-        """Return the purges received after the given time."""
         return [purge for received_at, purge in self._entries if received_at > moment]

@@ -35,7 +35,6 @@ class Peer:
 
     @property
     def question(self) -> dict[str, str]:
-        """The request headers that select the purges after this position."""
         return {"Run": self.run, "Number": str(self.number)}
 
 
@@ -82,7 +81,6 @@ class Following:
         return purges, lost
 
     def state(self) -> dict[str, Any]:
-        """Return this follower's part of the cache facts."""
         return {
             "current": self.permit_seconds() > 0,
             "unheard": [peer.member.name for peer in self.peers if not self.is_there(peer)],

@@ -43,14 +43,11 @@ logger = logging.getLogger(__name__)
 
 
 def repeat(purged: str, again: Callable[[list[str]], object], behind: float = 0.0) -> None:
-    """Schedule the repeats of a purge."""
     for seconds in REPEAT_SECONDS[: 1 if purged == keys.ALL else None]:
         asyncio.get_running_loop().call_later(seconds + behind, again, purged.split())
 
 
 class Relay:
-    """One node's purge relay."""
-
     def __init__(self, config: NodeConfig, settings: Settings) -> None:
         self._config, self._settings = config, settings
         self._run = os.urandom(8).hex()

@@ -29,7 +29,6 @@ class Varnish:
         self._one_order = asyncio.Lock()
 
     def owe(self, keys: Iterable[str]) -> None:
-        """Queue keys for the next :meth:`purge`."""
         self._owed.update(keys)
         if ALL in self._owed or len(self._owed) > MOST_OWED:
             self._owed = {ALL}

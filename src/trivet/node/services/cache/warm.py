@@ -31,8 +31,6 @@ logger = logging.getLogger(__name__)
 
 
 class Page(NamedTuple):
-    """A page as Varnish identifies it."""
-
     scheme: str
     host: str
     target: str

@@ -32,8 +32,6 @@ async def ask_node(name: str, method: str, headers: Mapping[str, str]) -> Any:
 
 
 class EdgeRelay:
-    """One edge's purge relay."""
-
     def __init__(self, config: NodeConfig) -> None:
         self._config = config
         self._varnish = Varnish()

@@ -11,7 +11,6 @@ from trivet.node.services.cache.facts import CacheFacts, edges_away
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Report all missing edges in one finding."""
     if reason := edges_away([facts.of(CacheFacts) for _, facts in cluster.members()]):
         yield Finding("edge", None, State.HEALTHY, reason, f"trivet cache status {cluster.expectation.argument}")
 

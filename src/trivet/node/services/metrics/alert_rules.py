@@ -78,7 +78,6 @@ class Match:
 
 
 def reason_of(rule: AlertRule, labels: Mapping[str, str], value: float) -> str:
-    """Format a rule's message for one series."""
     return rule.reason.format_map(defaultdict(str, {**labels, "value": value}))
 
 

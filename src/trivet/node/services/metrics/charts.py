@@ -23,12 +23,10 @@ class Chart:
 
 
 def quantile(share: float, window: str = "$window", offset: str = "", series: str = "trivet_php_seconds_bucket") -> str:
-    """Build the query for a quantile of PHP response times."""
     return f"histogram_quantile({share}, sum by (le) (rate({series}[{window}]{offset})))"
 
 
 def times(series: str = "trivet_php_seconds_bucket") -> Chart:
-    """Build the percentile chart of a histogram."""
     shares = {"median": 0.5, "p95": 0.95, "p99": 0.99}
     return Chart("time", "Time in PHP", "seconds", {name: quantile(q, series=series) for name, q in shares.items()})
 

@@ -67,7 +67,6 @@ def run_record(_args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 
 def run_ready(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Wait until the metrics store responds."""
     store, deadline = _store(config), time.monotonic() + args.wait
     while True:
         try:
@@ -83,7 +82,6 @@ def run_figures(args: argparse.Namespace, config: Config) -> dict[str, Any]:
 
 
 def run_query(args: argparse.Namespace, config: Config) -> dict[str, Any]:
-    """Evaluate each query at the current time."""
     store, now = _store(config), time.time()
     results = {name: store.values(query, now) for name, query in json.loads(args.queries).items()}
     return {
@@ -114,7 +112,6 @@ def run_statements(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
 
 
 def run_request(args: argparse.Namespace, _config: Config) -> dict[str, Any]:
-    """Return a request's PHP record, profile and log lines."""
     if not REQUEST_ID.fullmatch(args.id):
         raise AgentError(f"{args.id[:80]!r} is not a valid request ID")
     with opened(DETAILS_FILE.default) as details:

@@ -74,7 +74,6 @@ class Details:
         )
 
     def prune(self, now: float) -> None:
-        """Delete expired rows, and the oldest rows beyond each table's limit."""
         for table, limit in MOST.items():
             excess = f"SELECT rowid FROM {table} ORDER BY at DESC LIMIT -1 OFFSET {limit}"
             self._connection.execute(f"DELETE FROM {table} WHERE at < ? OR rowid IN ({excess})", (now - KEPT_SECONDS,))
@@ -100,7 +99,6 @@ class Details:
         return [{**item, "runs": sorted(map(float, item["runs"].split(",")))[-OF_A_ROUTE:]} for item in groups]
 
     def errors(self, since: float) -> list[Row]:
-        """Return the error groups seen since the given time."""
         return self._rows(
             "SELECT kind, place, shared, first, at, count, message, stack, request FROM errors WHERE at >= ?", since
         )

@@ -47,7 +47,6 @@ def fatal_error(message: str, place: str) -> Error:
 
 
 def errors_in(log: str) -> Iterator[Error]:
-    """Yield the errors in a chunk of a Monolog log."""
     headers = list(_ENTRY.finditer(log))
     for header, end in zip(headers, [*(item.start() for item in headers[1:]), len(log)], strict=False):
         entry = log[header.end() : end]

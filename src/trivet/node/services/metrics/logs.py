@@ -40,13 +40,10 @@ def follow(read: Callable[[], None]) -> NoReturn:
 
 
 class SlowLog:
-    """This node's MariaDB slow log."""
-
     def __init__(self) -> None:
         self._tail = Tail(SLOW_LOG_BYTES)
 
     def read(self) -> None:
-        """Store the new statements."""
         if entries := list(islice(statements_in(self._tail.read(SLOW_LOG.default)), MOST_A_ROUND)):
             with opened(DETAILS_FILE.default) as details:
                 details.add_statements(entries)
@@ -60,7 +57,6 @@ class ExceptionLog:
         self._tail = Tail()
 
     def read(self) -> None:
-        """Count the new errors."""
         name = instance.current()
         for directory in own_folders(instance.load(name))[:1] if name else ():
             shared = directory.is_relative_to(self._config.terms[MOUNT])

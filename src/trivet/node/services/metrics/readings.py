@@ -45,7 +45,6 @@ REDIS = {
 
 
 def readings(config: NodeConfig) -> list[Sample]:
-    """Return all currently available samples."""
     samples: list[Sample] = []
     for read in (_machine, _proxy, *(() if config.web_only else (_change, _database, _redis))):
         with contextlib.suppress(*FAILURES):

@@ -52,7 +52,6 @@ class Receiver:
         SOCKET.default.chmod(0o666)
 
     def serve(self) -> NoReturn:
-        """Receive datagrams forever."""
         buffer = bytearray(LARGEST_DATAGRAM)
         while True:
             flags = 0

@@ -53,8 +53,6 @@ def matching(store: Store, muted: Collection[str], moment: float) -> dict[str, s
 
 
 class Recorder:
-    """One machine's metrics recorder."""
-
     def __init__(self, config: NodeConfig, settings: Settings) -> None:
         self._config = config
         self._settings = settings

@@ -10,8 +10,6 @@ PREFIX = "trivet_"
 
 
 class Sample(NamedTuple):
-    """The value of one series."""
-
     name: str
     """Without :data:`PREFIX`."""
     value: float
@@ -30,7 +28,6 @@ def labelled(**labels: str) -> str:
 
 
 def text_of(samples: Iterable[Sample], common: Mapping[str, str], moment: float) -> str:
-    """Format samples taken at ``timestamp`` (epoch seconds), adding the common labels to each."""
     common_labels, milliseconds = labelled(**common)[1:], round(moment * 1000)
     return "".join(
         f"{PREFIX}{name}{{{common_labels}{labels}}} {round(value, 4)} {milliseconds}\n"

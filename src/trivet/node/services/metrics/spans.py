@@ -69,7 +69,6 @@ class Exporter:
             self._waiting.put_nowait(ended)
 
     def serve(self) -> NoReturn:
-        """Send queued spans forever."""
         while True:
             try:
                 post_json(self._url, spans_of(self._waiting.get(), *self._origin), self._headers)

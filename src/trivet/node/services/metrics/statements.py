@@ -32,8 +32,6 @@ _ROWS = re.compile(r"(\([^()]*\))(?: ?, ?\([^()]*\))+")
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """One run of a slow statement."""
-
     text: str
     began: float
     seconds: float

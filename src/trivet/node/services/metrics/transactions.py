@@ -90,7 +90,6 @@ class Totals:
         self.failed += item.status >= FAILED
 
     def samples(self, name: str, labels: str = "") -> Iterator[Sample]:
-        """Yield a histogram and the related sums."""
         for bound, count in zip(BUCKETS, accumulate(self.buckets), strict=True):
             yield Sample(f"{name}_seconds_bucket", count, f'{labels},le="{"+Inf" if math.isinf(bound) else bound}"')
         yield Sample(f"{name}_seconds_count", sum(self.buckets), labels)

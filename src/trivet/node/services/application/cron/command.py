@@ -89,7 +89,6 @@ def next_due(cron: Cron, now: int) -> int | None:
 
 
 def run_one(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Run a cron immediately, outside its schedule."""
     active = serving()
     cron = next((cron for cron in active.all_crons if cron.name == args.name), None) if active else None
     owner = active.owner(cron) if active and cron else None

@@ -23,7 +23,6 @@ class CronProblem(NamedTuple):
 
 
 def cron_problems(facts: NodeFacts) -> Iterator[CronProblem]:
-    """Yield the environment's cron problems from one node's facts."""
     status = facts.of(ApplicationFacts).crons
     if status is None:
         return

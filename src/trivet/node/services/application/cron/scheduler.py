@@ -42,8 +42,6 @@ def serving() -> Instance | None:
 
 
 class Scheduler:
-    """One node's cron scheduler."""
-
     def __init__(self, node: str, state: CronState) -> None:
         self._node = node
         self._state = state

@@ -46,13 +46,10 @@ class LastRun:
 
     @property
     def is_running(self) -> bool:
-        """Whether the cron is running on any node."""
         return time.time() - self.heartbeat < LOST_SECONDS
 
 
 class CronState:
-    """The cron state files in Trivet's directory on the shared volume."""
-
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.pauses = FlagFiles(directory / PAUSED)
@@ -65,7 +62,6 @@ class CronState:
         return None
 
     def paused_by(self) -> str | None:
-        """Return the owner of the current pause, if any."""
         return next((flag.owner for flag in map(self.pauses.get, (OPERATOR_PAUSE, CHANGE_PAUSE)) if flag), None)
 
     def done(self, now: int) -> int:
@@ -79,7 +75,6 @@ class CronState:
         replace_file(self.directory / DONE, str(minute), PRIVATE)
 
     def last_run(self, name: str) -> LastRun:
-        """Return a cron's latest run, or an empty record if it has never run."""
         with contextlib.suppress(FileNotFoundError, ValueError, TypeError):
             run: LastRun = decode(LastRun, json.loads((self._claims / f"{name}.last").read_bytes()))
             return run
@@ -96,7 +91,6 @@ class CronState:
         return {name: run for name, run in runs.items() if run.node == node and run.heartbeat}
 
     def set_status(self, status: CronStatus) -> None:
-        """Write the status that the health check reads."""
         self._claims.mkdir(mode=0o700, exist_ok=True)
         replace_file(self.directory / STATUS, json.dumps(asdict(status)), PRIVATE, sync=False)
 

@@ -17,7 +17,6 @@ def unit_of(name: str, minute: int) -> str:
 
 
 def start_command(found: Instance, cron: Cron, unit: str) -> list[str]:
-    """Build the command that starts a run without waiting for it."""
     settings = [
         "ExitType=cgroup",  # Magento's cron leaves children behind, which are part of the run.
         "OOMPolicy=continue",  # They are independent jobs: an OOM kill of one must not stop the others.

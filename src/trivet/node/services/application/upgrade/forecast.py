@@ -101,7 +101,6 @@ def extend(found: Instance) -> int:
 
 
 def follow_up(found: Instance) -> int:
-    """Plan the trigger updates for newly added columns and return their count."""
     triggers = pending.ask(found, pending.TRIGGERS).triggers
     _keep(found, _due(found)[0], triggers)
     return len(triggers)

@@ -151,7 +151,6 @@ def _definition(table: str, copy: Database) -> str:
 
 
 def _definitions(tables: Collection[str], copy: Database) -> dict[str, str]:
-    """Return the definitions of the tables that exist."""
     existing = [table for table in copy.ask("SHOW TABLES").split("\n") if table in tables]
     output = copy.ask("".join(f"SHOW CREATE TABLE {identifier(table)}; SELECT CHAR(0);" for table in existing))
     return dict(zip(existing, output.split("\0\n"), strict=False))

@@ -17,7 +17,6 @@ CODE = "trivet_setup"
 
 
 def fits(found: Instance, database: sql.Database) -> bool:
-    """Return whether the database's stamp matches a release's setup files."""
     return _read(database) == f"{_of(found)}\n"
 
 
