@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is left out of a hook of ece-tools, and what never is."""
+"""Which steps of an ece-tools hook can be skipped, and which never can."""
 
 from __future__ import annotations
 
@@ -31,12 +31,12 @@ CALL = "php ./vendor/bin/ece-tools run scenario/deploy.xml"
         ("bin/magento setup:db:status || bin/magento setup:upgrade", False, False, False),
     ],
 )
-def test_a_hook_is_read(hook, runs, alone, upgrades):
+def test_classifies_a_hook(hook, runs, alone, upgrades):
     found = ece_tools.runs_scenario(hook), ece_tools.is_scenario(hook), ece_tools.always_upgrades(hook)
     assert found == (runs, alone, upgrades)
 
 
-def test_a_scenario_with_other_steps_is_left_alone():
+def test_does_not_edit_a_scenario_with_unknown_steps():
     assert ece_tools.is_known(SCENARIO)
     assert not ece_tools.is_known(SCENARIO.replace(b"Update\\Setup", b"Update\\Other"))
     assert not ece_tools.is_known(SCENARIO[:-20])
@@ -57,7 +57,7 @@ def test_a_scenario_with_other_steps_is_left_alone():
         ("init/var/log/cloud.log", "", False),
     ],
 )
-def test_static_content_depends_on_a_file_unless_that_is_known_not_to_be_so(tmp_path, name, stages, counts):
+def test_static_content_depends_on_all_but_known_irrelevant_files(tmp_path, name, stages, counts):
     before = static.of_files(write(tmp_path, {".magento.env.yaml": stages}))
     assert (static.of_files(write(tmp_path, {name: "x"})) != before) == counts
 
@@ -66,7 +66,7 @@ def change(words, only_adds=True, seconds=0.1):
     return Rehearsed(Statement("t", ""), Effect(words, only_adds), seconds)
 
 
-def test_nothing_is_added_beforehand_unless_that_is_all():
+def test_applies_additions_early_only_if_all_changes_are_additive():
     assert judge([], Pending(), [change("new")]) == Forecast((), ("new",), 0.1)
     assert judge([], Pending(), [change("new"), change("gone", False)]) == Forecast(("gone",), (), 0.2)
     assert judge([], Pending(), [change("key", seconds=60)]) == Forecast(("key",), (), 60)

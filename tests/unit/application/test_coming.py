@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the shared volume keeps of instances: all that may serve again, and nothing else."""
+"""The shared volume retains the files of instances that a rollback can use, and no others."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from trivet.node.specs.application import OWN
 
 
 class Volume:
-    """The folder of the volume, with the instance that it records."""
+    """A fake shared volume with its recorded instance."""
 
     def __init__(self, mount: Path, serving: Instance) -> None:
         self.mount, self.directory, self._serving = mount, mount / ".trivet", serving
@@ -45,7 +45,7 @@ def number(index: int) -> Instance:
 
 @pytest.fixture
 def volume(tmp_path: Path) -> Volume:
-    """The first of nine deployed instances serves again."""
+    """A volume with nine deployed instances, rolled back to the first."""
     made = Volume(tmp_path, number(0))
     for index in range(9):
         made.add(number(index), 1000 + index)
@@ -53,7 +53,7 @@ def volume(tmp_path: Path) -> Volume:
     return made
 
 
-def test_the_last_instances_and_the_one_that_serves_keep_their_settings(volume: Volume) -> None:
+def test_retains_settings_of_recent_and_active_instances(volume: Volume) -> None:
     pending_release.settled(number(0), volume)  # type: ignore[arg-type]
     kept = [number(index).name for index in (0, *range(9 - KEPT - 1, 9))]
     assert volume.own() == kept
@@ -61,11 +61,11 @@ def test_the_last_instances_and_the_one_that_serves_keep_their_settings(volume: 
     assert volume.own() == kept
 
 
-def test_a_deploy_that_is_taken_back_leaves_those_of_others_alone(volume: Volume) -> None:
+def test_reverting_a_deploy_keeps_the_settings_of_other_instances(volume: Volume) -> None:
     (volume.mount / OWN / number(9).name).mkdir()
     before = volume.own()
     pending_release.give_back(number(9), volume)  # type: ignore[arg-type]
     assert volume.own() == before[:-1]
-    # One that served before keeps its own: it may come back.
+    # A previously active instance keeps its files, because a rollback may need them.
     pending_release.give_back(number(3), volume)  # type: ignore[arg-type]
     assert volume.own() == before[:-1]

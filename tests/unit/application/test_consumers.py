@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which processes are queue consumers that begin again when they are ended."""
+"""Detection of the queue consumers that restart automatically when stopped."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ WORKER = "0::/system.slice/system-trivet\\x2dworker.slice/trivet-worker@shop-1.q
         (("/usr/bin/php8.2", "/app/bin/magento", "cron:run"), CRON, ()),
     ],
 )
-def test_only_those_of_crons_and_workers_are_found(
+def test_finds_only_consumers_started_by_crons_and_workers(
     tmp_path: Path, words: tuple[str, ...], units: str, found: tuple[int, ...]
 ) -> None:
     process = tmp_path / "7"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a hook generated on one node comes to the others, whole."""
+"""Content that a hook generates on one node is distributed to the others in full."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def store(tmp_path: Path) -> Store:
 
 @pytest.fixture
 def on_node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str, str], Instance]:
-    """An instance as a node has it, by its last word."""
+    """Return a factory for an instance on a given node, identified by its name suffix."""
 
     def on(node: str, which: str) -> Instance:
         place = tmp_path / node
@@ -42,7 +42,7 @@ def on_node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str, s
     return on
 
 
-def test_every_node_has_what_the_hook_made(store: Store, on_node: Callable[[str, str], Instance]) -> None:
+def test_distributes_generated_content_to_every_node(store: Store, on_node: Callable[[str, str], Instance]) -> None:
     made = on_node("one", "00000001")
     static = Path(made.mounts[0].source)
     (static / "frontend").mkdir()
@@ -59,11 +59,13 @@ def test_every_node_has_what_the_hook_made(store: Store, on_node: Callable[[str,
     assert sorted(path.name for path in static.iterdir()) == ["_cache", "frontend", "link.js"]
     assert (static / "frontend" / "ünder score.js").read_text() == "new"
     assert not generated.fetch(other, store)
-    # What Magento merges while it serves is one folder for all nodes.
+    # All nodes share the directory for files that Magento merges at runtime.
     assert (static / "_cache").readlink().is_relative_to(store.mount)
 
 
-def test_a_hook_that_makes_nothing_keeps_what_serves(store: Store, on_node: Callable[[str, str], Instance]) -> None:
+def test_keeps_the_active_content_if_the_hook_generates_nothing(
+    store: Store, on_node: Callable[[str, str], Instance]
+) -> None:
     serving = on_node("one", "00000001")
     (Path(serving.mounts[0].source) / "page.css").write_text("serving")
     coming = on_node("one", "00000002")
@@ -74,7 +76,7 @@ def test_a_hook_that_makes_nothing_keeps_what_serves(store: Store, on_node: Call
     assert (Path(serving.mounts[0].source) / "page.css").read_text() == "serving"
 
 
-def test_one_that_is_taken_back_leaves_nothing(store: Store, on_node: Callable[[str, str], Instance]) -> None:
+def test_reverted_instance_leaves_no_content(store: Store, on_node: Callable[[str, str], Instance]) -> None:
     made = on_node("one", "00000001")
     generated.pack(made, store)
     assert generated.kept(store) == [made.name]

@@ -23,7 +23,7 @@ def old(path: Path) -> Path:
     return path
 
 
-def test_only_old_files_that_are_not_locked_are_removed(tmp_path: Path) -> None:
+def test_removes_only_old_unlocked_files(tmp_path: Path) -> None:
     locks, outside = tmp_path / "locks", old(tmp_path / "media/image")
     for name in ("old", "deep/er/old", "held", ".htaccess"):
         old(locks / name)
@@ -36,7 +36,7 @@ def test_only_old_files_that_are_not_locked_are_removed(tmp_path: Path) -> None:
     assert expire_daily(locks, 1) == 0, "once a day"
 
 
-def test_an_upload_replaces_a_file_only_by_a_complete_one(tmp_path: Path) -> None:
+def test_upload_replaces_a_file_atomically(tmp_path: Path) -> None:
     source, target, archive = tmp_path / "source", tmp_path / "target", io.BytesIO()
     old(source / "a b/image").write_bytes(b"new" * 20000)
     (source / "link").symlink_to("a b")

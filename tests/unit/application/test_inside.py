@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is entered of an application on a node: its databases, logs, and when its crons are due."""
+"""Access to an application on a node: its databases, logs and cron schedule."""
 
 from __future__ import annotations
 
@@ -34,31 +34,31 @@ RELATED = replace(
 )
 
 
-def test_a_database_is_found_by_its_relationship_alone() -> None:
+def test_finds_a_database_only_by_relationship_name() -> None:
     known = shell.relationships(RELATED)
     assert shell.database_of(known, "database") == DATABASE
     for name in ("redis", "other"):
-        with pytest.raises(AgentError, match=f"no database '{name}'; it has database"):
+        with pytest.raises(AgentError, match=f"no database '{name}' .available: database"):
             shell.database_of(known, name)
-    with pytest.raises(AgentError, match="it has none"):
+    with pytest.raises(AgentError, match="available: none"):
         shell.database_of(shell.relationships(GIVEN), "database")
 
 
-def test_the_tables_of_a_dump_stand_beside_options_of_its_program() -> None:
+def test_dump_accepts_tables_together_with_client_options() -> None:
     words = ["application", "database", "--table=a", "--table=b", "dump", "database", "--", "--no-data"]
     args = build_parser("application").parse_args(words)
     assert (args.client, args.table, args.words) == ("dump", ["a", "b"], ["--no-data"])
 
 
-def test_a_client_gets_the_password_as_it_is() -> None:
+def test_passes_the_password_to_the_client_unchanged() -> None:
     read = configparser.ConfigParser(interpolation=None)
     read.read_string(shell.client_options(DATABASE))
     quoted = read["client"]["password"]
-    # MariaDB takes the quotes off, and a backslash before a character.
+    # MariaDB removes the quotes and the backslash escapes.
     assert json.loads(quoted) == DATABASE["password"]
 
 
-def test_logs_of_the_application_are_those_in_its_mounts(tmp_path: Path) -> None:
+def test_lists_application_logs_from_its_mounts(tmp_path: Path) -> None:
     (tmp_path / "var" / "log").mkdir(parents=True)
     (tmp_path / "var" / "log" / "system.log").touch()
     (tmp_path / "var" / "log" / "report.txt").touch()
@@ -67,11 +67,11 @@ def test_logs_of_the_application_are_those_in_its_mounts(tmp_path: Path) -> None
     assert own == {"system.log": tmp_path / "var" / "log" / "system.log"}
     assert logs.reader("system.log", own, 5, follow=False) == ["tail", "--lines=5", str(own["system.log"])]
     assert "--follow=name" in logs.reader("access", own, 5, follow=True)
-    with pytest.raises(AgentError, match=r"no log '\.\./x' here; there are .*, system\.log"):
+    with pytest.raises(AgentError, match=r"unknown log '\.\./x' \(available: .*, system\.log"):
         logs.reader("../x", own, 5, follow=False)
 
 
-def test_the_next_time_of_a_cron_is_the_first_that_is_due(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_next_run_is_the_first_due_minute(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(time, "localtime", time.gmtime)
     every = {"day": tuple(range(1, 32)), "month": tuple(range(1, 13)), "weekday": tuple(range(7))}
     times = ((30,), (4,), every["day"], every["month"], every["weekday"])

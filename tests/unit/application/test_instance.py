@@ -51,8 +51,8 @@ GIVEN = Instance(
 )
 
 
-def test_what_a_later_trivet_says_beside_is_passed_over() -> None:
-    """A node that is not converged yet serves all the same."""
+def test_ignores_unknown_keys_from_a_newer_version() -> None:
+    """A node that has not been converged yet must still run the instance."""
     told = GIVEN.to_dict()
     later = {
         **told,
@@ -63,25 +63,25 @@ def test_what_a_later_trivet_says_beside_is_passed_over() -> None:
     assert Instance.from_dict(json.loads(json.dumps(later))) == GIVEN
 
 
-def test_a_description_survives_its_json() -> None:
+def test_description_round_trips_through_json() -> None:
     assert Instance.from_dict(GIVEN.to_dict()) == GIVEN
 
 
-def test_one_of_an_earlier_agent_has_neither_crons_nor_workers() -> None:
+def test_description_from_an_earlier_agent_has_no_crons_or_workers() -> None:
     data = GIVEN.to_dict()
     del data["crons"], data["workers"]
     assert Instance.from_dict(data) == replace(GIVEN, crons=(), workers={})
 
 
-def test_instances_beside_one_survive_its_json() -> None:
+def test_companions_round_trip_through_json() -> None:
     other = replace(GIVEN, name="api-0123456789ab-01234567", release="api-0123456789ab", address="127.0.0.3")
     both = replace(GIVEN, beside=(other,))
     assert Instance.from_dict(json.loads(json.dumps(both.to_dict()))) == both
-    with pytest.raises(AgentError, match="no address of this node alone"):
+    with pytest.raises(AgentError, match="is not a loopback address"):
         Instance.from_dict(replace(GIVEN, beside=(replace(other, address="10.0.0.1"),)).to_dict())
 
 
-def test_the_last_releases_of_each_application_stay() -> None:
+def test_retains_recent_releases_per_application() -> None:
     shop, api = ([f"{name}-{number:012x}" for number in range(7)] for name in ("shop", "api"))
     mixed = [name for pair in zip(shop, api, strict=True) for name in pair]
     assert releases.surplus(mixed) == [shop[0], api[0], shop[1], api[1]]
@@ -91,23 +91,23 @@ def test_the_last_releases_of_each_application_stay() -> None:
 @pytest.mark.parametrize(
     ("changed", "words"),
     [
-        ({"name": "../../etc-0123456789ab-01234567"}, "is no instance"),
-        ({"name": "other-0123456789ab-01234567"}, "is no instance"),
-        ({"files": {"../../../etc/passwd": ""}}, "leads out"),
-        ({"files": {"/etc/passwd": ""}}, "leads out"),
-        ({"mounts": (Mount("/srv/shared/x", "/etc", shared=True),)}, "leads out"),
-        ({"mounts": (Mount("/srv/shared/x", "/app/../etc", shared=True),)}, "leads out"),
-        ({"workers": {"a b": "true"}}, "no name"),
+        ({"name": "../../etc-0123456789ab-01234567"}, "is not a valid instance name"),
+        ({"name": "other-0123456789ab-01234567"}, "is not a valid instance name"),
+        ({"files": {"../../../etc/passwd": ""}}, "outside the instance directory"),
+        ({"files": {"/etc/passwd": ""}}, "outside the instance directory"),
+        ({"mounts": (Mount("/srv/shared/x", "/etc", shared=True),)}, "outside the application directory"),
+        ({"mounts": (Mount("/srv/shared/x", "/app/../etc", shared=True),)}, "outside the application directory"),
+        ({"workers": {"a b": "true"}}, "not a valid cron or worker name"),
     ],
 )
-def test_what_could_lead_out_of_its_folders_is_refused(changed: dict[str, object], words: str) -> None:
+def test_rejects_invalid_names_and_escaping_paths(changed: dict[str, object], words: str) -> None:
     with pytest.raises(AgentError, match=words):
         Instance.from_dict({**GIVEN.to_dict(), **replace(GIVEN, **changed).to_dict()})  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize("value", ["plain", 'a "quote"', "back\\slash", "$HOME `id`", "two\nlines", "end\\"])
-def test_systemd_reads_the_variables_that_were_given(value: str, tmp_path: Path) -> None:
-    # The same rules as of a shell's double quotes, for the four characters that matter.
+def test_environment_file_preserves_values(value: str, tmp_path: Path) -> None:
+    # For the four special characters, systemd follows the shell's double-quote rules.
     path = tmp_path / "environment"
     path.write_text(instance.environment_file({"VALUE": value}), encoding="utf-8")
     said = subprocess.run(
@@ -117,7 +117,7 @@ def test_systemd_reads_the_variables_that_were_given(value: str, tmp_path: Path)
 
 
 def packed(folder: Path) -> bytes:
-    """An archive as a build makes it."""
+    """Create a release archive as a build does."""
     (folder / "app" / "pub").mkdir(parents=True)
     (folder / "app" / "pub" / "index.php").write_text("<?php", encoding="utf-8")
     words = ["tar", "--create", "--zstd", "--directory", str(folder), "app"]
@@ -126,7 +126,7 @@ def packed(folder: Path) -> bytes:
 
 @pytest.fixture
 def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Store:
-    """A shared volume, and places for releases and instances."""
+    """A shared volume, with temporary directories for releases and instances."""
     mount = tmp_path / "shared"
     mount.mkdir()
     monkeypatch.setattr(os.path, "ismount", lambda path: Path(path) == mount)
@@ -145,21 +145,21 @@ def _places() -> object:
     object.__setattr__(INSTANCES, "default", before[1])
 
 
-def test_an_archive_is_taken_whole_or_not_at_all(store: Store, tmp_path: Path) -> None:
+def test_stores_an_archive_atomically(store: Store, tmp_path: Path) -> None:
     archive = packed(tmp_path / "made")
     sha256 = hashlib.sha256(archive).hexdigest()
-    with pytest.raises(AgentError, match="did not arrive whole"):
+    with pytest.raises(AgentError, match="is incomplete: checksum mismatch"):
         store.receive(RELEASE, sha256, io.BytesIO(archive[:-1]))
     assert not store.archive(RELEASE).exists()
     assert store.receive(RELEASE, sha256, io.BytesIO(archive))
     assert not store.receive(RELEASE, sha256, io.BytesIO(b"")), "what is there is not taken again"
 
 
-def test_a_release_is_unpacked_once_and_only_the_one_that_was_built(store: Store, tmp_path: Path) -> None:
+def test_unpacks_a_release_once_and_verifies_its_checksum(store: Store, tmp_path: Path) -> None:
     archive = packed(tmp_path / "made")
     sha256 = hashlib.sha256(archive).hexdigest()
     store.receive(RELEASE, sha256, io.BytesIO(archive))
-    with pytest.raises(AgentError, match="not the one that was built"):
+    with pytest.raises(AgentError, match="does not match the build's checksum"):
         releases.unpack(store, RELEASE, "0" * 64)
     assert releases.unpack(store, RELEASE, sha256)
     assert (RELEASES.default / RELEASE / "app" / "pub" / "index.php").read_text(encoding="utf-8") == "<?php"
@@ -168,8 +168,8 @@ def test_a_release_is_unpacked_once_and_only_the_one_that_was_built(store: Store
     assert (GIVEN.code / "var").is_dir() and (GIVEN.code / "log").is_dir()
 
 
-def test_unpacking_takes_no_longer_than_its_folders_grow(store: Store) -> None:
-    """A Magento has 27,000 folders. Comparing each with all others takes tar many seconds."""
+def test_unpack_time_is_linear_in_the_number_of_directories(store: Store) -> None:
+    """Magento has 27,000 directories, so quadratic behaviour in tar would take many seconds."""
     folders = [tarfile.TarInfo(f"app/vendor/{number:05}") for number in range(27_000)]
     for folder in folders:
         folder.type, folder.mode = tarfile.DIRTYPE, 0o755
@@ -181,17 +181,17 @@ def test_unpacking_takes_no_longer_than_its_folders_grow(store: Store) -> None:
     assert resource.getrusage(resource.RUSAGE_CHILDREN).ru_utime - before < 1.5
 
 
-def test_an_archive_that_the_volume_cannot_keep_leaves_nothing(store: Store, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_volume_leaves_no_partial_archive(store: Store, monkeypatch: pytest.MonkeyPatch) -> None:
     def full(_descriptor: int) -> None:
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
     monkeypatch.setattr(os, "fsync", full)
-    with pytest.raises(AgentError, match=r"cannot be kept on .*/shared: No space left on device"):
+    with pytest.raises(AgentError, match=r"cannot store the archive of .* on .*/shared: No space left on device"):
         store.receive(RELEASE, "0" * 64, io.BytesIO(b"archive"))
     assert list(store.archive(RELEASE).parent.iterdir()) == []
 
 
-def test_an_archive_that_does_not_unpack_leaves_nothing(store: Store, tmp_path: Path) -> None:
+def test_failed_unpack_leaves_no_partial_release(store: Store, tmp_path: Path) -> None:
     half = packed(tmp_path / "made")[:-20]
     store.receive(RELEASE, sha256 := hashlib.sha256(half).hexdigest(), io.BytesIO(half))
     with pytest.raises(AgentError, match="tar"):
@@ -199,7 +199,7 @@ def test_an_archive_that_does_not_unpack_leaves_nothing(store: Store, tmp_path: 
     assert [path.name for path in RELEASES.default.iterdir()] == [releases.LOCK]
 
 
-def test_what_killed_agents_left_goes_with_old_releases(store: Store) -> None:
+def test_pruning_removes_leftovers_of_killed_agents(store: Store) -> None:
     store.ready()
     for name, age in (("killed", 2 * releases.ABANDONED_SECONDS), ("coming", 0)):
         path = store.archive(RELEASE).with_name(f"{name}.part")
@@ -218,7 +218,7 @@ def test_what_killed_agents_left_goes_with_old_releases(store: Store) -> None:
 
 @pytest.fixture
 def _narrow() -> Iterator[None]:
-    """As ``umask 077`` in the profile of root has it."""
+    """Simulate ``umask 077`` in root's profile."""
     before = os.umask(0o077)
     yield
     os.umask(before)
@@ -229,7 +229,7 @@ def rights(folder: Path) -> set[int]:
 
 
 @pytest.mark.usefixtures("_narrow")
-def test_all_read_a_release_whatever_umask_root_has(store: Store, tmp_path: Path) -> None:
+def test_release_is_world_readable_under_any_umask(store: Store, tmp_path: Path) -> None:
     made = tmp_path / "made"
     archive = packed(made)
     for path in made.rglob("*"):
@@ -238,7 +238,7 @@ def test_all_read_a_release_whatever_umask_root_has(store: Store, tmp_path: Path
     store.receive(RELEASE, sha256 := hashlib.sha256(archive).hexdigest(), io.BytesIO(archive))
     assert releases.unpack(store, RELEASE, sha256)
     assert rights(RELEASES.default / RELEASE) == {0o755, 0o644}
-    # As an earlier agent left it.
+    # Simulate a release unpacked by an earlier agent.
     subprocess.run(["chmod", "-R", "go=", str(RELEASES.default)], check=True)
     assert releases.unpack(store, RELEASE, sha256)
     assert rights(RELEASES.default / RELEASE) == {0o755, 0o644}
@@ -246,7 +246,7 @@ def test_all_read_a_release_whatever_umask_root_has(store: Store, tmp_path: Path
     assert not releases.unpack(store, RELEASE, sha256)
 
 
-def test_a_node_tells_what_still_fits(store: Store) -> None:
+def test_reports_available_disk_space(store: Store) -> None:
     store.ready()
     said = releases.facts_of_store(store)["room"]
     assert said["code"]["path"] == str(RELEASES.default) and said["volume"]["path"] == str(store.mount)
@@ -254,19 +254,19 @@ def test_a_node_tells_what_still_fits(store: Store) -> None:
     assert 0 <= said["volume"]["bytes"] <= free
 
 
-def test_what_is_recorded_is_what_a_node_that_comes_back_takes(store: Store) -> None:
+def test_reads_back_the_recorded_instance(store: Store) -> None:
     assert store.recorded() is None
     store.record(GIVEN)
     assert store.recorded() == GIVEN
 
 
-def test_an_unmounted_volume_says_nothing(store: Store, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unmounted_volume_is_an_error(store: Store, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os.path, "ismount", lambda _path: False)
     with pytest.raises(AgentError, match="is not mounted"):
         store.recorded()
 
 
-def test_the_last_releases_stay(store: Store) -> None:
+def test_retains_recent_releases(store: Store) -> None:
     names = [f"shop-{number:012x}" for number in range(8)]
     for age, name in enumerate(names):
         (RELEASES.default / name).mkdir(parents=True)
@@ -275,7 +275,7 @@ def test_the_last_releases_stay(store: Store) -> None:
     assert releases.present() == [names[0], *names[3:]]
 
 
-def test_the_volume_keeps_archives_by_its_own_age_and_what_is_recorded(store: Store) -> None:
+def test_volume_retains_recent_and_recorded_archives(store: Store) -> None:
     store.ready()
     names = [f"shop-{number:012x}" for number in range(8)]
     for age, name in enumerate(names):
@@ -293,12 +293,12 @@ def test_the_volume_keeps_archives_by_its_own_age_and_what_is_recorded(store: St
 
 @pytest.fixture
 def short() -> Iterator[Path]:
-    """A folder whose name leaves room for that of a socket: a path of one has 107 characters at most."""
+    """A directory with a short path, because a socket path is limited to 107 characters."""
     with tempfile.TemporaryDirectory(dir="/tmp") as folder:
         yield Path(folder)
 
 
-def test_a_candidate_is_asked_when_nginx_listens_and_not_before(short: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waits_for_nginx_before_warming_a_candidate(short: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(web, "SOCKETS", replace(SOCKETS, default=short))
     monkeypatch.setattr(web, "TAKEN_SECONDS", 10.0)
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as server:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a hook, cron or command says is what its shell gets, although systemd reads it before."""
+"""Hooks, crons and commands reach their shell unchanged, although systemd parses them first."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ TEXT = st.text(st.characters(exclude_characters="\0") | st.sampled_from("${}aHOM
 
 
 def expanded(word: str, variables: Mapping[str, str]) -> list[str]:
-    """What systemd makes of a word of a command (systemd.service, *Command lines*)."""
+    """Expand a command argument as systemd does (systemd.service, *Command lines*)."""
     if found := re.fullmatch(r"\$([A-Za-z_][A-Za-z0-9_]*)", word):
         return variables.get(found[1], "").split()
     return [re.sub(r"\$(?:\$|\{([^}]*)\})", lambda part: variables.get(part[1], "") if part[1] else "$", word)]
 
 
-def test_systemd_would_change_a_script() -> None:
+def test_systemd_would_expand_an_unescaped_script() -> None:
     assert expanded(SCRIPT, VARIABLES) == ['dir=/tmp/x; rm -rf "/"; echo $ $HOME']
 
 
@@ -42,14 +42,14 @@ def test_systemd_would_change_a_script() -> None:
 @example("$HOME")
 @example("$$HOME")
 @example("${a}$${a}$$$")
-def test_a_word_is_what_was_written(word: str) -> None:
+def test_arguments_are_passed_literally(word: str) -> None:
     assert expanded(unexpanded(word), VARIABLES) == [word]
 
 
 @settings(derandomize=True, max_examples=60, deadline=None)
 @given(st.lists(st.binary(max_size=20) | TEXT.map(str.encode), max_size=4))
 @example([b"\xff$a'\\", "ä\n".encode(), b""])
-def test_the_words_of_a_command_line_reach_it_byte_by_byte(words: list[bytes]) -> None:
+def test_command_line_preserves_every_byte(words: list[bytes]) -> None:
     given_words = [os.fsdecode(word.replace(b"\0", b"")) for word in words]
     line = hooks.shell_line(["printf", r"%s\0", "begun", *given_words])
     line.encode()
@@ -63,7 +63,7 @@ def test_options_end_before_the_program() -> None:
     ]
 
 
-def test_every_way_to_run_a_command_leaves_it_as_it_is(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_all_runners_pass_the_command_literally(monkeypatch: pytest.MonkeyPatch) -> None:
     ran: list[list[str]] = []
     monkeypatch.setattr(hooks, "wait_for_earlier", lambda *_unused: None)
     monkeypatch.setattr(hooks, "shown", lambda words, _seconds: (ran.append(words), (0, ""))[1])
@@ -77,13 +77,13 @@ def test_every_way_to_run_a_command_leaves_it_as_it_is(monkeypatch: pytest.Monke
     assert {"--property=Nice=15", "--property=CPUWeight=20"} <= set(ran[1])
 
 
-def test_a_command_that_the_kernel_does_not_take_is_refused_by_name() -> None:
+def test_rejects_a_command_over_the_kernel_limit() -> None:
     transient([], "bash", "-c", "x" * LONGEST_ARGUMENT)
-    with pytest.raises(AgentError, match=r"`echo \$.* has 131077 bytes.*put it into a file"):
+    with pytest.raises(AgentError, match=r"`echo \$.* is too long .131077 bytes.*move it into a script"):
         transient([], "bash", "-c", "echo " + "$" * 65536)
 
 
-def test_a_mount_with_any_name_is_one_word_of_its_setting() -> None:
+def test_quotes_any_mount_path_as_one_field() -> None:
     assert path_word("/app/var") == "/app/var"
     assert path_word('/app/a "b":c\\d') == r'"/app/a \"b\":c\\d"'
     mounts = (Mount("/srv/100% sure", "/app/100% sure", shared=True),)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a hook wrote over a folder comes to the folder, and goes again: with the kernel's own overlays."""
+"""Merging a hook's overlay into a directory and reverting it, using real overlayfs mounts."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Tree = dict[str, tuple[str, object]]
 
 
 def tree(folder: Path) -> Tree:
-    """All that is in a folder: kind, content, rights."""
+    """Return the type, content and permissions of every entry in a directory."""
     found: Tree = {}
     for at, folders, files in os.walk(folder):
         for name in (*folders, *files):
@@ -40,7 +40,7 @@ def tree(folder: Path) -> Tree:
 
 
 class Place:
-    """A folder with an overlay over it."""
+    """A directory with an overlay."""
 
     def __init__(self, root: Path) -> None:
         self.root = root
@@ -52,7 +52,7 @@ class Place:
 
     @contextmanager
     def written_over(self) -> Iterator[Overlay]:
-        """For the time of a hook."""
+        """Mount the overlay for the duration of a simulated hook."""
         names = f"lowerdir={self.folder},upperdir={self.root}/written,workdir={self.root}/work,{OPTIONS}"
         subprocess.run(["mount", "-t", "overlay", "trivet", "-o", names, str(self.seen)], check=True)
         try:
@@ -68,12 +68,12 @@ def place(tmp_path: Path) -> Place:
         (made.folder / name).parent.mkdir(parents=True, exist_ok=True)
         (made.folder / name).write_text(text)
     (made.folder / "link").symlink_to("a")
-    # The hook begins later than what it finds was written.
+    # The existing files must be older than the hook.
     time.sleep(0.02)
     return made
 
 
-def test_what_a_hook_does_comes_to_the_folder_and_goes_again(place: Place) -> None:
+def test_applies_and_reverts_a_hooks_changes(place: Place) -> None:
     before = tree(place.folder)
     with place.written_over() as overlay:
         seen = place.seen
@@ -96,7 +96,7 @@ def test_what_a_hook_does_comes_to_the_folder_and_goes_again(place: Place) -> No
     assert tree(place.folder) == before
 
 
-def test_what_customers_wrote_meanwhile_stays(place: Place) -> None:
+def test_keeps_files_written_concurrently_by_customers(place: Place) -> None:
     with place.written_over() as overlay:
         shutil.rmtree(place.seen / "old")
         (place.seen / "old").mkdir()
@@ -110,7 +110,7 @@ def test_what_customers_wrote_meanwhile_stays(place: Place) -> None:
     assert (place.folder / "old" / "x").read_text() == "x"
 
 
-def test_a_change_of_rights_copies_nothing(place: Place) -> None:
+def test_permission_change_copies_no_data(place: Place) -> None:
     large = place.folder / "film.mp4"
     large.write_bytes(os.urandom(1 << 20))
     inode = large.stat().st_ino
@@ -125,7 +125,7 @@ def test_a_change_of_rights_copies_nothing(place: Place) -> None:
     assert not large.stat().st_mode & 0o020
 
 
-def test_nothing_is_taken_of_what_is_for_the_time_of_the_deploy(place: Place) -> None:
+def test_skips_temporary_deploy_files(place: Place) -> None:
     merge = Merge(place.folder, place.root / "kept", lambda path: path == "flag")
     with place.written_over() as overlay:
         (place.seen / "flag").touch()
@@ -134,7 +134,7 @@ def test_nothing_is_taken_of_what_is_for_the_time_of_the_deploy(place: Place) ->
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_any_hook_can_be_undone(place: Place, seed: int) -> None:
+def test_reverts_random_changes(place: Place, seed: int) -> None:
     chance = random.Random(seed)
     before = tree(place.folder)
     with place.written_over() as overlay:
@@ -148,7 +148,7 @@ def test_any_hook_can_be_undone(place: Place, seed: int) -> None:
 
 
 def _do_anything(chance: random.Random, root: Path, number: int) -> None:
-    """One thing that a shell script does."""
+    """Perform one random file operation, as a shell script might."""
     entries = sorted(path for path in root.rglob("*"))
     folders = [root, *(path for path in entries if path.is_dir() and not path.is_symlink())]
     new = chance.choice(folders) / f"n{chance.randrange(6)}"

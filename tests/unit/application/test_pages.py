@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A redirect is not yet the page that a customer gets."""
+"""Warm-up requests follow redirects to the page that a customer would get."""
 
 from __future__ import annotations
 

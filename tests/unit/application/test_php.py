@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The PHP of an instance: the table of extensions, its files, and what is installed for it."""
+"""An instance's PHP: the extension table, configuration files and installed packages."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def test_only_names_in_the_table_become_packages() -> None:
     assert "php8.5-opcache" not in table.packages_of("8.5", table.loaded_extensions("8.5", ("opcache",)))
 
 
-def test_a_disabled_extension_stays_only_where_it_must() -> None:
+def test_disabled_extension_is_loaded_only_if_required() -> None:
     disabled = ("xsl", "mysql", "igbinary", "sodium")
     loaded = table.loaded_extensions("8.4", ("xsl",), disabled)
     assert {"dom", "igbinary"} <= set(loaded) and not {"xsl", "mysqli", "pdo_mysql"} & set(loaded)
@@ -67,7 +67,7 @@ def test_a_disabled_extension_stays_only_where_it_must() -> None:
 
 @pytest.fixture
 def root(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A node's folders, with PHP 8.2 and every extension beside the inventory's 8.4."""
+    """A node's directories, with PHP 8.2 and every extension installed alongside the inventory's 8.4."""
     monkeypatch.setattr(instance, "INSTANCES", replace(INSTANCES, default=tmp_path / "instances"))
     monkeypatch.setattr(php, "INSTANCES", instance.INSTANCES)
     monkeypatch.setattr(php, "ETC", tmp_path / "php")
@@ -105,7 +105,7 @@ def test_an_instance_has_its_own_php(root: Path) -> None:
     assert "php8.2-apcu" not in php.packages_in_use()
 
 
-def test_an_instance_of_an_earlier_version_keeps_the_php_of_the_node(root: Path) -> None:
+def test_instance_from_an_earlier_version_uses_the_nodes_php(root: Path) -> None:
     stored = {key: value for key, value in GIVEN.to_dict().items() if key != "php" and "extensions" not in key}
     earlier = Instance.from_dict(stored)
     instance.write(earlier, os.getgid())
@@ -122,7 +122,7 @@ def test_a_malformed_version_is_refused() -> None:
 
 
 class Apt:
-    """Stands for the package tools of a node that has everything for PHP 8.4 in build 1."""
+    """Fake package tools of a node that has build 1 of every PHP 8.4 package."""
 
     def __init__(self) -> None:
         self.installed = {"php8.4-common", *php_packages.required([with_php("8.4")], INVENTORY)}
@@ -168,7 +168,7 @@ def test_an_installed_php_is_not_upgraded(apt: Apt) -> None:
     assert "php8.4-gmp" not in apt.installed
 
 
-def test_another_version_changes_neither_plain_php_nor_the_pool(apt: Apt, root: Path) -> None:
+def test_another_version_changes_neither_the_default_php_nor_the_pool(apt: Apt, root: Path) -> None:
     installed = php_packages.install(
         [replace(GIVEN, beside=(with_php("8.5"),))], InventoryPhp("8.4", ("opcache", "psr"))
     )

@@ -63,7 +63,7 @@ def test_the_default_port_is_left_out():
         ("echo \"Module 'Acme_A':\"; exit 3", "exit code 3 after reaching Module 'Acme_A'"),
     ],
 )
-def test_a_failure_is_reported_whatever_the_exit_code_is(script, error):
+def test_reports_a_failure_regardless_of_the_exit_code(script, error):
     with pytest.raises(AgentError, match=error):
         commands.run("sh", "-c", script, label="static", failure=commands.STATIC_FAILURE)
 
@@ -73,7 +73,7 @@ def test_progress_lines_are_left_out(capsys):
     assert capsys.readouterr().out == "Running x\nDone\n"
 
 
-def test_without_a_service_the_database_takes_its_place():
+def test_falls_back_to_the_database_without_a_service():
     values = computed(inputs("redis"))
     assert values["session"] == {"save": "db"} and "amqp" not in values["queue"]
 
@@ -87,7 +87,7 @@ def test_state_is_kept_and_a_removed_override_disappears():
     assert values["x-frame-options"] == "SAMEORIGIN" and "custom" not in values
 
 
-def test_the_project_s_values_are_merged_last():
+def test_merges_project_values_last():
     env = {"session": {"redis": {"disable_locking": 0}}, "cron_consumers_runner": None, "queue": ["a"]}
     values = computed(inputs("redis-session", env=env))
     assert values["session"]["redis"]["disable_locking"] == 0 and values["session"]["redis"]["port"] == 2
@@ -104,7 +104,7 @@ def test_the_primary_host_comes_first():
     assert list(inputs().hosts.items()) == [("{default}", "shop.example"), ("{all}", "a.example")]
 
 
-def test_text_stays_text_in_php():
+def test_escapes_strings_for_php():
     assert env_php.literal({"a'": ["\\", "${x}", None, True, 1.5]}).split() == (
         ["[", "'a\\''", "=>", "[", "'\\\\',", "'${x}',", "null,", "true,", "1.5,", "],", "]"]
     )
@@ -120,7 +120,7 @@ def test_text_stays_text_in_php():
         ({"distribution": "opensearch"}, ["Magento_OpenSearch", "Smile_ElasticsuiteCore"], "elasticsuite"),
     ],
 )
-def test_the_search_engine_fits_server_and_modules(server, modules, engine):
+def test_selects_the_search_engine_by_server_and_modules(server, modules, engine):
     assert env_php.search_settings(endpoint(9200)[0], server, modules)["catalog"]["search"]["engine"] == engine
 
 
@@ -135,7 +135,7 @@ def test_the_search_engine_fits_server_and_modules(server, modules, engine):
         ("my-trivet-magento deploy", False, False),
     ],
 )
-def test_which_hooks_run_in_parts(hook, in_parts, whole):
+def test_detects_hooks_whose_steps_can_run_separately(hook, in_parts, whole):
     recipe = recipes.of(SimpleNamespace(hooks={"deploy": hook}))
     assert (recipe is not None, recipe is not None and recipe.is_whole_hook()) == (in_parts, whole)
 

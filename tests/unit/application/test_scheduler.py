@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two schedulers on one shared folder, with a clock and units of the test's own."""
+"""Two schedulers on one shared directory, with a fake clock and fake units."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Cluster:
         self.started: list[str] = []
 
     def minutes(self, count: int, holder: str = "a", alive: str = "ab") -> list[str]:
-        """Let time pass. Return the crons that were started."""
+        """Advance the clock and return the crons that were started."""
         self.started.clear()
         for _ in range(count):
             self.now += 60

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which modules of two releases declare another database."""
+"""Detection of modules whose database declarations differ between two releases."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ def write(code: Path, files: dict[str, str]) -> Path:
     return code
 
 
-def test_a_module_is_called_as_it_calls_itself(tmp_path: Path) -> None:
-    """It is named once, though it is new in the code and in the configuration."""
+def test_uses_the_name_from_module_xml(tmp_path: Path) -> None:
+    """The module is listed once, although it is new in both the code and the configuration."""
     before = write(tmp_path / "before", {"app/etc/config.php": CONFIG})
     files = {
         "app/code/Shop/New/etc/module.xml": '<config><module name="Shop_New"/></config>',
@@ -43,9 +43,7 @@ def test_a_module_is_called_as_it_calls_itself(tmp_path: Path) -> None:
         ("init/app/etc/config.php", CONFIG.replace("'Shop_Old' => 1, ", ""), ["Shop_Old"]),
     ],
 )
-def test_a_module_is_named_that_declares_something_else(
-    tmp_path: Path, name: str, text: str, changed: list[str]
-) -> None:
+def test_lists_modules_with_changed_declarations(tmp_path: Path, name: str, text: str, changed: list[str]) -> None:
     files = {"vendor/shop/module-old/etc/db_schema.xml": "<schema/>", "app/etc/config.php": CONFIG}
     before, after = write(tmp_path / "before", files), write(tmp_path / "after", {**files, name: text})
     assert schema.changed(before, after) == changed
@@ -67,14 +65,14 @@ def test_a_module_is_named_that_declares_something_else(
         ("packages/linked/etc/indexer.xml", ["vendor/shop/linked"]),
     ],
 )
-def test_what_recurring_scripts_may_read_needs_an_upgrade(tmp_path: Path, name: str, changed: list[str]) -> None:
+def test_files_read_by_recurring_scripts_require_an_upgrade(tmp_path: Path, name: str, changed: list[str]) -> None:
     after = write(tmp_path / "after", {name: "", "vendor/shop/README": ""})
     (after / "vendor/shop/linked").symlink_to("../../packages/linked")
     assert schema.set_up_otherwise(tmp_path / "before", after) == changed
     assert (schema.setup_checksum(tmp_path / "before") != schema.setup_checksum(after)) == bool(changed)
 
 
-def test_so_does_a_module_with_an_indexer_that_is_turned_on(tmp_path: Path) -> None:
+def test_enabling_a_module_with_an_indexer_requires_an_upgrade(tmp_path: Path) -> None:
     files = {"vendor/shop/off/etc/module.xml": '<module name="Shop_Off"/>', "vendor/shop/off/etc/indexer.xml": ""}
     before = write(tmp_path / "before", {**files, "app/etc/config.php": CONFIG})
     after = write(tmp_path / "after", {**files, "app/etc/config.php": CONFIG.replace("0", "1, 'Shop_Plain' => 1")})

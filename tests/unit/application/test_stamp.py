@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No hook upgrades a database that would keep the stamp of before."""
+"""A hook must not upgrade a database whose old stamp cannot be removed."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from trivet.node.services.application.upgrade import stamp
     ("refused", "done"),
     [("DELETE", ["SELECT", "error"]), ("SELECT", ["hook", "INSERT"]), ("INSERT", ["SELECT", "DELETE", "hook"])],
 )
-def test_only_a_stamp_that_stays_stops_the_hook(refused, done, tmp_path, monkeypatch):
+def test_only_an_unremovable_stamp_stops_the_hook(refused, done, tmp_path, monkeypatch):
     seen = []
 
     def ask(statement):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is said of a backup that does not come whole out of the store."""
+"""Error reporting when a backup cannot be read completely from the repository."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ BACKUP = Backup(
         (
             "echo half; echo 'pack is damaged' >&2; exit 1",
             RemoteError,
-            "files of 20261221-050200 cannot be read: pack is",
+            "cannot read the files of 20261221-050200: pack is",
         ),
         ("echo whole", GridError, "the reader failed"),
     ],
 )
-def test_the_store_is_heard_before_its_reader(
+def test_repository_error_takes_precedence_over_the_reader_error(
     store: str, error: type[TrivetError], words: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     command = NodeCommand(("sh", "-c", shlex.join(["sh", "-c", store])))

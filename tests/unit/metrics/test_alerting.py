@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When an alert rule fires, and what its receivers get."""
+"""When alert rules fire, and what their receivers get."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ RUDE = "<!channel> *a* & ü\r\nBcc: eve@example.com\n.\n"
 
 
 def firing(*looks: bool | None) -> str:
-    """A look every 30 s at the rule that needs a minute: it matches, does not, or a change runs."""
+    """Evaluate a one-minute rule every 30 s. Each value is a match, no match, or None during a change."""
     matches, told = (), ""
     for number, look in enumerate(looks):
         matches = advanced(matches, None if look is None else {"workers": "busy"} if look else {}, number * 30)
@@ -41,16 +41,16 @@ def firing(*looks: bool | None) -> str:
     return told
 
 
-def test_a_rule_fires_once_it_has_lasted_and_ends_after_a_calm() -> None:
+def test_rule_fires_after_its_duration_and_resolves_after_a_quiet_period() -> None:
     assert firing(True, True, False, True, True, True, False, True, False, False, False, False) == ".....FFFFFF."
 
 
-def test_a_change_neither_begins_nor_ends_an_alert() -> None:
+def test_change_neither_starts_nor_resolves_an_alert() -> None:
     assert firing(True, True, None, True, True) == "....."
     assert firing(True, True, True, *[None] * 6, False, True) == "..FFFFFFFFF"
 
 
-def test_the_role_knows_the_rules_that_can_be_muted() -> None:
+def test_role_lists_the_rules_that_can_be_muted() -> None:
     known = yaml.safe_load((ROOT / "roles/metrics/vars/main.yml").read_text())["__metrics_rules"]
     assert known == [rule.name for rule in ALERT_RULES]
 
@@ -77,29 +77,29 @@ def alert(news: News = News.NOTICED, remedy: Remedy | None = None, attempts: int
     return alert_of("shop", "n1", Notice(news, symptom, 0, attempts, alert=True))
 
 
-def test_each_kind_gets_the_reason_as_text(hook: HTTPServer, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_each_receiver_kind_gets_the_reason_as_text(hook: HTTPServer, monkeypatch: pytest.MonkeyPatch) -> None:
     mails = []
     monkeypatch.setattr(mail, "hand_over", lambda _to, message: mails.append(message))
     receivers = [{"kind": kind, "url": f"{hook.url}/{kind}"} for kind in ("slack", "teams", "webhook")]
     assert alerts_from({"alert_receivers": [*receivers, {"kind": "mail", "to": "a@example.com"}]}).send(alert()) == []
     got = dict(hook.got)
     assert got["/webhook"] == alert()
-    assert "needs a human: &lt;!channel&gt; *a* &amp; ü" in got["/slack"]["text"] and not got["/slack"]["mrkdwn"]
+    assert "needs an operator: &lt;!channel&gt; *a* &amp; ü" in got["/slack"]["text"] and not got["/slack"]["mrkdwn"]
     runs = [block["inlines"][0]["text"] for block in got["/teams"]["attachments"][0]["content"]["body"]]
     assert runs[0].endswith(RUDE) and runs[-1] == "Next: go"
     message = email.message_from_string(mails[0], policy=email.policy.default)
     assert message["Bcc"] is None and "& ü Bcc: eve" in message["Subject"] and "Next: go" in message.get_content()
 
 
-def test_a_receiver_is_tried_three_times_and_its_secret_is_not_told(hook: HTTPServer) -> None:
+def test_tries_a_receiver_three_times_without_revealing_its_secret(hook: HTTPServer) -> None:
     sender = alerts_from({"alert_receivers": [{"kind": "slack", "url": f"{hook.url}/secret"}]})
     hook.answers += [503, 429]
     assert (sender.send(alert()), len(hook.got)) == ([], 3)
     hook.answers += [500] * 4
-    assert (sender.send(alert()), len(hook.got)) == (["127.0.0.1 answered 500"], 6)
+    assert (sender.send(alert()), len(hook.got)) == (["127.0.0.1 returned HTTP 500"], 6)
 
 
-def test_who_is_woken_only_for_a_human_also_hears_of_the_end(hook: HTTPServer) -> None:
+def test_paging_receiver_also_gets_the_resolution(hook: HTTPServer) -> None:
     sender = alerts_from({"alert_receivers": [{"kind": "webhook", "url": hook.url, "escalated_only": True}]})
     start = Remedy("start")
     for one in (alert(News.NOTICED, start), alert(News.RESOLVED, start, 1)):
@@ -113,30 +113,30 @@ def test_who_is_woken_only_for_a_human_also_hears_of_the_end(hook: HTTPServer) -
 @pytest.mark.parametrize(
     ("receivers", "problem"),
     [
-        ({"kind": "slack"}, "it takes a list"),
-        (["https://secret.example"], "it takes a list"),
+        ({"kind": "slack"}, "must be a list"),
+        (["https://secret.example"], "must be a list"),
         ([{"kind": "sms"}], "needs a kind"),
-        ([{"kind": "slack", "url": "hooks.slack.com/secret"}], "needs as its url"),
-        ([{"kind": "teams", "url": "https://a.example/secret\n"}], "needs as its url"),
-        ([{"kind": "webhook", "url": "https://me:secret@a.example/"}], "needs as its url"),
+        ([{"kind": "slack", "url": "hooks.slack.com/secret"}], "needs a URL"),
+        ([{"kind": "teams", "url": "https://a.example/secret\n"}], "needs a URL"),
+        ([{"kind": "webhook", "url": "https://me:secret@a.example/"}], "needs a URL"),
         ([{"kind": "mail", "to": "a@example.com, b@example.com"}], "one e-mail address"),
         ([{"kind": "mail", "to": "a@example.com"}], "base_mail_relay_host is not set"),
         ([{"kind": "command", "command": "page secret"}], "a list of a program"),
-        ([{"kind": "command", "command": ["page"], "only": "x"}], "has the key only"),
+        ([{"kind": "command", "command": ["page"], "only": "x"}], "unknown key only"),
         ([{"kind": "command", "command": ["page"], "escalated_only": "no"}], "true or false"),
     ],
 )
-def test_a_wrong_receiver_is_named_without_its_address(receivers: object, problem: str) -> None:
+def test_reports_an_invalid_receiver_without_its_url(receivers: object, problem: str) -> None:
     said = "; ".join(receiver_problems(receivers, ""))
     assert problem in said and "secret" not in said
 
 
-def test_right_receivers_have_no_problem() -> None:
+def test_accepts_valid_receivers() -> None:
     receivers = [{"kind": "mail", "to": "o'n+c@a.example"}, {"kind": "teams", "url": "https://a.example:443/b?c=%2F&d"}]
     assert receiver_problems(receivers, "relay") == []
 
 
-def test_a_store_that_takes_samples_and_answers_no_rule_is_told_of(
+def test_reports_a_store_that_accepts_samples_but_fails_rule_queries(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     def refuse(*_: object) -> None:
@@ -153,6 +153,6 @@ def test_a_store_that_takes_samples_and_answers_no_rule_is_told_of(
         return json.loads((tmp_path / "state").read_text())["store_error"]
 
     monkeypatch.setattr(Store, "values", refuse)
-    assert error(30) == error(45) == "no alert rule is applied: answers 422"
+    assert error(30) == error(45) == "cannot evaluate alert rules: answers 422"
     monkeypatch.setattr(Store, "values", lambda *_: [])
     assert error(60) is None

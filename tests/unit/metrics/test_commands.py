@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The commands in a terminal, and what ``autoscale`` does when a change is in its way or fails."""
+"""The metrics commands, and how ``autoscale`` handles a running or failed change."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ RUDE = "[red]\x1b]0;title\x07:smile:"
     "line",
     ["metrics x", "metrics x --route kept --flame {}", "errors x", f"trace x {REQUEST}", "profile x / --flame {}"],
 )
-def test_a_text_of_the_shop_does_nothing_to_a_terminal(
+def test_escapes_terminal_control_codes_in_application_text(
     line: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("trivet.api.load_environment", lambda _name: environment())
@@ -42,13 +42,13 @@ def test_a_text_of_the_shop_does_nothing_to_a_terminal(
     assert "--flame" not in line or (tmp_path / "a.svg").read_text().startswith("<svg")
 
 
-def test_without_metrics_the_switch_is_named() -> None:
+def test_names_the_setting_when_metrics_are_disabled() -> None:
     with pytest.raises(InputError) as refused:
         Reader(SimpleNamespace(environment=environment()))
     assert "metrics_enabled: true" in refused.value.next_command
 
 
-def test_a_page_that_hangs_is_requested_once() -> None:
+def test_requests_a_hanging_page_only_once() -> None:
     asked = []
 
     def agent(node: SimpleNamespace, _metrics: str, word: str, *_: str, timeout: float) -> dict[str, object]:
@@ -66,7 +66,7 @@ def test_a_page_that_hangs_is_requested_once() -> None:
 
 
 @pytest.mark.parametrize(("journalctl", "told"), [("exit 1", 0), ("exec sleep 30", 1)])
-def test_a_search_that_is_cut_short_does_not_pass_for_no_match(journalctl, told, monkeypatch, tmp_path) -> None:
+def test_reports_an_incomplete_log_search(journalctl, told, monkeypatch, tmp_path) -> None:
     real, problems = trace.run_command, []
     monkeypatch.setattr(trace, "run_command", lambda _words, _seconds: real(["sh", "-c", journalctl], 2))
     monkeypatch.setattr(trace, "FILES", {"access": tmp_path / "none"})
@@ -84,7 +84,7 @@ def planned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., tu
             web_nodes=tuple(Node(host.name, host.node_id, host.address) for host in hosts),
         )
         Record(shop).add(hosts)
-        # The first node was replaced, and has nothing yet.
+        # The first node was replaced and has no metrics yet.
         stores = [{"now": [], "peak": []}, {"now": [{"value": load * len(shop.nodes)}], "peak": []}]
         monkeypatch.setattr(Reader, "_asked", lambda *_: dict(enumerate({"series": one} for one in stores)))
         monkeypatch.setattr(autoscale, "provider_for", lambda _: None)
@@ -108,16 +108,16 @@ def failed(seconds_ago: int) -> tuple[object, ...]:
     ("load", "hosts", "others", "step", "words"),
     [
         (9, (), {"holder": "anna, for a deploy"}, 0, "the lease is held: anna"),
-        (9, (), {"runs": failed(60)}, 0, "did not end well"),
+        (9, (), {"runs": failed(60)}, 0, "did not complete"),
         (9, (), {"runs": failed(6000)}, 4, "max is 4"),
         (0, (web(),), {}, -1, "at most 0.0"),
-        (0, (web(given=True),), {}, 0, "a machine of your own"),
+        (0, (web(given=True),), {}, 0, "was added with --host"),
         (9, (web(Progress.JOINING),), {}, -1, "left web-1 unfinished"),
         (9, (web(Progress.JOINING),), {"holder": "anna"}, 0, "the lease is held"),
-        (9, (web(Progress.JOINING, given=True),), {}, 0, "a machine of your own"),
+        (9, (web(Progress.JOINING, given=True),), {}, 0, "was added with --host"),
     ],
 )
-def test_what_is_in_the_way_is_told(planned, load, hosts, others, step, words) -> None:
+def test_reports_what_blocks_autoscaling(planned, load, hosts, others, step, words) -> None:
     change, reason = planned(load, *hosts, **others)
     assert change == step and words in reason
 

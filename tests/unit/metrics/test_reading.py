@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The details of several machines as one answer, and its pictures."""
+"""Merging and drawing the metric details of several machines."""
 
 from __future__ import annotations
 
@@ -25,19 +25,19 @@ def test_an_error_is_new_only_if_no_node_had_it_before_and_a_shared_log_counts_o
     assert [(item["place"], item["new"], item["count"]) for item in found] == [("new", True, 7), ("old", False, 3)]
 
 
-def test_a_statement_belongs_to_a_request_by_its_time() -> None:
+def test_matches_statements_to_requests_by_time() -> None:
     figures = {"count": 1, "seconds": 1, "longest_seconds": 1, "rows_examined": 1, "full_scan": 0}
     ran = {"a": {"statements": [{**figures, "text": text, "runs": [at]} for text, at in (("in", 100), ("out", 103))]}}
     assert [item["text"] for item in merge.statements(ran, [{"at": 100.9, "seconds": 2}])] == ["in"]
 
 
-def test_a_hot_spot_names_the_module_that_the_framework_worked_for() -> None:
+def test_hot_spot_names_the_calling_module() -> None:
     stack = r"/app/pub/index.php;Acme\Feed::load;Acme\Feed\Interceptor::x;Magento\Framework\DB::query;Zend_Db::_execute"
     first, _ = hot_spots({stack: 90, "/app/pub/index.php": 10})
     assert first == {"function": "Zend_Db::_execute", "for": r"Acme\Feed::load", "milliseconds": 90, "share": 0.9}
 
 
-def test_a_flame_graph_keeps_names_as_text_however_deep_it_is() -> None:
+def test_flame_graph_escapes_names_at_any_depth() -> None:
     graph = ElementTree.fromstring(flame_graph({"main;<script>&\x1b": 75, "main": 24, ";".join("r" * 5000): 1}, 1000))
     boxes = {group[0].text: float(group[1].get("width")) for group in graph}
     assert boxes["main: 99.0%"] == 989.5 and boxes["<script>&\\x1b: 75.0%"] == 749.5
@@ -53,7 +53,7 @@ def test_a_plot_leaves_a_gap_and_marks_a_change() -> None:
     assert drawn.marks == (((LEFT + RIGHT) / 2, (RIGHT - LEFT) / 2, "deploy"),)
 
 
-def test_an_export_sees_one_environment() -> None:
+def test_export_is_restricted_to_one_environment() -> None:
     query = 'rate(trivet_a_total{b="c"}[1m]) / trivet_d'
     assert (
         export.of_environment(query, "x")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a machine records: routes, statements, errors, logs and its file of details."""
+"""What a machine records: routes, statements, errors, logs and the details file."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ def request(stacks: bytes = b"", **said: object) -> Transaction | None:
     "wrong",
     [{"seconds": -1}, {"seconds": float("nan")}, {"memory": 1e400}, {"status": None}, {"mark": "../../x"}, {"id": []}],
 )
-def test_a_datagram_with_a_wrong_value_is_dropped(wrong: dict[str, object]) -> None:
+def test_drops_an_invalid_datagram(wrong: dict[str, object]) -> None:
     assert request() and request(**wrong) is None
 
 
-def test_a_route_that_is_no_name_is_other_and_half_a_character_is_replaced() -> None:
+def test_replaces_an_invalid_route_and_lone_surrogates() -> None:
     item = request(route='x"} 1\nup{a="', path="/\ud800")
     assert (item.route, item.path) == ("other", "/?")
 
@@ -45,7 +45,7 @@ def counts(routes: Routes) -> dict[str, float]:
     return {item.labels: item.value for item in routes.samples()[1] if item.name.endswith("_seconds_count")}
 
 
-def test_a_crawler_does_not_keep_a_heavy_route_out() -> None:
+def test_crawler_does_not_displace_a_busy_route() -> None:
     routes = Routes()
     for number in range(1000):
         routes.add(request(route=f"/post-{number}"))
@@ -79,7 +79,7 @@ def entry(statement: str, user: str = "shop") -> str:
         ("SELECT /* ann's */ 1 -- bob's\n FROM t # eve's", "SELECT ? FROM t"),
     ],
 )
-def test_a_statement_loses_its_values_and_comments(statement: str, text: str) -> None:
+def test_masks_values_and_comments_in_a_statement(statement: str, text: str) -> None:
     first, second = statements_in(entry(statement) + entry("SELECT 1", "root") + entry("COMMIT"))
     assert (first.text, first.seconds, first.rows_examined, first.full_scan) == (text, 1.5, 70, True)
     assert second.text == "COMMIT"
@@ -89,7 +89,7 @@ def test_a_statement_loses_its_values_and_comments(statement: str, text: str) ->
 @given(
     st.lists(st.sampled_from(["'", "\\", '"', "`", ";\n", "/*", "#", "secret", entry("secret")])), st.integers(0, 30)
 )
-def test_no_value_shows_whatever_it_holds_and_wherever_the_log_ends(parts: list[str], cut: int) -> None:
+def test_never_reveals_a_value_in_a_truncated_log(parts: list[str], cut: int) -> None:
     value = "".join(parts).replace("\\", "\\\\").replace("'", "\\'")
     log = entry(f"UPDATE t SET a = '{value}secret' WHERE b = 'secret'")
     assert all("secret" not in item.text for item in statements_in(log[: len(log) - cut]))
@@ -127,7 +127,7 @@ def test_magentos_exceptions_are_read_in_each_of_their_forms() -> None:
     ]
 
 
-def test_a_log_is_followed_through_its_rotation_and_past_a_flood(tmp_path: Path) -> None:
+def test_follows_a_log_through_rotation_and_bursts(tmp_path: Path) -> None:
     log, tail = tmp_path / "exception.log", Tail()
 
     def added(text: str) -> str:
@@ -143,7 +143,7 @@ def test_a_log_is_followed_through_its_rotation_and_past_a_flood(tmp_path: Path)
     assert tail.read(log) == "d"
 
 
-def test_the_slow_log_is_emptied_and_a_link_or_a_pipe_is_not_read(tmp_path: Path) -> None:
+def test_truncates_the_slow_log_and_ignores_symlinks_and_pipes(tmp_path: Path) -> None:
     log, tail = tmp_path / "slow.log", Tail(emptied_at=4)
     tail.read(log)
     log.write_text("12345")
@@ -155,7 +155,7 @@ def test_the_slow_log_is_emptied_and_a_link_or_a_pipe_is_not_read(tmp_path: Path
         Tail().read(tmp_path / "link")
 
 
-def test_samples_do_not_push_out_slow_requests_and_old_things_go(tmp_path: Path) -> None:
+def test_samples_do_not_evict_slow_requests_and_old_rows_expire(tmp_path: Path) -> None:
     stacks = zlib.compress(b";main;slow 3\nmain 1\nbroken\n", wbits=-15)
     with details.opened(tmp_path / "file") as kept:
         kept.add_request(request(b"not deflated", seconds=5), 100, notable=True)
@@ -167,7 +167,7 @@ def test_samples_do_not_push_out_slow_requests_and_old_things_go(tmp_path: Path)
         assert kept.requests("/", 0) == []
 
 
-def test_a_damaged_file_of_details_begins_anew(tmp_path: Path) -> None:
+def test_recreates_a_corrupt_details_file(tmp_path: Path) -> None:
     (path := tmp_path / "file").write_bytes(b"half a file" * 500)
     with pytest.raises(AgentError), details.opened(path):
         pass
@@ -175,7 +175,7 @@ def test_a_damaged_file_of_details_begins_anew(tmp_path: Path) -> None:
         assert kept.errors(0) == []
 
 
-def test_a_closure_of_php_8_4_is_a_whole_frame() -> None:
+def test_parses_a_php_8_4_closure_as_one_frame() -> None:
     stack = "#0 /app/a.php(7): Acme\\Block->{closure:Acme\\Block::load():11}()"
     (found,) = errors_in(f"[2026-01-01T00:00:00] main.CRITICAL: TypeError: no in /app/b.php:3\nStack trace:\n{stack}")
     assert found.stack == "Acme\\Block->{closure} /app/a.php(7)"

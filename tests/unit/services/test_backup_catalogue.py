@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which backups are kept, and when the next one is due."""
+"""Backup retention and scheduling."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ HOUR = 3600.0
 
 
 def backup(age_hours: float, *, good: bool | None = True, keep: str = "") -> Backup:
-    """One that was made so many hours ago."""
+    """Return a backup of the given age."""
     began = NOW - age_hours * HOUR
     proof = None if good is None else Verification(at=began + 1000, good=good, seconds=9.0)
     database = Database(snapshot=f"d{age_hours}", bytes=1, added=1, version="10.11", counts={"shop.orders": 3})
@@ -41,13 +41,13 @@ def every_six_hours(days: int) -> list[Backup]:
     return [backup(hours) for hours in range(days * 24, -1, -6)]
 
 
-def test_a_backup_survives_its_way_through_json() -> None:
+def test_backup_round_trips_through_json() -> None:
     made = backup(3)
     assert backup_of(made.to_dict()) == made
     assert backup_of(made.to_dict(), "manifest").snapshots == ("manifest", "d3", "f3")
 
 
-def test_the_table_of_ages() -> None:
+def test_retention_schedule() -> None:
     gone = {item.id for item in superfluous(every_six_hours(200), NOW)}
     kept = [item for item in every_six_hours(200) if item.id not in gone]
     ages = [(NOW - item.began) / DAY for item in kept]
@@ -59,8 +59,8 @@ def test_the_table_of_ages() -> None:
     assert max(ages) < 154
 
 
-def test_what_is_kept_stays_when_the_store_is_pruned_day_by_day() -> None:
-    """Each day's choice must leave what the next day's table wants."""
+def test_daily_pruning_preserves_the_retention_schedule() -> None:
+    """Each day's pruning must leave the backups that later retention slots need."""
     store: list[Backup] = []
     for day in range(160):
         now = NOW + day * DAY
@@ -81,7 +81,7 @@ def test_what_is_kept_stays_when_the_store_is_pruned_day_by_day() -> None:
         st.tuples(st.integers(0, 5000), st.sampled_from([True, False, None]), st.booleans()), unique_by=lambda x: x[0]
     )
 )
-def test_nothing_good_goes_before_something_newer_is_proven(made: Any) -> None:
+def test_nothing_expires_before_a_newer_backup_is_verified(made: Any) -> None:
     backups = sorted((backup(a, good=g, keep="x" if k else "") for a, g, k in made), key=lambda item: item.began)
     going = superfluous(backups, NOW)
     good = last_proven(backups)
@@ -89,31 +89,31 @@ def test_nothing_good_goes_before_something_newer_is_proven(made: Any) -> None:
     assert all(good is not None and item.began < good.began for item in going)
 
 
-def test_without_any_proof_nothing_goes() -> None:
+def test_nothing_expires_without_a_verified_backup() -> None:
     assert superfluous([backup(hours, good=None) for hours in (9000, 8000, 1)], NOW) == []
 
 
-def test_the_newest_is_proven_next_unless_it_was_tried() -> None:
+def test_verifies_the_newest_backup_unless_it_has_a_result() -> None:
     assert to_prove([backup(9), backup(3, good=None)]) == backup(3, good=None)
     assert to_prove([backup(9, good=None), backup(3, good=False)]) is None
     assert to_prove([]) is None
 
 
-def test_proofs_belong_to_their_backups() -> None:
+def test_attaches_verifications_to_their_backups() -> None:
     damaged = Verification(at=NOW, good=False, seconds=1.0, problems=("shop.orders: 2 instead of 3 rows",))
     listed = with_proofs([backup(1, good=None), backup(7, good=None)], {"7": damaged})
     assert [item.id for item in listed] == ["7", "1"]
     assert [item.proof for item in listed] == [damaged, None]
 
 
-def test_a_backup_is_due_after_its_hours_and_when_the_clock_went_back() -> None:
+def test_backup_is_due_after_its_interval_or_a_clock_reset() -> None:
     assert due(None, 6, NOW)
     assert not due(NOW - 5 * HOUR, 6, NOW)
     assert due(NOW - 6 * HOUR, 6, NOW)
     assert due(NOW + HOUR, 6, NOW)
 
 
-def test_a_moment_is_restored_from_the_last_backup_that_was_complete() -> None:
+def test_point_in_time_restore_uses_the_last_finished_backup() -> None:
     backups = [backup(12), backup(6), backup(0.001)]
     assert before(backups, NOW) == backups[1]
     assert before(backups, NOW - 6 * HOUR + 30) == backups[0]

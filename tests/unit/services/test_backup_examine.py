@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a proof finds, and what it does not let pass."""
+"""The problems that backup verification detects."""
 
 from __future__ import annotations
 
@@ -42,36 +42,36 @@ def noted(content: dict[str, bytes]) -> Files:
     ("there", "problems"),
     [
         (CONTENT, []),
-        ({**CONTENT, "/srv/shared/a": b"One"}, ["srv/shared/a has another content"]),
-        ({"/srv/shared/a": b"one"}, ["/srv/shared/media/ü b is missing", "1 instead of 2 files"]),
+        ({**CONTENT, "/srv/shared/a": b"One"}, ["srv/shared/a does not match its checksum"]),
+        ({"/srv/shared/a": b"one"}, ["/srv/shared/media/ü b is missing", "expected 2 files, found 1"]),
     ],
 )
-def test_files_are_compared_with_what_was_noted(there: Any, problems: Any) -> None:
+def test_compares_files_with_the_manifest(there: Any, problems: Any) -> None:
     assert files(noted(CONTENT), archive(there))["problems"] == problems
 
 
-def test_what_the_application_needs_is_kept(tmp_path: Path) -> None:
+def test_extracts_the_files_that_the_application_needs(tmp_path: Path) -> None:
     content = {f"{tmp_path}/env.php": b"small", f"{tmp_path}/film.mp4": b"large film"}
     found = files(noted(content), archive(content), lambda _path, size: size < 9)
     assert found["problems"] == []
     assert [path.name for path in tmp_path.iterdir()] == ["env.php"]
 
 
-def test_rows_that_are_missing_are_named() -> None:
+def test_reports_row_count_mismatches() -> None:
     assert different({"shop.a": 2, "shop.b": 3}, {"shop.a": 2, "shop.b": 3, "shop.new": 1}) == []
     assert different({"shop.a": 2, "shop.b": 3}, {"shop.a": 1}) == [
-        "shop.a: 1 instead of 2 rows",
-        "shop.b: no table instead of 3 rows",
+        "shop.a: expected 2 rows, found 1",
+        "shop.b: expected 3 rows, found no table",
     ]
     many = {f"shop.t{number}": 1 for number in range(30)}
-    assert different(many, {})[-1] == "and 20 tables more"
+    assert different(many, {})[-1] == "and 20 more tables"
 
 
 @pytest.mark.parametrize(
     ("rows", "status", "problems"),
-    [(3, "OK", []), (2, "OK", ["shop.a: 2 instead of 3 rows"]), (3, "Corrupt", ["`shop`.`a`: Corrupt"])],
+    [(3, "OK", []), (2, "OK", ["shop.a: expected 3 rows, found 2"]), (3, "Corrupt", ["`shop`.`a`: Corrupt"])],
 )
-def test_a_restored_database_must_have_all_rows_and_sound_tables(monkeypatch, rows, status, problems) -> None:
+def test_checks_row_counts_and_table_integrity(monkeypatch, rows, status, problems) -> None:
     server, backup = MagicMock(), MagicMock()
     backup.database.counts = {"shop.a": 3}
     server.rows.return_value = {"shop.a": rows}
@@ -80,12 +80,12 @@ def test_a_restored_database_must_have_all_rows_and_sound_tables(monkeypatch, ro
     assert examine.database(backup, io.BytesIO())["problems"] == problems
 
 
-def test_names_of_tables_may_have_a_tab() -> None:
+def test_table_names_may_contain_a_tab() -> None:
     assert counted(iter(["shop.a\t3", "shop.b\tc\t4"])) == {"shop.a": 3, "shop.b\tc": 4}
 
 
 class Rows:
-    """A connection that says where the binary log is."""
+    """A fake connection that returns a fixed GTID."""
 
     def __init__(self, position: str) -> None:
         self.position = position
@@ -95,7 +95,7 @@ class Rows:
 
 
 @pytest.mark.parametrize(("seen", "exact"), [("1-1-37", True), ("1-1-38", False), ("", False)])
-def test_rows_count_only_when_they_are_of_the_moment_of_the_copy(seen: Any, exact: Any) -> None:
+def test_row_counts_are_exact_only_at_the_gtid_of_the_copy(seen: Any, exact: Any) -> None:
     copy = _Copy(Rows(seen), nullcontext)
     for line in (
         "[00] 2026-12-18 21:28:20 Starting BACKUP STAGE BLOCK_COMMIT",

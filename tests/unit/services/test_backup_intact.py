@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether binary logs have all changes, by what ``mariadb-binlog`` says of them."""
+"""Detection of gaps in binary logs from the output of ``mariadb-binlog``."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ CHANGE = (
 
 @pytest.fixture(autouse=True)
 def told(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Each log has what the program would say of it."""
+    """Treat each log file's content as the output of mariadb-binlog."""
     monkeypatch.setattr(binlog_check, "READER", ("cat",))
 
 
 def logs(folder: Path, *found: tuple[int, list[int]]) -> list[Path]:
-    """Logs by the last change that each names at its beginning, and its own changes."""
+    """Create logs, each from the last change listed in its header and its own changes."""
     paths = []
     for number, (before, changes) in enumerate(found, start=1):
         paths.append(folder / f"binlog.{number:06d}")
@@ -33,13 +33,13 @@ def logs(folder: Path, *found: tuple[int, list[int]]) -> list[Path]:
     return paths
 
 
-def test_a_log_that_begins_with_an_earlier_change_lacks_none(tmp_path: Path) -> None:
-    """MariaDB 11.8, killed right after a commit, named change 5 at its next start. It had written change 6."""
+def test_stale_log_header_is_not_a_gap(tmp_path: Path) -> None:
+    """MariaDB 11.8, killed right after committing change 6, can list change 5 at its next start."""
     found = logs(tmp_path, (2, [3, 4, 5, 6]), (6, []), (5, [7]))
     assert binlog_check.intact(found, float("inf"), print) == found
 
 
-def test_a_log_that_begins_after_lost_changes_is_refused(tmp_path: Path) -> None:
+def test_rejects_a_log_that_starts_after_lost_changes(tmp_path: Path) -> None:
     found = logs(tmp_path, (2, [3, 4, 5, 6]), (6, []), (5, [8]))
-    with pytest.raises(AgentError, match=r"changes before the binary log binlog\.000003 were lost"):
+    with pytest.raises(AgentError, match=r"changes before binary log binlog\.000003 were lost"):
         binlog_check.intact(found, float("inf"), print)

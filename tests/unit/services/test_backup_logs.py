@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whose binary logs a restore repeats."""
+"""Which node's binary logs a restore replays."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ BACKUP = Backup(
 
 
 def logs(node: str, moment: float) -> Snapshot:
-    """Those that a node has sent at a moment."""
+    """Return a snapshot of the logs that a node uploaded at a given time."""
     return Snapshot(f"{node}@{moment:.0f}", moment, {"part": "log", "node": node, "until": str(int(moment))})
 
 
@@ -34,7 +34,7 @@ TAKEN = [logs("n3", 1100), logs("n3", 1300), logs("n2", 1400), logs("n1", 1500),
 
 
 def restored(monkeypatch: pytest.MonkeyPatch, until: float, damaged: tuple[str, ...] = ()) -> Any:
-    """Whose logs are repeated."""
+    """Return the logs that a restore selects."""
     store = SimpleNamespace(snapshots=lambda **_tags: TAKEN)
 
     def intact(paths: list[str], *_words: object) -> list[str]:
@@ -49,21 +49,21 @@ def restored(monkeypatch: pytest.MonkeyPatch, until: float, damaged: tuple[str, 
     return restore._logs_for(SimpleNamespace(), store, BACKUP, until, print)
 
 
-def test_the_node_that_made_the_backup_is_asked_first(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_prefers_the_node_that_created_the_backup(monkeypatch: pytest.MonkeyPatch) -> None:
     assert restored(monkeypatch, 1200) == ["n2@1400"]
 
 
-def test_another_node_has_what_one_has_lost(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_falls_back_to_another_node_if_logs_are_damaged(monkeypatch: pytest.MonkeyPatch) -> None:
     assert restored(monkeypatch, 1200, ("n2",)) == ["n3@1300"]
     assert restored(monkeypatch, 1200, ("n2", "n3")) == ["n1@1500"]
     with pytest.raises(AgentError, match="n2@1400 is damaged"):
         restored(monkeypatch, 1200, ("n1", "n2", "n3"))
 
 
-def test_the_last_change_is_in_the_last_logs(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_latest_change_uses_the_newest_logs(monkeypatch: pytest.MonkeyPatch) -> None:
     assert restored(monkeypatch, LATEST) == ["n2@1600"]
 
 
-def test_logs_of_days_later_may_have_lost_their_begin() -> None:
+def test_skips_late_snapshots_that_may_lack_the_oldest_logs() -> None:
     late = [logs("n3", 1000 + 2 * DAY), logs("n2", 1000 + 2 * DAY + 60)]
     assert restore.by_node(late, BACKUP) == late[:1]

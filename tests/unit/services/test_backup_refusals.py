@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What restic 0.14 and 0.18 said of stores that were full, away, damaged or another's, and what is told of it."""
+"""Messages for the errors of restic 0.14 and 0.18: a full, unreachable or damaged repository, or a wrong password."""
 
 from __future__ import annotations
 
@@ -21,25 +21,28 @@ unable to create lock in backend
 @pytest.mark.parametrize(
     ("errors", "meaning"),
     [
-        (FULL, "the store is full: write /store/locks/c90d-tmp-1: no space left on device"),
-        ("Fatal: wrong password or no key found\n", "the store was made with another password than backup_password: "),
+        (FULL, "the backup repository is full: write /store/locks/c90d-tmp-1: no space left on device"),
+        ("Fatal: wrong password or no key found\n", "backup_password does not match the backup repository: "),
         (
             'Fatal: unable to open config file: Head "http://a:9/config": dial tcp: connect: connection refused\n'
             "Is there a repository at the following location?\nrest:http://a:9/\n",
-            "the store does not answer: Fatal: unable to open config file",
+            "the backup repository is unreachable: Fatal: unable to open config file",
         ),
-        ("Fatal: unable to start the sftp session, error: EOF", "the store does not answer: "),
-        ("error: ciphertext verification failed\nFatal: cannot dump\n", "the store is damaged: error: ciphertext"),
-        ("client.GetObject: Access Denied.", "the store refuses this environment: "),
+        ("Fatal: unable to start the sftp session, error: EOF", "the backup repository is unreachable: "),
+        (
+            "error: ciphertext verification failed\nFatal: cannot dump\n",
+            "the backup repository is damaged: error: ciphertext",
+        ),
+        ("client.GetObject: Access Denied.", "the backup repository denied access: "),
         ("Fatal: something new\nand more\n", "restic: Fatal: something new"),
-        ("", "restic: no word"),
+        ("", "restic: no output"),
     ],
 )
-def test_an_operator_reads_what_it_means(errors: str, meaning: str) -> None:
+def test_explains_a_restic_failure(errors: str, meaning: str) -> None:
     assert explained(errors).startswith(meaning)
 
 
-def test_a_lock_of_somebody_else_is_no_refusal() -> None:
+def test_distinguishes_a_held_lock_from_a_failure_to_create_one() -> None:
     assert lock_refused(FULL)
     assert not lock_refused("unable to create lock in backend: repository is already locked by PID 7 on n1")
 
@@ -56,16 +59,16 @@ HELD = (
     "errors",
     ["\n".join(HELD), json.dumps({"message_type": "exit_error", "code": 11, "message": "\n".join(HELD)})],
 )
-def test_who_has_the_lock_is_told(errors: str) -> None:
+def test_reports_the_lock_holder(errors: str) -> None:
     assert lock_of(errors).startswith("locked exclusively by PID 1030 on demo-3 by root")
     assert explained(errors).startswith("the store is locked: locked exclusively by PID 1030 on demo-3")
     assert "since 2026-12-24 19:13:22" in explained(errors)
     assert lock_of(FULL) == ""
 
 
-def test_a_reason_in_json_is_told_as_words() -> None:
+def test_extracts_the_message_from_a_json_error() -> None:
     said = json.dumps({"message_type": "exit_error", "code": 12, "message": "Fatal: wrong password or no key found"})
-    assert explained(said).endswith("backup_password: Fatal: wrong password or no key found")
+    assert explained(said).endswith("does not match the backup repository: Fatal: wrong password or no key found")
 
 
 GONE = (
@@ -83,8 +86,6 @@ UNREAD = '{"message_type":"error","error":{"Op":"read","Path":"/m/c","Err":5},"d
         (("Warning: at least one source file could not be read",), None),
     ],
 )
-def test_a_file_that_is_gone_is_not_one_that_cannot_be_read(
-    lines: tuple[str, ...], unread: tuple[str, ...] | None
-) -> None:
+def test_removed_file_is_not_reported_as_unreadable(lines: tuple[str, ...], unread: tuple[str, ...] | None) -> None:
     found = unread_of("\n".join(lines))
     assert found == (None if unread is None else tuple(Unread(path, "Input/output error") for path in unread))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `status` and alerts say of backups, and which node makes one."""
+"""Backup findings and alerts, and which node is eligible to create a backup."""
 
 from __future__ import annotations
 
@@ -61,19 +61,19 @@ def writer(name: str) -> ProxiesFacts:
         ({"last_began": None, "failed_at": NOW}, ["failed"]),
     ],
 )
-def test_each_trouble_is_told_with_the_next_command(changed: Any, problems: Any) -> None:
+def test_reports_each_problem_with_a_next_command(changed: Any, problems: Any) -> None:
     found = list(troubles(dataclasses.replace(GOOD, **changed), NOW))
     assert [item.problem for item in found] == problems
     assert all("{environment}" in item.command for item in found)
 
 
-def test_a_backup_that_is_being_made_is_told() -> None:
+def test_reports_a_running_backup() -> None:
     running = dataclasses.replace(GOOD, running_on="n2", running_since=NOW - 600, running_at=NOW - 9, running_step="x")
-    assert [item.reason for item in under_way(running, NOW)] == ["n2 began a backup 10 minutes ago: x"]
+    assert [item.reason for item in under_way(running, NOW)] == ["n2 started a backup 10 minutes ago: x"]
     assert list(under_way(GOOD, NOW)) == []
 
 
-def test_the_notes_become_facts() -> None:
+def test_parses_state_files_into_facts() -> None:
     facts = parse(6, 24, "", {"id": "a", "began": 1.0}, {}, {"id": "a", "began": 1.0}, {}, {"at": 2.0}, {})
     assert (facts.last, facts.proven_began, facts.log_at, facts.failed_at) == ("a", 1.0, 2.0, None)
 
@@ -91,25 +91,30 @@ def test_the_notes_become_facts() -> None:
             "anna holds the lease for: upscale",
         ),
         (HostFacts(vote=Vote(owner="anna", purpose="x", mode=LeaseMode.NO_CHANGE)), SYNCED, writer("n1"), None),
-        (HostFacts(), DatabaseFacts(error="hangs"), writer("n1"), "its database does not answer: hangs"),
-        (HostFacts(), DatabaseFacts(cluster_status="Primary", state="Joined"), writer("n1"), "its database is Joined"),
+        (HostFacts(), DatabaseFacts(error="hangs"), writer("n1"), "has a database that is not responding: hangs"),
+        (
+            HostFacts(),
+            DatabaseFacts(cluster_status="Primary", state="Joined"),
+            writer("n1"),
+            "has a database in state Joined",
+        ),
     ],
 )
-def test_a_node_makes_a_backup_only_when_it_is_free_for_it(machine: Any, member: Any, proxies: Any, why: Any) -> None:
+def test_only_an_eligible_node_creates_a_backup(machine: Any, member: Any, proxies: Any, why: Any) -> None:
     assert judged(NODE, machine, member, proxies) == why
 
 
 CHANGE = HostFacts(vote=Vote(owner="anna", purpose="upscale", mode=LeaseMode.HANDS_OFF))
 
 
-def test_binary_logs_are_sent_while_somebody_changes_the_environment() -> None:
+def test_uploads_binary_logs_during_a_change() -> None:
     assert judged(NODE, CHANGE, SYNCED, writer("n1"), in_changes=True) is None
     drained = dataclasses.replace(CHANGE, drains={"all": Drain(owner="anna")})
     assert judged(NODE, drained, SYNCED, writer("n1"), in_changes=True) == "is drained by anna"
 
 
-def test_the_writer_is_no_reason_where_there_is_a_better_one() -> None:
-    """A backup that is late is made on the writer too, and never during a change."""
+def test_other_reasons_take_precedence_over_the_writer() -> None:
+    """An overdue backup may run on the writer's node, but never during a change."""
     assert judged(NODE, CHANGE, SYNCED, writer("n2")) == "anna holds the lease for: upscale"
 
 
@@ -123,7 +128,7 @@ def test_the_writer_is_no_reason_where_there_is_a_better_one() -> None:
         ("is drained by anna", 200, True, False),
     ],
 )
-def test_the_node_with_the_writer_sends_its_logs_when_no_other_does(
+def test_writer_uploads_its_logs_when_no_other_node_does(
     monkeypatch: pytest.MonkeyPatch, why: str | None, silent_seconds: float, gap: bool, sent: bool
 ) -> None:
     notes = {LAST: {"id": "a"}, SHIPPED: {"at": time.time() - silent_seconds}}
@@ -137,12 +142,12 @@ def test_the_node_with_the_writer_sends_its_logs_when_no_other_does(
     assert command.run_log(argparse.Namespace(), {}) == ({"sent": True} if sent else {"why": why})
 
 
-def test_a_single_node_makes_its_own() -> None:
+def test_single_node_is_eligible() -> None:
     alone = NodeConfig("staging", "n1", 1, "10.0.0.1", "eth0", MEMBERS[:1])
     assert judged(alone, HostFacts(), SYNCED, writer("n1")) is None
 
 
-def test_a_volume_that_is_away_says_nothing_of_backups(tmp_path: Path) -> None:
+def test_unavailable_volume_yields_no_backup_facts(tmp_path: Path) -> None:
     node = dataclasses.replace(NODE, terms=terms_of({MOUNT.name: str(tmp_path)}))
     with pytest.raises(NoAnswer, match="is not mounted"):
         collect(node, Deadline(10))

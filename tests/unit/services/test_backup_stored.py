@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is known of a store: nothing that a manifest may name is left over, and nothing is proven that is not there."""
+"""Pruning never deletes data that a manifest may reference, and a missing backup never counts as verified."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ EARLIER = {
     "database": {"snapshot": "d", "bytes": 1, "added": 1, "version": "10.11.14-MariaDB"},
     "files": {"snapshot": "f", "number": 1, "bytes": 1, "added": 1, "root": "/srv/shared"},
 }
-"""A manifest with what every Trivet wrote."""
+"""A manifest with only the keys that every Trivet version writes."""
 
 
 class Store:
-    """One that has texts, and may not answer for some of them."""
+    """A fake repository of text files, some of which can be made unreadable."""
 
     def __init__(self) -> None:
         self.texts: dict[str, str] = {}
@@ -48,7 +48,7 @@ class Store:
 
     def add_backup(self, name: str, days: float, *, proven: bool = True) -> None:
         began = NOW - days * DAY
-        # restic 0.14 tells the first letters of what it has taken.
+        # restic 0.14 reports short snapshot IDs.
         database = Database(self.add(name, "database", "", days)[:12], 1, 1, "10.11")
         files = Files(self.add(name, "files", "", days)[:12], 1, 1, 1, "/srv/shared")
         made = Backup(name, "production", "n2", began, began + 60, database, files)
@@ -71,13 +71,13 @@ class Store:
         self.parts = [item for item in self.parts if item.id not in snapshots]
 
     def whole(self) -> set[str]:
-        """Backups that have all of their parts."""
+        """Return the backups that have all of their snapshots."""
         there = {(item.tags["backup"], item.tags["part"]) for item in self.parts}
         return {name for name, _ in there if {(name, "database"), (name, "files"), (name, "manifest")} <= there}
 
 
 class Notes:
-    """Those of the shared volume."""
+    """Fake shared backup state."""
 
     def __init__(self, **notes: Any) -> None:
         self.notes = notes
@@ -94,7 +94,7 @@ class Notes:
 
 @pytest.fixture
 def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Store:
-    """Three proven backups, and a node that has read none of them."""
+    """A repository with three verified backups, and an empty local cache."""
     monkeypatch.setattr(stored, "KNOWN", tmp_path)
     made = Store()
     for name, days in (("a", 9), ("b", 6), ("c", 4)):
@@ -102,7 +102,7 @@ def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Store:
     return made
 
 
-def test_whole_backups_stay_whole(store: Store) -> None:
+def test_pruning_keeps_complete_backups(store: Store) -> None:
     make.prune(SETTINGS, store, NOW)
     assert store.whole() == {"a", "b", "c"}
 
@@ -110,7 +110,9 @@ def test_whole_backups_stay_whole(store: Store) -> None:
 @pytest.mark.parametrize("part", ["manifest", "proof"])
 @pytest.mark.parametrize("name", ["a", "b", "c"])
 @pytest.mark.parametrize("text", [None, "", "{", "[]", "null", "{}", '{"format": 2}'])
-def test_a_text_that_cannot_be_read_costs_no_data(store: Store, name: str, part: str, text: str | None) -> None:
+def test_unreadable_manifest_or_verification_loses_no_data(
+    store: Store, name: str, part: str, text: str | None
+) -> None:
     snapshot = f"{name}-{part}".ljust(64, "0")
     if text is None:
         store.away = {snapshot}
@@ -121,37 +123,37 @@ def test_a_text_that_cannot_be_read_costs_no_data(store: Store, name: str, part:
     assert {item.id for item in stored.read_all(store).backups} >= {"a", "b", "c"} - {name}
 
 
-def test_a_snapshot_that_cannot_be_read_costs_no_data(store: Store) -> None:
+def test_unreadable_snapshot_loses_no_data(store: Store) -> None:
     store.unread = ("b-manifest".ljust(64, "0"),)
     make.prune(SETTINGS, store, NOW)
     assert store.whole() == {"a", "b", "c"}
 
 
-def test_a_damaged_proof_does_not_leave_the_one_before(store: Store) -> None:
+def test_damaged_verification_does_not_fall_back_to_an_older_one(store: Store) -> None:
     store.add("c", "proof", "{", 1)
     assert [item.proven for item in stored.read_all(store).backups] == [True, True, False]
 
 
-def test_what_an_earlier_and_a_later_trivet_wrote_opens(store: Store) -> None:
+def test_reads_manifests_of_older_and_newer_versions(store: Store) -> None:
     for part, snapshot in (("database", "d"), ("files", "f")):
         store.parts.append(Snapshot(snapshot, 1.0, {"backup": EARLIER["id"], "part": part}))
     store.add(EARLIER["id"], "manifest", json.dumps({**EARLIER, "moon": "full"}), 30)
     store.add("z", "manifest", json.dumps({**EARLIER, "format": 2}), 0)
     there = stored.read_all(store)
     assert there.backups[0].id == EARLIER["id"]
-    assert there.damaged == {"z": "a later Trivet made it (format 2, this one reads 1): use that one"}
+    assert there.damaged == {"z": "written by a newer Trivet (format 2, this version supports 1): upgrade Trivet"}
 
 
-def test_a_backup_whose_data_are_gone_is_told_and_no_longer_proven(store: Store) -> None:
+def test_backup_with_missing_data_is_reported_and_no_longer_verified(store: Store) -> None:
     store.forget(["c-files".ljust(64, "0")])
     notes = Notes(proven={"id": "c", "began": 1.0})
     make.prune(SETTINGS, store, NOW, notes)
     assert notes.read(PROVEN)["id"] == "b"
-    assert notes.read(UNPROVEN)["problems"] == ["its copy of the shared files is not in the store any more"]
+    assert notes.read(UNPROVEN)["problems"] == ["its copy of the shared files is no longer in the repository"]
 
 
 @pytest.mark.parametrize("away", [True, False])
-def test_notes_follow_a_backup_that_was_forgotten_and_not_one_that_is_away(store: Store, away: bool) -> None:
+def test_state_is_updated_for_a_deleted_backup_but_not_an_unreadable_one(store: Store, away: bool) -> None:
     notes = Notes(proven={"id": "c", "began": 1.0})
     if away:
         store.away = {"c-manifest".ljust(64, "0")}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keys, the log of purges, and what verdict and healer make of a page cache."""
+"""Cache keys, the purge log, and the page cache's health and repair rules."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def test_a_pattern_never_purges_too_little(pattern: str, keys: list[str]) -> Non
     assert of_pattern(pattern) == keys
 
 
-def test_a_log_says_when_it_has_forgotten() -> None:
+def test_purge_log_detects_evicted_entries() -> None:
     log, purges = Log(2 * (ENTRY_BYTES + 1)), [Purge(name, name) for name in "abc"]
     assert [log.take(purge, now) for now, purge in enumerate([*purges, purges[2]])] == [True, True, True, False]
     assert [log.after(number) for number in range(5)] == [None, purges[:0:-1], purges[2:], [], None]
@@ -47,20 +47,20 @@ def test_a_log_says_when_it_has_forgotten() -> None:
 @pytest.mark.parametrize(
     ("cache", "state", "words"),
     [
-        (CacheFacts(error="refuses", down=True), State.BROKEN, "varnish does not run"),
-        (CacheFacts(relay=ServiceFacts(error="refuses", down=True)), State.BROKEN, "trivet-purge does not run"),
+        (CacheFacts(error="refuses", down=True), State.BROKEN, "varnish is not running"),
+        (CacheFacts(relay=ServiceFacts(error="refuses", down=True)), State.BROKEN, "trivet-purge is not running"),
         (CacheFacts(current=False, unheard=("n2", "n3")), State.BROKEN, "from n2, n3"),
         (CacheFacts(release_purges=False), State.HEALTHY, "deployed without the cache"),
-        (CacheFacts(cdn_failure="takes no purge"), State.HEALTHY, "takes no purge"),
+        (CacheFacts(cdn_failure="rejected a purge"), State.HEALTHY, "rejected a purge"),
     ],
 )
-def test_the_verdict_tells_why_nothing_is_kept(cache: CacheFacts, state: State, words: str) -> None:
+def test_health_report_explains_why_pages_are_not_cached(cache: CacheFacts, state: State, words: str) -> None:
     expected = DesiredState("test", (NodeExpectation("n1", "192.0.2.1"),))
     (found,) = findings(Cluster(expected, {"n1": NodeFacts(node="n1", services=by_name(cache))}))
     assert found.state is state and words in found.reason and found.next_command
 
 
-def test_the_healer_mends_only_a_cache_that_the_environment_has() -> None:
+def test_repairs_the_cache_only_if_it_is_enabled() -> None:
     off = view(stopped(healthy(), "n1", "varnish"), "n1")
     host = replace(off.own.host, units={**off.own.host.units, "trivet-purge": "active"})
     off = replace(off, own=replace(off.own, host=host).having(CacheFacts(relay=ServiceFacts(error="timed out"))))
@@ -69,16 +69,19 @@ def test_the_healer_mends_only_a_cache_that_the_environment_has() -> None:
     assert [item.remedy for item in symptoms(on)] == [Remedy("start", ("varnish",)), Remedy("kill", ("trivet-purge",))]
 
 
-def test_an_edge_is_away_when_no_node_hears_it_and_a_human_is_told() -> None:
+def test_alerts_when_an_edge_polls_no_node() -> None:
     one, other = CacheFacts(edges_away=("a", "b")), CacheFacts(edges=("a",), edges_away=("b",))
-    assert "the edge b:" in edges_away([one, other, CacheFacts()]) and edges_away([CacheFacts(edges=("a",))]) == ""
+    assert (
+        "edge b is not polling" in edges_away([one, other, CacheFacts()])
+        and edges_away([CacheFacts(edges=("a",))]) == ""
+    )
     seen = view(healthy(), "n1")
     seen = replace(seen, config=replace(seen.config, terms=terms_of({"cache_enabled": True})))
     seen = replace(seen, own=seen.own.having(replace(other, cdn_failure="refused")))
     assert [(item.subject, item.remedy) for item in symptoms(seen)][-2:] == [("cdn", None), ("edges", None)]
 
 
-def test_only_whole_addresses_that_were_wanted_twice_are_warmed() -> None:
+def test_warms_only_complete_urls_requested_twice() -> None:
     lines = ["https a /once", *["http a /b\\\\x"] * 2, *["https a /first"] * 3, *["https a /" + "x" * 2000, "-"] * 5]
     assert most_wanted("\n".join(lines), 9) == [Page("https", "a", "/first"), Page("http", "a", "/b\\x")]
     assert len(most_wanted("\n".join(lines), 1)) == 1

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the verdict and the healer make of metrics."""
+"""Health and repair rules for metrics."""
 
 from __future__ import annotations
 
@@ -41,13 +41,13 @@ def seen(name: str, *, lease: bool = False, **said: MetricsFacts) -> View:
         MetricsFacts(matches=(FIRES, WAITS, replace(FIRES, rule="of a later Trivet"))),
     ],
 )
-def test_nothing_of_metrics_keeps_a_change_from_being_made(facts: MetricsFacts) -> None:
+def test_metrics_problems_never_block_a_change(facts: MetricsFacts) -> None:
     expected = DesiredState("test", (NodeExpectation("n1", "192.0.2.1"),))
     (found,) = findings(Cluster(expected, {"n1": NodeFacts(node="n1", services=by_name(facts))}))
     assert found.state is State.HEALTHY and found.is_note
 
 
-def test_one_node_tells_of_a_rule_though_only_another_store_knows_and_none_during_a_change() -> None:
+def test_one_node_alerts_for_a_rule_from_any_store_except_during_a_change() -> None:
     def alerts(name: str, lease: bool = False) -> list[str]:
         looked = seen(name, lease=lease, n2=MetricsFacts(matches=(FIRES, WAITS)))
         return [item.symptom.next_command for item in decide(looked, {}, 0, Policy()).notices if item.alert]
@@ -67,5 +67,5 @@ def test_one_node_tells_of_a_rule_though_only_another_store_knows_and_none_durin
         (MetricsFacts(store_error="the store at a answers 503: read-only mode"), None),
     ],
 )
-def test_what_hangs_is_restarted_and_a_full_disk_needs_a_human(facts: MetricsFacts, remedy: Remedy | None) -> None:
+def test_restarts_a_hung_unit_and_only_alerts_on_a_full_disk(facts: MetricsFacts, remedy: Remedy | None) -> None:
     assert [item.remedy for item in symptoms(seen("n1", n1=facts))] == [remedy]
