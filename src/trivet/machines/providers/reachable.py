@@ -30,8 +30,8 @@ def wait_for_ssh(environment: Environment, node: Node) -> None:
                 raise TrivetError(
                     f"{node.name} is running, but the SSH host key of {node.ssh_host} was rejected: "
                     f"{_why_refused(result.error)}",
-                    f"if the machine was recreated: ssh-keygen -R {node.ssh_host}; then {login_by_hand(node)} true "
-                    "to accept the new key",
+                    f"ssh-keygen -R {node.ssh_host}; {login_by_hand(node)} true, to accept the new key, "
+                    "but only if you know that the machine was recreated",
                 )
             if time.monotonic() > deadline:
                 raise TrivetError(
