@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run leaves its figures where it is told to."""
+"""Saving the measurements of a run."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from trivet import results
 from trivet.results import ResultKind, leave
 
 
-def test_nothing_is_left_where_nobody_asked(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_writes_nothing_without_a_results_directory(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.delenv(results.FOLDER_VARIABLE, raising=False)
     monkeypatch.chdir(tmp_path)
     assert leave(ResultKind.PROBE, {"requests": 1}) is None
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_run_leaves_a_file_with_commit_machine_and_time(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_writes_a_file_with_commit_machine_and_time(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(results.FOLDER_VARIABLE, str(tmp_path / "new"))
     monkeypatch.setenv(results.NOTE_VARIABLE, "unit tests beside it")
     path = leave(ResultKind.CHANGE, {"requests": 9_640})
@@ -36,7 +36,7 @@ def test_a_run_leaves_a_file_with_commit_machine_and_time(monkeypatch: pytest.Mo
     assert found["machine"]["kernel"]
 
 
-def test_the_commit_of_a_checkout_says_when_files_were_changed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_marks_the_commit_of_a_modified_checkout_as_dirty(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     def git(*words: str) -> str:
         identity = ("-c", "user.name=a", "-c", "user.email=a@example.org")
         done = subprocess.run(

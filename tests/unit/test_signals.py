@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ends a program from outside."""
+"""Handling of termination signals."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ import pytest
 from trivet.signals import ended_by_signals, shielded
 
 
-def test_sigterm_ends_what_runs_as_ctrl_c_does() -> None:
+def test_sigterm_raises_keyboard_interrupt() -> None:
     with pytest.raises(KeyboardInterrupt), ended_by_signals(), ended_by_signals():
         os.kill(os.getpid(), signal.SIGTERM)
     assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
 
 
-def test_whoever_heeds_a_signal_goes_on_doing_so() -> None:
+def test_keeps_an_existing_handler() -> None:
     heeded = []
 
     def heed(number: int, _frame: FrameType | None) -> None:
@@ -33,12 +33,12 @@ def test_whoever_heeds_a_signal_goes_on_doing_so() -> None:
         signal.signal(signal.SIGTERM, before)
 
 
-def test_a_signal_waits_until_what_must_be_done_is_done() -> None:
+def test_defers_a_signal_until_the_block_ends() -> None:
     done = []
     before = signal.getsignal(signal.SIGINT)
     with pytest.raises(KeyboardInterrupt), shielded():
         os.kill(os.getpid(), signal.SIGINT)
         done.append("undone")
     assert done == ["undone"]
-    # A shell that puts the tests in the background has them ignore it.
+    # A shell that runs the tests in the background makes them ignore it.
     assert signal.getsignal(signal.SIGINT) is before

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What programs say comes through as text: line by line, and with nothing that a terminal would obey."""
+"""Splitting program output into lines, and escaping its control characters."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ ANY = st.text(st.characters() | st.sampled_from("\x1b\x9b\r\n\x07[]0;m"))
 
 @QUICK
 @given(PRINTED)
-def test_text_stays_as_it_is(text: str) -> None:
+def test_leaves_plain_text_unchanged(text: str) -> None:
     assert visible(text) == text
 
 
 @QUICK
 @given(ANY)
-def test_nothing_is_left_that_a_terminal_obeys(text: str) -> None:
+def test_leaves_no_control_characters(text: str) -> None:
     shown = visible(text)
     assert not CONTROL.search(shown)
     assert visible(shown) == shown
@@ -45,18 +45,18 @@ def test_nothing_is_left_that_a_terminal_obeys(text: str) -> None:
         ("kept\rlost", r"kept\x0dlost"),
     ],
 )
-def test_colours_go_and_the_rest_is_written_out(said: str, shown: str) -> None:
+def test_removes_colors_and_escapes_the_rest(said: str, shown: str) -> None:
     assert visible(said) == shown
 
 
-def test_lines_end_where_a_program_ends_them() -> None:
+def test_splits_at_every_kind_of_line_ending() -> None:
     said = "ä\x0c\x85\u2028|\r\n\n 10%\r 20%\r\nlast".encode() + b"\xff"
     assert list(lines_of(io.BytesIO(said))) == ["ä\x0c\x85\u2028|", "", " 10%", " 20%", "last\ufffd"]
     assert list(lines_of(io.BytesIO(b""))) == []
 
 
 @pytest.mark.parametrize("end", ["", "\n", "\nx"])
-def test_a_line_without_end_comes_in_pieces(end: str) -> None:
+def test_splits_an_overlong_line(end: str) -> None:
     long = "ab" * LONGEST_LINE
     found = list(lines_of(io.BytesIO((long + end).encode())))
     assert max(map(len, found)) == LONGEST_LINE

@@ -65,7 +65,7 @@ def test_host(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["https://a.example/shop", "a.example:8443", "ftp://a.example", "a@b.example", ""])
-def test_more_than_a_host(text: str) -> None:
+def test_rejects_more_than_a_host_name(text: str) -> None:
     assert not is_host(host_of(text))
 
 
@@ -136,13 +136,13 @@ def test_page(text: str) -> None:
 @pytest.mark.parametrize(
     "text", ["/women/*", "*.html", "https://other.example/a", "shop.example.org/a", "https://myshop.example.com/"]
 )
-def test_a_purge_that_would_match_nothing(text: str) -> None:
+def test_rejects_a_purge_that_would_match_nothing(text: str) -> None:
     with pytest.raises(InputError, match=r"wildcard|not a domain"):
         cache.purge_cache(SHOP, urls=[text])
 
 
 @pytest.mark.parametrize("name", ["env:MY-KEY", "env:a.b", "build:env:MY-KEY", "env:", "env:1A", "env:Ä"])
-def test_a_variable_that_no_process_can_have(name: str) -> None:
+def test_rejects_an_invalid_environment_variable_name(name: str) -> None:
     with pytest.raises(InputError):
         check_name(name)
 
@@ -160,7 +160,7 @@ def checked(verb: str, name: str, value: object) -> str:
     return next(item for item in form.arguments if item.name == name).checked(value)
 
 
-def test_rest_takes_what_the_command_takes() -> None:
+def test_rest_accepts_the_same_values_as_the_command() -> None:
     for path in (
         "media/Summer Sale",
         "media/grüße.jpg",

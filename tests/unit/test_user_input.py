@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Text as people hand it over: encodings, commands with typography, host names, near words."""
+"""User input: encodings, typographic characters in commands, host names and suggestions."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ TEXTS = st.text(st.characters(exclude_categories=["Cs"], exclude_characters="\uf
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @given(text=TEXTS, end=st.sampled_from(["", "\n", "\r\n"]))
-def test_a_value_from_a_file_is_what_was_typed(encoding: str, text: str, end: str) -> None:
+def test_decodes_a_value_from_a_file(encoding: str, text: str, end: str) -> None:
     assert value_of((text + end).encode(encoding)) == text.rstrip("\r\n")
 
 
 @pytest.mark.parametrize("content", ["ü".encode("cp1252"), codecs.BOM_UTF16_LE + b"a"])
-def test_another_encoding_is_told_with_its_place(content: bytes) -> None:
+def test_reports_a_wrong_encoding_with_its_position(content: bytes) -> None:
     with pytest.raises(NoTextError, match=r"^line 1, column 1: byte 0xF[CF] is not UTF-8"):
         value_of(content)
 
@@ -38,7 +38,7 @@ def test_another_encoding_is_told_with_its_place(content: bytes) -> None:
         ("php größe", None),
     ],
 )
-def test_what_a_shell_takes_for_a_letter(command: str, index: int | None) -> None:
+def test_finds_confusable_characters_in_a_command(command: str, index: int | None) -> None:
     found = misread(command)
     assert (found[0] if found else None) == index
 
@@ -60,15 +60,15 @@ def test_no_command_raises(command: str) -> None:
         ("{default}", "{default}"),
     ],
 )
-def test_a_host_is_the_one_that_browsers_ask_for(written: str, asked_for: str) -> None:
+def test_normalizes_a_host_as_browsers_do(written: str, asked_for: str) -> None:
     assert host(written) == asked_for
 
 
 @pytest.mark.parametrize("name", ["", "a b", "a..b", "-a.example", "https://a", "a/b", "x" * 64])
-def test_what_cannot_be_a_host(name: str) -> None:
+def test_rejects_an_invalid_host(name: str) -> None:
     assert not is_host(name)
 
 
-def test_a_near_word_has_no_letter_case() -> None:
+def test_suggestions_ignore_case() -> None:
     assert near("SHARED", ["local", "shared"]) == near("share", ["local", "shared"]) == "; did you mean `shared`?"
     assert near("other", ["local", "shared"]) == ""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An inventory as operators write them: read by Ansible itself, with what its settings say of a login."""
+"""Loading real inventories through Ansible, including its connection settings."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def inventory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return folder
 
 
-def test_templates_and_settings_of_ansible_are_heeded_at_any_verbosity(
+def test_applies_templates_and_ansible_settings_at_any_verbosity(
     inventory: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (inventory.parent / "ansible.cfg").write_text(
@@ -55,24 +55,24 @@ def test_templates_and_settings_of_ansible_are_heeded_at_any_verbosity(
 
 
 @pytest.mark.parametrize("name", ["hosts.yml", "group_vars/all/shop.yml"])
-def test_a_mistake_in_yaml_is_told_with_file_and_line(name: str, inventory: Path) -> None:
+def test_reports_a_yaml_error_with_file_and_line(name: str, inventory: Path) -> None:
     (inventory / name).write_text("a: 1\n b: 2\n")
     with pytest.raises(InputError) as raised:
         load_environment(str(inventory))
     assert raised.value.message.startswith(f"{inventory / name}, line 2: column 3: mapping values are not allowed")
 
 
-def test_who_mistypes_an_environment_is_told_which_is_meant(inventory: Path) -> None:
+def test_suggests_a_name_for_a_mistyped_environment(inventory: Path) -> None:
     with pytest.raises(InputError, match=r"unknown environment 'shpo'; did you mean shop\?") as raised:
         load_environment("shpo")
     assert raised.value.next_command is None
 
 
-def test_a_name_of_a_folder_and_of_a_lab_is_refused(inventory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_rejects_a_name_that_is_both_a_directory_and_a_lab(inventory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     labs = inventory.parent / "labs"
     (labs / "shop" / "inventory").mkdir(parents=True)
     monkeypatch.setenv("TRIVET_LABS", str(labs))
-    with pytest.raises(InputError, match="is a folder here and a lab") as raised:
+    with pytest.raises(InputError, match="is both a local directory and a lab") as raised:
         load_environment("shop")
     assert raised.value.next_command is not None and "./shop" in raised.value.next_command
     assert load_environment("./shop").name == "shop"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ansible is asked for an inventory again whenever its answer could be another one, and only then."""
+"""The inventory cache is invalidated whenever the listing could change, and only then."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ HOSTS = "trivet_nodes:\n  hosts:\n    shop-1: {ansible_host: '%s', colour: red}\
 
 
 class Inventory:
-    """An inventory with one host, and how often Ansible was asked for it."""
+    """A one-host inventory that counts how often Ansible lists it."""
 
     def __init__(self, home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.folder, self.asked = home / "shop", 0
@@ -47,14 +47,14 @@ class Inventory:
         return dict(inventories.inventory_listing(self.folder / source)["_meta"]["hostvars"]["shop-1"])
 
     def keep(self, source: str = "") -> None:
-        """Have its listing kept. A first run of Ansible may compile what it reads."""
+        """Warm the cache. Ansible's first run may write bytecode files."""
         for _ in range(3):
             time.sleep(0.05)
             before = self.asked
             self.host(source)
             if self.asked == before:
                 return
-        raise AssertionError("it is not kept")
+        raise AssertionError("it is not cached")
 
 
 @pytest.fixture
@@ -67,7 +67,7 @@ def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Inventory:
     return Inventory(tmp_path, monkeypatch)
 
 
-def test_an_edit_of_the_same_size_and_time_is_seen(shop: Inventory) -> None:
+def test_detects_an_edit_with_the_same_size_and_mtime(shop: Inventory) -> None:
     shop.keep()
     before = (shop.folder / "hosts.yml").stat()
     os.utime(shop.write("hosts.yml", HOSTS % "192.0.2.12"), ns=(before.st_atime_ns, before.st_mtime_ns))
@@ -75,7 +75,7 @@ def test_an_edit_of_the_same_size_and_time_is_seen(shop: Inventory) -> None:
 
 
 @pytest.mark.parametrize("source", ["", "hosts.yml"], ids=["folder", "file"])
-def test_a_new_file_of_variables_is_seen(shop: Inventory, source: str) -> None:
+def test_detects_a_new_variables_file(shop: Inventory, source: str) -> None:
     shop.keep(source)
     shop.write("host_vars/shop-1.yml", "colour: blue\n")
     assert shop.host(source)["colour"] == "blue"
@@ -89,7 +89,7 @@ def test_a_new_file_of_variables_is_seen(shop: Inventory, source: str) -> None:
     ],
     ids=["file", "variable"],
 )
-def test_new_settings_of_ansible_are_seen(
+def test_detects_changed_ansible_settings(
     shop: Inventory, change: Callable[[Path, pytest.MonkeyPatch], object], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     shop.keep()
@@ -97,7 +97,7 @@ def test_new_settings_of_ansible_are_seen(
     assert shop.host()["ansible_port"] == 2222
 
 
-def test_what_a_lookup_says_is_never_kept(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_never_caches_a_lookup_result(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
     shop.write("hosts.yml", HOSTS % '{{ lookup("env", "WHERE") }}')
     for where in ("one", "one", "other"):
         time.sleep(0.05)
@@ -106,21 +106,21 @@ def test_what_a_lookup_says_is_never_kept(shop: Inventory, monkeypatch: pytest.M
     assert shop.asked == 3
 
 
-def test_what_a_program_says_is_never_kept(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_never_caches_the_output_of_a_program(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
     program = shop.write("../password", "#!/bin/sh\necho word\n")
     program.chmod(0o755)
     monkeypatch.setenv("TRIVET_VAULT_PASSWORD_FILE", str(program))
-    with pytest.raises(AssertionError, match="not kept"):
+    with pytest.raises(AssertionError, match="not cached"):
         shop.keep()
 
 
-def test_a_file_that_was_written_just_now_is_read_again(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_does_not_cache_a_recently_modified_file(shop: Inventory, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(inventory_cache, "SETTLED_SECONDS", 600)
-    with pytest.raises(AssertionError, match="not kept"):
+    with pytest.raises(AssertionError, match="not cached"):
         shop.keep()
 
 
-def test_secrets_are_kept_as_the_vault_keeps_them(shop: Inventory) -> None:
+def test_encrypts_the_cache_with_the_vault_password(shop: Inventory) -> None:
     write_vault(shop.folder / "group_vars/all/secrets.yml", {"trivet_secrets": {"redis_password": "open-sesame"}})
     shop.keep()
     assert "open-sesame" in str(shop.host())
@@ -132,7 +132,7 @@ def test_secrets_are_kept_as_the_vault_keeps_them(shop: Inventory) -> None:
 
 
 @pytest.mark.parametrize("length", [0, 5, 100])
-def test_a_cache_that_was_cut_short_is_not_believed(shop: Inventory, length: int) -> None:
+def test_ignores_a_truncated_cache(shop: Inventory, length: int) -> None:
     shop.keep()
     (file,) = (cache_directory() / "listings").iterdir()
     os.truncate(file, length)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Large inventories and variables: time grows with the input, and what is above a limit is refused at once."""
+"""Large inventories and variables: time grows linearly, and oversized input is rejected early."""
 
 from __future__ import annotations
 
@@ -19,29 +19,29 @@ ALIASES = "a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} [{f'*a{n}, ' * 10}]\n"
     ("name", "text", "wanted"),
     [
         ("all.yml", "a: " + "[" * 1000 + "]" * 1000, "line 1: .*more than 100 levels"),
-        ("all.yml", ALIASES, "aliases make more than"),
-        ("all.yml", "#" * 5 * 2**20, "has 5.0 MiB"),
-        ("hosts", "#" * 5 * 2**20, "has 5.0 MiB"),
+        ("all.yml", ALIASES, "aliases expand to more than"),
+        ("all.yml", "#" * 5 * 2**20, "is 5.0 MiB"),
+        ("hosts", "#" * 5 * 2**20, "is 5.0 MiB"),
     ],
     ids=["depth", "aliases", "size", "size of INI"],
 )
-def test_ansible_gets_no_file_above_a_limit(
+def test_rejects_an_oversized_file_before_running_ansible(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, text: str, wanted: str
 ) -> None:
-    # Starting Ansible would be refused for this.
+    # This would fail if Ansible were started.
     monkeypatch.setenv("ANSIBLE_CONFIG", str(tmp_path / "missing.cfg"))
     (tmp_path / name).write_text(text)
     with pytest.raises(InputError, match=wanted):
         load_environment(str(tmp_path))
 
 
-def test_keys_and_archives_may_lie_in_an_inventory(tmp_path: Path) -> None:
+def test_allows_keys_and_archives_in_an_inventory(tmp_path: Path) -> None:
     (tmp_path / "vendor.gpg").write_bytes(b"\x99\x02\xff")
     (tmp_path / "dump.sql").write_bytes(b"-" * 5 * 2**20)
     sources.check(tmp_path, [])
 
 
-def test_ten_times_the_variables_take_about_ten_times_the_time(tmp_path: Path) -> None:
+def test_time_grows_linearly_with_the_number_of_variables(tmp_path: Path) -> None:
     def seconds(number: int) -> float:
         names = [f"nginx_site_{index}_root" for index in range(number)]
         (tmp_path / "all.yml").write_text("".join(f"{name}: '{{{{ home }}}}'\n" for name in names))
@@ -52,17 +52,17 @@ def test_ten_times_the_variables_take_about_ten_times_the_time(tmp_path: Path) -
     assert 30 * max(seconds(100), 0.05) > seconds(1000)
 
 
-def test_no_variable_makes_its_file_too_large_to_be_read(tmp_path: Path) -> None:
+def test_rejects_a_variable_that_makes_its_file_too_large(tmp_path: Path) -> None:
     held = {f"env:V{index}": "x" * 2**20 for index in range(3)}
     environment = Environment("test", tmp_path, (), (), "6", ("shop.example",), {variables.PLAIN: held})
     path = variables.variables_file(environment)
     path.parent.mkdir(parents=True)
     path.write_text(text := f"{variables.PLAIN}: {held}\n")
-    with pytest.raises(InputError, match="4 at most; nothing was written"):
+    with pytest.raises(InputError, match="the limit is 4 MiB; nothing was written"):
         variables.set_variable(environment, "env:MORE", "x" * 2**20, sensitive=False)
     assert path.read_text() == text
 
 
-def test_a_value_has_a_limit() -> None:
-    with pytest.raises(InputError, match="the value of env:KEY has more than 4 MiB"):
+def test_rejects_an_oversized_value() -> None:
+    with pytest.raises(InputError, match="the value of env:KEY is larger than 4 MiB"):
         variables.check_value("env:KEY", "x" * 5 * 2**20)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who ends a playbook at Ctrl-C: ansible-runner, or the handlers of the change that runs it."""
+"""Running playbooks: Ctrl-C handling, failure messages and diffs."""
 
 from __future__ import annotations
 
@@ -31,44 +31,44 @@ ENVIRONMENT = Environment(
 
 @pytest.fixture
 def pressed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
-    """What Ctrl-C did while a playbook ran, with ansible-runner's handlers where it sets them and no Ansible."""
+    """Record which handlers see a Ctrl-C during a playbook, with a fake ansible-runner."""
     seen: list[str] = []
 
     def run(*, cancel_callback: Any, **_options: Any) -> SimpleNamespace:
-        # As ansible_runner.interface does it.
+        # Mirrors ansible_runner.interface.
         cancelled = signal_handler() if cancel_callback is None else cancel_callback
         signal.raise_signal(signal.SIGINT)
         seen.append("the playbook is ended" if cancelled() else "the playbook goes on")
         return SimpleNamespace(rc=0)
 
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
-    (tmp_path / "password").write_text("not a secret of anybody\n")
+    (tmp_path / "password").write_text("dummy password\n")
     monkeypatch.setenv("TRIVET_VAULT_PASSWORD_FILE", str(tmp_path / "password"))
     monkeypatch.setattr(ansible_runner, "run", run)
-    before = signal.signal(signal.SIGINT, lambda *_: seen.append("the change is asked to stop"))
+    before = signal.signal(signal.SIGINT, lambda *_: seen.append("stop requested"))
     yield seen
     signal.signal(signal.SIGINT, before)
 
 
-def test_ctrl_c_during_a_step_of_a_cloud_asks_the_change_to_stop_and_ends_no_step(pressed: list[str]) -> None:
+def test_ctrl_c_during_a_cloud_playbook_goes_to_the_caller(pressed: list[str]) -> None:
     run_on_controller("providers/aws_stop.yml", {})
-    assert pressed == ["the change is asked to stop", "the playbook goes on"]
+    assert pressed == ["stop requested", "the playbook goes on"]
 
 
-def test_ctrl_c_during_a_step_of_a_change_ends_no_step(pressed: list[str]) -> None:
+def test_ctrl_c_does_not_cancel_an_uninterruptible_playbook(pressed: list[str]) -> None:
     run_playbook(ENVIRONMENT, "rotation/stop.yml", interruptible=False)
-    assert pressed == ["the change is asked to stop", "the playbook goes on"]
+    assert pressed == ["stop requested", "the playbook goes on"]
 
 
-def test_ctrl_c_ends_a_playbook_that_may_be_ended_and_leaves_the_callers_handler_for_the_next(
+def test_ctrl_c_cancels_an_interruptible_playbook_and_restores_the_handler(
     pressed: list[str],
 ) -> None:
     run_playbook(ENVIRONMENT, "site.yml")
     signal.raise_signal(signal.SIGINT)
-    assert pressed == ["the playbook is ended", "the change is asked to stop"]
+    assert pressed == ["the playbook is ended", "stop requested"]
 
 
-def test_a_loop_fails_with_the_item_and_its_words(tmp_path: Path) -> None:
+def test_a_failed_loop_reports_the_item_and_its_message(tmp_path: Path) -> None:
     playbook = tmp_path / "loop.yml"
     playbook.write_text("""\
 - hosts: localhost
@@ -84,9 +84,7 @@ def test_a_loop_fails_with_the_item_and_its_words(tmp_path: Path) -> None:
         run_on_controller(str(playbook), {})
 
 
-def test_what_changes_is_told_line_by_line_and_a_failure_keeps_all_that_was_said(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_reports_diffs_and_saves_the_output_of_a_failure(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
     here = f"{{ansible_connection: local, ansible_python_interpreter: {sys.executable}}}"
     (tmp_path / "hosts.yml").write_text(f"trivet_nodes: {{hosts: {{localhost: {here}}}}}\n")
@@ -112,7 +110,7 @@ def test_what_changes_is_told_line_by_line_and_a_failure_keeps_all_that_was_said
     assert "TASK [Write a line]" in log.read_text() and "\x1b" not in log.read_text()
 
 
-def test_a_change_of_a_task_with_secrets_counts(tmp_path: Path) -> None:
+def test_counts_changes_of_no_log_tasks(tmp_path: Path) -> None:
     here = f"{{ansible_connection: local, ansible_python_interpreter: {sys.executable}}}"
     (tmp_path / "hosts.yml").write_text(f"trivet_nodes: {{hosts: {{localhost: {here}}}}}\n")
     playbook = tmp_path / "secret.yml"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Secrets are generated once into a vault file, and a missing one is named."""
+"""Generating secrets into the vault, and reporting missing ones."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NAMES = ("blog_key", "redis_password", "agent_channel_secret", "application_key"
 @pytest.fixture
 def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
     password = tmp_path / "password"
-    password.write_text("not a secret of anybody\n")
+    password.write_text("dummy password\n")
     monkeypatch.setenv("TRIVET_VAULT_PASSWORD_FILE", str(password))
     inventory = tmp_path / "inventory"
     inventory.mkdir()
@@ -32,7 +32,7 @@ def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
 
 @pytest.fixture
 def plain_vault(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A vault that does not encrypt: ansible-vault takes a second each time."""
+    """Skip encryption: each ansible-vault call takes a second."""
     monkeypatch.setattr(secrets, "_vault", lambda verb, path, text="": path.read_text() if verb == "view" else text)
 
 
@@ -48,7 +48,7 @@ def test_secrets_are_generated_once_and_encrypted(environment: Environment) -> N
 
 
 @pytest.mark.usefixtures("plain_vault")
-def test_every_secret_is_long_its_own_and_fits_the_roles(environment: Environment) -> None:
+def test_secrets_are_long_unique_and_valid_for_the_roles(environment: Environment) -> None:
     secrets.ensure_secrets(environment)
     values = yaml.safe_load(secrets.secrets_file(environment).read_text())["trivet_secrets"]
     assert sorted(values) == sorted(NAMES)
@@ -58,7 +58,7 @@ def test_every_secret_is_long_its_own_and_fits_the_roles(environment: Environmen
 
 @pytest.mark.usefixtures("plain_vault")
 @pytest.mark.parametrize("kept", [[], ["redis_password"], [name for name in NAMES if name != "redis_password"]])
-def test_a_missing_secret_is_named_with_its_file(environment: Environment, kept: list[str]) -> None:
+def test_reports_a_missing_secret_with_its_file(environment: Environment, kept: list[str]) -> None:
     path = secrets.secrets_file(environment)
     path.parent.mkdir(parents=True)
     path.write_text(yaml.safe_dump({"trivet_secrets": dict.fromkeys(kept, "x")}))
@@ -70,7 +70,7 @@ def test_a_missing_secret_is_named_with_its_file(environment: Environment, kept:
 
 
 @pytest.mark.usefixtures("plain_vault")
-def test_an_environment_of_an_earlier_release_gets_the_secret_of_its_agents(environment: Environment) -> None:
+def test_adds_the_agent_secret_to_an_older_environment(environment: Environment) -> None:
     path = secrets.secrets_file(environment)
     path.parent.mkdir(parents=True)
     added = (*secrets.ADDABLE, "application_key")
@@ -88,7 +88,7 @@ def test_an_environment_of_an_earlier_release_gets_the_secret_of_its_agents(envi
 
 
 @pytest.mark.usefixtures("plain_vault")
-def test_without_an_application_only_the_platform_s_secrets_are_needed(environment: Environment) -> None:
+def test_requires_only_platform_secrets_without_an_application(environment: Environment) -> None:
     alone = replace(environment, application=None)
     assert secrets.ensure_secrets(alone) is True
     values = yaml.safe_load(secrets.secrets_file(alone).read_text())["trivet_secrets"]
@@ -98,13 +98,13 @@ def test_without_an_application_only_the_platform_s_secrets_are_needed(environme
         secrets.check_secrets(environment)
 
 
-def test_without_the_file_nothing_is_generated_by_a_check(environment: Environment) -> None:
+def test_checking_does_not_generate_a_missing_vault(environment: Environment) -> None:
     with pytest.raises(InputError, match="does not exist"):
         secrets.check_secrets(environment)
     assert not secrets.secrets_file(environment).exists()
 
 
-def test_another_vault_password_is_told(
+def test_reports_a_wrong_vault_password(
     environment: Environment, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     secrets.ensure_secrets(environment)

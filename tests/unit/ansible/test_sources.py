@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Mistakes in an inventory that Ansible passes over, such as the example sets from 25 on."""
+"""Inventory mistakes that Ansible ignores, such as those in the example sets numbered 25 and up."""
 
 from __future__ import annotations
 
@@ -24,19 +24,19 @@ def refused(inventory: Path, *variables: str) -> list[str]:
     return [row.removeprefix(f"{inventory}/") for row in raised.value.message.splitlines()]
 
 
-def test_a_file_in_another_encoding_is_told_and_not_its_missing_nodes() -> None:
+def test_reports_a_wrong_encoding_instead_of_missing_nodes() -> None:
     inventory = SETS / "25-hosts-saved-as-ansi"
     with pytest.raises(InputError) as raised:
         load_environment(str(inventory))
     assert raised.value.message.startswith(f"{inventory}/hosts.yml, line 7: column 15: byte 0xFC is not UTF-8")
 
 
-def test_an_old_copy_never_decides_which_machines_are_meant() -> None:
+def test_rejects_an_old_copy_with_different_addresses() -> None:
     (told,) = refused(SETS / "26-an-old-copy-beside-it")
     assert told.startswith("hosts_old.yml, line 6: ansible_host of lamps-1 is 192.168.7.11 here and 10.0.0.11 in hosts")
 
 
-def test_a_setting_in_two_files_is_warned_of(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+def test_warns_about_a_variable_set_in_two_files(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     folder = tmp_path / "group_vars" / "all"
     folder.mkdir(parents=True)
     for name in ("environment.yml", "environment_old.yml"):
@@ -46,27 +46,25 @@ def test_a_setting_in_two_files_is_warned_of(tmp_path: Path, caplog: pytest.LogC
     with caplog.at_level(logging.WARNING):
         sources.check(tmp_path, [])
     (warning,) = caplog.messages
-    assert warning.endswith(
-        "environment_old.yml, line 1: trivet_domains is given in environment.yml, too, and this file wins"
-    )
+    assert warning.endswith("environment_old.yml, line 1: trivet_domains overrides the value in environment.yml")
 
 
-def test_a_slip_in_the_name_of_a_setting_is_told() -> None:
+def test_reports_a_misspelled_variable() -> None:
     inventory = SETS / "27-settings-with-a-typo"
     file = "group_vars/all/environment.yml"
     assert refused(inventory, "trivet_admin_network", "backup_enable", "trivet_size") == [
-        f"{file}, line 7: trivet_admin_network: nobody reads this variable; did you mean `trivet_admin_networks`?",
-        f"{file}, line 8: backup_enable: nobody reads this variable; did you mean `backup_enabled`?",
-        f"{file}, line 9: key `trivet_size` is given a second time (first at line 5); put both under the first",
+        f"{file}, line 7: trivet_admin_network: unknown variable; did you mean `trivet_admin_networks`?",
+        f"{file}, line 8: backup_enable: unknown variable; did you mean `backup_enabled`?",
+        f"{file}, line 9: key `trivet_size` is defined twice (first at line 5); merge the two definitions",
     ]
 
 
-def test_a_host_without_an_address_is_found_by_its_name() -> None:
+def test_uses_the_host_name_if_there_is_no_address() -> None:
     environment = load_environment(str(SETS / "28-nodes-named-by-their-address"))
     assert [node.address for node in environment.nodes] == ["10.0.0.11", "10.0.0.12", "10.0.0.13"]
 
 
-def test_a_variable_that_the_operators_own_templates_read_is_theirs(tmp_path: Path) -> None:
+def test_accepts_a_variable_used_by_a_template(tmp_path: Path) -> None:
     (tmp_path / "hosts.yml").write_text(HOSTS + "x: {vars: {backup_enable: true, a: '{{ backup_enable }}'}}\n")
     sources.check(tmp_path, ["backup_enable"])
 
@@ -74,21 +72,21 @@ def test_a_variable_that_the_operators_own_templates_read_is_theirs(tmp_path: Pa
 @pytest.mark.parametrize(
     ("name", "content", "wanted"),
     [
-        ("hosts.yml", b"all:\n  hosts:\n    - a\n", "hosts.yml, line 2: `hosts` takes `NAME:` for each host"),
+        ("hosts.yml", b"all:\n  hosts:\n    - a\n", "hosts.yml, line 2: `hosts` must be a mapping of `NAME:` keys"),
         ("hosts", b"\xef\xbb\xbf[trivet_nodes]\na\n", "hosts, line 1: begins with a byte order mark"),
         ("hosts.yml", b"all:\n\thosts:\n", "hosts.yml, line 2: column 1: a tab is used for indentation"),
         ("hosts_2", b"[x]\na ansible_host=192.0.2.9 trivet_node_id=1\n", "hosts_2, line 2: ansible_host of a is"),
         ("group_vars/all", b"a: \xff\n", "group_vars/all, line 1: column 4: byte 0xFF"),
     ],
 )
-def test_what_ansible_passes_over_is_told(tmp_path: Path, name: str, content: bytes, wanted: str) -> None:
+def test_reports_mistakes_that_ansible_ignores(tmp_path: Path, name: str, content: bytes, wanted: str) -> None:
     (tmp_path / "00.yml").write_text(HOSTS)
     (tmp_path / name).parent.mkdir(exist_ok=True)
     (tmp_path / name).write_bytes(content)
     assert refused(tmp_path)[0].startswith(wanted)
 
 
-def test_what_ansible_leaves_out_does_not_count(tmp_path: Path) -> None:
+def test_skips_files_that_ansible_skips(tmp_path: Path) -> None:
     (tmp_path / "hosts.yml").write_text(HOSTS)
     for name in ("hosts.yml.bak", "hosts.yml~", ".hosts.yml", "README.md"):
         (tmp_path / name).write_bytes(b"\t\xff")

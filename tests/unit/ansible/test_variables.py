@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Variables of an environment: set, moved to the vault and back, deleted; nothing is lost beside them."""
+"""Setting, deleting and moving application variables between the plain file and the vault."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Environment:
 
 
 def loaded(environment: Environment) -> Environment:
-    """As the inventory has it by now."""
+    """Reload the environment's variables from its files."""
     folder = environment.inventory / "group_vars" / "all"
     values: dict[str, object] = {}
     for path in folder.glob("*.yml"):
@@ -34,7 +34,7 @@ def loaded(environment: Environment) -> Environment:
     return replace(environment, variables=values)
 
 
-def test_a_variable_is_of_one_kind_and_moves_when_that_changes(environment: Environment) -> None:
+def test_moves_a_variable_between_plain_and_sensitive(environment: Environment) -> None:
     assert variables.set_variable(environment, "env:KEY", "1", sensitive=False)
     environment = loaded(environment)
     assert not variables.set_variable(environment, "env:KEY", "1", sensitive=False)
@@ -48,31 +48,31 @@ def test_a_variable_is_of_one_kind_and_moves_when_that_changes(environment: Envi
 
 
 @pytest.mark.parametrize("name", ["", "a b", "env:", "-x", "other:X", "env:X=Y", "1X"])
-def test_what_cannot_be_a_name_is_refused(name: str, environment: Environment) -> None:
-    with pytest.raises(InputError, match="no name of a variable"):
+def test_rejects_an_invalid_name(name: str, environment: Environment) -> None:
+    with pytest.raises(InputError, match="not a valid variable name"):
         variables.set_variable(environment, name, "x", sensitive=False)
 
 
-def test_one_that_is_not_there_cannot_be_deleted(environment: Environment) -> None:
+def test_cannot_delete_a_missing_variable(environment: Environment) -> None:
     with pytest.raises(InputError, match="has no variable env:X"):
         variables.delete_variable(environment, "env:X")
 
 
-def test_variables_of_another_file_are_not_shadowed(environment: Environment) -> None:
+def test_does_not_shadow_variables_in_another_file(environment: Environment) -> None:
     elsewhere = replace(environment, variables={"trivet_variables": {"env:OLD": "1"}})
-    with pytest.raises(InputError, match=r"stands in another file .* move it to .*variables\.yml"):
+    with pytest.raises(InputError, match=r"is defined in another file .* move it to .*variables\.yml"):
         variables.set_variable(elsewhere, "env:NEW", "1", sensitive=False)
     assert not variables.variables_file(environment).exists()
 
 
-def test_what_is_no_dictionary_of_plain_values_is_refused(environment: Environment) -> None:
-    with pytest.raises(InputError, match="trivet_variables takes a dictionary"):
+def test_rejects_anything_but_a_dictionary_of_scalars(environment: Environment) -> None:
+    with pytest.raises(InputError, match="trivet_variables must be a dictionary"):
         variables.variables_of(replace(environment, variables={"trivet_variables": {"env:X": ["a"]}}))
 
 
 @settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(value=st.text(st.characters(exclude_characters="\0", exclude_categories=["Cs"])), sensitive=st.booleans())
-def test_whatever_is_written_is_read_again(environment: Environment, value: str, sensitive: bool) -> None:
+def test_any_value_round_trips(environment: Environment, value: str, sensitive: bool) -> None:
     before = loaded(environment)
     try:
         variables.set_variable(before, "env:KEY", value, sensitive=sensitive)
@@ -82,7 +82,7 @@ def test_whatever_is_written_is_read_again(environment: Environment, value: str,
         assert variables.variables_of(loaded(environment)) == {"env:KEY": value}
 
 
-def test_what_is_edited_by_hand_arrives_as_it_is_written(environment: Environment) -> None:
+def test_preserves_the_spelling_of_hand_edited_values(environment: Environment) -> None:
     path = variables.variables_file(environment)
     path.write_text("trivet_variables: {env:A: 0612345670, env:B: 12:30, env:C: yes, env:D: 20.10, env:E: text}\n")
     wanted = {"env:A": "0612345670", "env:B": "12:30", "env:C": "yes", "env:D": "20.10", "env:E": "text"}
@@ -92,9 +92,7 @@ def test_what_is_edited_by_hand_arrives_as_it_is_written(environment: Environmen
 
 
 @pytest.mark.parametrize("sensitive", [True, False])
-def test_a_value_in_another_encoding_is_refused_before_anything_is_written(
-    environment: Environment, sensitive: bool
-) -> None:
+def test_rejects_a_non_utf8_value_before_writing(environment: Environment, sensitive: bool) -> None:
     files = sorted(environment.inventory.rglob("*"))
     key = b"Gr\xfcn-4711".decode("utf-8", "surrogateescape")
     with pytest.raises(InputError, match=r"env:KEY is not UTF-8 \(line 1, column 3\)"):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fake of Hetzner's API alone: time passes by sleeping, and ``ssh`` is a script that connects to nothing."""
+"""Fixtures with a fake Hetzner API, a fake clock, and an ``ssh`` script that connects to nothing."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.unit.hetzner.shop import Clock, Shop
 from trivet.machines.providers.hetzner import cloud, folder
 from trivet.machines.remote.login import MARK
 
-# It believes a new host only where OpenSSH would, by the first value of each option.
+# Like OpenSSH, it uses the first value of each option to decide whether to accept a new host key.
 SSH = f"""\
 #!/bin/sh
 file= strict= host=
@@ -51,7 +51,7 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
 
 @pytest.fixture
 def api(clock: Clock, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Api]:
-    """An empty project. What the library says is deprecated is an error."""
+    """An empty project. Deprecation warnings from hcloud are errors."""
     ssh = tmp_path / "bin" / "ssh"
     ssh.parent.mkdir()
     ssh.write_text(SSH)
@@ -70,20 +70,20 @@ def api(clock: Clock, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterat
 
 @pytest.fixture
 def shop(api: Api, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shop:
-    """An inventory of which nothing is rented yet. Its token is not encrypted, which would take a second."""
+    """An unprovisioned inventory. Its token is not encrypted, to save a second per test."""
     monkeypatch.setattr(folder, "read_vault", lambda file: {"token": file.read_text()})
     return Shop(tmp_path / "shop")
 
 
 @pytest.fixture(scope="session")
 def first_rented() -> dict[str, Any]:
-    """What the first test has rented: the others get a copy."""
+    """The state provisioned by the first test, which later tests copy."""
     return {}
 
 
 @pytest.fixture
 def rented(shop: Shop, api: Api, first_rented: dict[str, Any]) -> Shop:
-    """The same with all of it made; the API has forgotten those calls."""
+    """A provisioned inventory, with the API's call log cleared."""
     if not first_rented:
         shop.rental().make()
         files = {file.relative_to(shop.folder): file.read_text() for file in shop.folder.rglob("*") if file.is_file()}

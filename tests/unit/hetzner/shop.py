@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An inventory as ``trivet init --provider hetzner`` writes it, read without Ansible; and a clock that is told."""
+"""An inventory as written by ``trivet init --provider hetzner``, loaded without Ansible, and a fake clock."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ NODES = ["shop-1", "shop-2", "shop-3"]
 
 
 class Clock:
-    """Stands in for the module ``time``."""
+    """A replacement for the ``time`` module."""
 
     def __init__(self) -> None:
         self.now = 0.0
@@ -36,12 +36,12 @@ class Clock:
 
 
 class Shop:
-    """The folder, and the provider of what it says now.
+    """An inventory directory, and a provider for its current contents.
 
     Attributes:
-        said: the progress that was told.
-        variables: win over those of the files.
-        web: addresses of web nodes, by name.
+        said: The reported progress messages.
+        variables: Overrides for the variables in the files.
+        web: Web node addresses by name.
     """
 
     def __init__(self, folder: Path) -> None:

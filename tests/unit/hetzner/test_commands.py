@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet init --provider hetzner`` and ``trivet destroy`` as an operator types them. Nothing is converged."""
+"""``trivet init --provider hetzner`` and ``trivet destroy`` on the command line, with the converge stubbed."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def converged(monkeypatch: pytest.MonkeyPatch) -> list[Environment]:
 
 @pytest.fixture
 def trivet(converged: list[Environment], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Trivet:
-    """Runs a command; gives its exit code, and all that it said."""
+    """Return a function that runs a command and returns its exit code and output."""
 
     def run(line: str, *, piped: str = "", typed: str | None = None) -> tuple[object, str]:
         keyboard = io.TextIOWrapper(io.BytesIO(piped.encode())) if typed is None else Keyboard(typed)
@@ -56,13 +56,13 @@ def trivet(converged: list[Environment], monkeypatch: pytest.MonkeyPatch, capsys
 
 @pytest.fixture
 def quickly(rented: Shop, monkeypatch: pytest.MonkeyPatch) -> Shop:
-    """A shop that the commands read without Ansible."""
+    """A provisioned shop that the commands load without Ansible."""
     for module in ("trivet.api", "trivet.operations.provisioning"):
         monkeypatch.setattr(f"{module}.load_environment", lambda name: rented.load())
     return rented
 
 
-def test_from_a_token_to_nodes_with_an_error_on_the_way(
+def test_provisions_nodes_from_a_token_despite_an_error(
     api: Api, trivet: Trivet, converged: list[Environment], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     place = tmp_path / "with blank"
@@ -70,8 +70,8 @@ def test_from_a_token_to_nodes_with_an_error_on_the_way(
     monkeypatch.chdir(place)
     api.faults = [Fault("POST /servers", "resource_unavailable", every=2)]
     code, said = trivet("init shop --provider hetzner --shop demo", typed=f"shop.example\n.\n\n\n{TOKEN}\nfsn1\ny\n")
-    assert code == 2 and "fsn1 (Falkenstein)" in said and "35.71 EUR a month" in said
-    assert "making the server shop-2 failed" in said and "trivet destroy shop ends the bill" in said
+    assert code == 2 and "fsn1 (Falkenstein)" in said and "35.71 EUR per month" in said
+    assert "creating the server shop-2 failed" in said and "end billing: trivet destroy shop" in said
     monkeypatch.setenv("HCLOUD_ENDPOINT", "nowhere")
     code, said = trivet("init shop --provider hetzner --yes --json")
     events = [json.loads(line) for line in said.splitlines()]
@@ -85,7 +85,7 @@ def test_from_a_token_to_nodes_with_an_error_on_the_way(
     assert {"/.hetzner/token.yml", "/.hetzner/id_ed25519"} < set(Path("shop/.gitignore").read_text().splitlines())
 
 
-def test_nothing_is_written_or_made_before_the_price_is_accepted(
+def test_creates_nothing_before_the_price_is_accepted(
     api: Api, trivet: Trivet, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     code, said = trivet(RENT, typed=f"\n\n{TOKEN}\nn\n")
@@ -104,50 +104,48 @@ def test_nothing_is_written_or_made_before_the_price_is_accepted(
     ("line", "token", "why"),
     [
         (RENT, TOKEN, "add --yes, or --plan"),
-        (f"{RENT} --yes", "", "standard input has no API token"),
-        (f"{RENT} --yes", "x" * 64, "Hetzner refuses the token"),
+        (f"{RENT} --yes", "", "standard input does not contain a Hetzner Cloud API token"),
+        (f"{RENT} --yes", "x" * 64, "Hetzner rejected the token"),
         (f"{RENT} --yes --location moon", TOKEN, "no location 'moon'; it has fsn1 (Falkenstein), ash"),
-        (f"{RENT} --yes --size 7", TOKEN, "size '7' is not in the table"),
+        (f"{RENT} --yes --size 7", TOKEN, "unknown size '7'"),
         (f"{RENT} --yes --volume-gb 0", TOKEN, "--volume-gb is 0"),
         (f"{RENT} --yes --network 10.0.0.1/24", TOKEN, "--network is '10.0.0.1/24'"),
-        (f"{RENT} --yes --domain a_b/c", TOKEN, "--domain 'a_b/c' is no host name"),
-        (f"{RENT} --yes --node 10.0.0.1", TOKEN, "--node is for machines that you have"),
-        (f"{RENT} --yes --key missing", TOKEN, "missing.pub has no public key"),
+        (f"{RENT} --yes --domain a_b/c", TOKEN, "--domain 'a_b/c' is not a valid host name"),
+        (f"{RENT} --yes --node 10.0.0.1", TOKEN, "--node cannot be used with --provider"),
+        (f"{RENT} --yes --key missing", TOKEN, "missing.pub does not contain a public SSH key"),
         (f"{RENT} --yes --search-packages missing", TOKEN, "missing does not exist"),
         (f"{RENT} --yes --mail-relay mail.example --mail-user me", TOKEN, "the mail user me needs a password"),
-        (f"{RENT.replace('init shop', 'init My_Shop')} --yes", TOKEN, "cannot begin the names of machines"),
-        (f"{RENT.replace('init shop', 'init bin')} --yes", TOKEN, "bin is there already"),
-        (f"{RENT.partition(' --search')[0]} --yes", TOKEN, "--search-packages or --search-key is needed"),
-        (f"{RENT.partition(' --location')[0]} --yes", TOKEN, "--location is needed"),
+        (f"{RENT.replace('init shop', 'init My_Shop')} --yes", TOKEN, "is not a valid environment name"),
+        (f"{RENT.replace('init shop', 'init bin')} --yes", TOKEN, "bin already exists"),
+        (f"{RENT.partition(' --search')[0]} --yes", TOKEN, "--search-packages or --search-key is required"),
+        (f"{RENT.partition(' --location')[0]} --yes", TOKEN, "--location is required"),
         ("init shop --location fsn1", TOKEN, "--location needs --provider"),
         ("destroy shop", "shop", "add --confirm NAME"),
     ],
 )
-def test_bad_input_is_refused_before_anything_is_touched(
-    api: Api, trivet: Trivet, line: str, token: str, why: str
-) -> None:
+def test_rejects_bad_input_before_changing_anything(api: Api, trivet: Trivet, line: str, token: str, why: str) -> None:
     code, said = trivet(line, piped=f"{token}\n")
     assert code == 2 and why in said
     assert api.changes() == [] and not Path("shop").exists()
 
 
-def test_without_the_extra_the_command_line_works_and_names_it() -> None:
+def test_names_the_missing_extra() -> None:
     program = "import sys; sys.modules['hcloud'] = None; from trivet.cli.main import main; main()"
     said = subprocess.run([sys.executable, "-c", program, *RENT.split(), "--plan"], capture_output=True, text=True)
     assert said.returncode == 2 and "pip install 'trivet[hetzner]'" in said.stderr
 
 
-def test_a_second_run_with_other_wishes_is_refused(quickly: Shop, api: Api, trivet: Trivet) -> None:
+def test_rejects_a_second_run_with_different_options(quickly: Shop, api: Api, trivet: Trivet) -> None:
     code, said = trivet(f"{RENT} --yes --location ash")
-    assert code == 2 and "--location is ash, and shop was begun with fsn1" in said
+    assert code == 2 and "--location is ash, but shop was created with fsn1" in said
     assert api.changes() == []
 
 
-def test_destroy_shows_all_and_wants_the_name(quickly: Shop, api: Api, trivet: Trivet) -> None:
+def test_destroy_lists_everything_and_requires_the_name(quickly: Shop, api: Api, trivet: Trivet) -> None:
     code, said = trivet("destroy shop --plan --json")
     assert code == 0 and len(json.loads(said)["things"]) == 14
     for code, said in (trivet("destroy shop", typed="y\n"), trivet("destroy shop --confirm staging")):
-        assert code == 2 and "the environment is called shop" in said
+        assert code == 2 and "the environment is named shop" in said
     server = api.project.get("servers", "shop-3")
     server["protection"]["delete"] = True
     for code, said in (trivet("destroy shop --plan"), trivet("destroy shop --confirm shop")):
@@ -160,8 +158,8 @@ def test_destroy_shows_all_and_wants_the_name(quickly: Shop, api: Api, trivet: T
     assert code == 0 and json.loads(said.splitlines()[-1])["things"] == []
 
 
-def test_machines_that_trivet_did_not_rent_are_not_destroyed(quickly: Shop, api: Api, trivet: Trivet) -> None:
+def test_does_not_destroy_machines_that_trivet_did_not_create(quickly: Shop, api: Api, trivet: Trivet) -> None:
     quickly.variables["trivet_provider"] = "command"
     code, said = trivet("destroy shop --confirm shop")
-    assert code == 2 and "trivet_provider is command; Trivet has rented nothing" in said
+    assert code == 2 and "trivet_provider is command: Trivet did not create its machines" in said
     assert api.calls == []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A whole environment is made once, however often it is tried, and removed without touching anybody else's."""
+"""Provisioning is idempotent, and destroying an environment leaves other resources alone."""
 
 from __future__ import annotations
 
@@ -48,15 +48,15 @@ def foreign_server(api: Api, name: str, **more: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("size", "wish", "types", "net"),
     [
-        # Not the deprecated cx22, nor the ARM server, nor one with too little memory.
+        # Skips the deprecated cx22, the ARM server, and types with too little memory.
         ("6", ProvisionRequest("fsn1"), "cx23 cx33 cx43 ccx43 ccx53", "30.00"),
         ("6", ProvisionRequest("ash", volume_gb=10), "ccx13 ccx23 ccx33 ccx43 ccx53", "69.00"),
-        # The way back to size 6 needs a type that takes the disk of size 12.
+        # Downsizing to size 6 needs a type that fits the disk of size 12.
         ("12", ProvisionRequest("fsn1"), "cpx22 cx33 cx43 ccx43 ccx53", "39.00"),
         ("24", ProvisionRequest("fsn1", dedicated=True), "ccx33 ccx43 ccx53", "255.00"),
     ],
 )
-def test_the_cheapest_servers_are_offered_and_nothing_is_made(
+def test_offers_the_cheapest_servers_without_creating_anything(
     api: Api, size: str, wish: ProvisionRequest, types: str, net: str
 ) -> None:
     offer = ProviderCatalog(TOKEN).offer(replace(ANSWERS, size=size), wish)
@@ -67,15 +67,15 @@ def test_the_cheapest_servers_are_offered_and_nothing_is_made(
     assert api.changes() == []
 
 
-def test_a_type_that_is_sold_out_is_passed_over(api: Api) -> None:
+def test_skips_a_sold_out_type(api: Api) -> None:
     api.project.sell_out("cx23")
     assert "cpx22" in ProviderCatalog(TOKEN).offer(ANSWERS, ProvisionRequest("fsn1")).price.items[0].what
     api.project.sell_out("ccx13")
-    with pytest.raises(InputError, match="no server for size 6 to give in ash"):
+    with pytest.raises(InputError, match="no server of size 6 in ash"):
         ProviderCatalog(TOKEN).offer(ANSWERS, ProvisionRequest("ash"))
 
 
-def test_all_is_made_and_a_second_run_changes_nothing(shop: Shop, api: Api) -> None:
+def test_provisions_everything_and_is_idempotent(shop: Shop, api: Api) -> None:
     shop.rental().make()
     assert_whole(api, shop)
     assert len(api.calls) < 400, "a project has 3600 calls an hour"
@@ -89,7 +89,7 @@ def test_all_is_made_and_a_second_run_changes_nothing(shop: Shop, api: Api) -> N
     assert api.changes() == []
 
 
-def test_ctrl_c_after_every_single_change_leaves_no_double(
+def test_creates_no_duplicates_when_interrupted_at_any_step(
     shop: Shop, api: Api, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     request = cloud.Client.__init__
@@ -115,7 +115,7 @@ def test_ctrl_c_after_every_single_change_leaves_no_double(
 
 
 @pytest.mark.parametrize("code", ["server_error", "timeout", CUT])
-def test_changes_whose_answers_are_lost_leave_no_double_and_no_leftover(shop: Shop, api: Api, code: str) -> None:
+def test_lost_responses_cause_no_duplicates_or_leftovers(shop: Shop, api: Api, code: str) -> None:
     api.faults = [Fault("(POST|DELETE) .*", code, times=999, done=True), Fault("GET .*", code, times=999, every=7)]
     shop.rental().make()
     assert_whole(api, shop)
@@ -123,7 +123,7 @@ def test_changes_whose_answers_are_lost_leave_no_double_and_no_leftover(shop: Sh
     assert api.project.names() == {}
 
 
-def test_a_project_that_has_used_up_its_calls_is_waited_for(shop: Shop, api: Api) -> None:
+def test_waits_out_the_rate_limit(shop: Shop, api: Api) -> None:
     api.calls_left = -60
     shop.rental().make()
     assert_whole(api, shop)
@@ -131,18 +131,22 @@ def test_a_project_that_has_used_up_its_calls_is_waited_for(shop: Shop, api: Api
     assert any("limit of 3600 requests" in words for words in shop.said)
 
 
-@pytest.mark.parametrize(("code", "advice"), [("server_error", "status.hetzner.com"), ("rate_limit_exceeded", "else")])
-def test_an_api_that_keeps_failing_is_given_up(shop: Shop, api: Api, clock: Clock, code: str, advice: str) -> None:
+@pytest.mark.parametrize(
+    ("code", "advice"), [("server_error", "status.hetzner.com"), ("rate_limit_exceeded", "other API clients")]
+)
+def test_gives_up_on_a_persistently_failing_api(shop: Shop, api: Api, clock: Clock, code: str, advice: str) -> None:
     api.faults = [Fault("POST /networks", code, times=999)]
-    with pytest.raises(TrivetError, match=rf"making the network shop failed at Hetzner for 180 s: .*{code}") as error:
+    with pytest.raises(
+        TrivetError, match=rf"creating the network shop still fails at Hetzner after 180 s: .*{code}"
+    ) as error:
         shop.rental().make()
     assert advice in str(error.value.next_command)
     assert clock.now < 300
 
 
-def test_the_limit_of_an_account_halts_it_until_it_is_raised(shop: Shop, api: Api) -> None:
+def test_halts_until_the_account_limit_is_raised(shop: Shop, api: Api) -> None:
     api.project.server_limit = 2
-    with pytest.raises(TrivetError, match=r"making the server shop-3 failed .* server limit reached") as error:
+    with pytest.raises(TrivetError, match=r"creating the server shop-3 failed .* server limit reached") as error:
         shop.rental().make()
     assert "raise the limits" in str(error.value.next_command)
     assert shop.rental().missing() == ["server shop-3", "volume shop-3"]
@@ -151,52 +155,52 @@ def test_the_limit_of_an_account_halts_it_until_it_is_raised(shop: Shop, api: Ap
     assert_whole(api, shop)
 
 
-def test_a_token_that_may_only_read_is_named_but_not_shown(shop: Shop, api: Api) -> None:
+def test_reports_a_read_only_token_without_showing_it(shop: Shop, api: Api) -> None:
     (shop.folder / TOKEN_FILE).write_text(READING_TOKEN)
-    with pytest.raises(InputError, match=r"refuses the token: .*token_readonly") as error:
+    with pytest.raises(InputError, match=r"rejected the token: .*token_readonly") as error:
         shop.rental().make()
     assert f"{shop.folder / TOKEN_FILE}" in str(error.value.next_command)
     assert READING_TOKEN not in f"{error.value.message} {error.value.next_command} {shop.said}"
     assert api.project.names() == {}
 
 
-def test_a_name_that_is_taken_is_refused_before_anything_is_made(shop: Shop, api: Api) -> None:
-    # On the second page, and of another inventory with the same name.
+def test_rejects_a_taken_name_before_creating_anything(shop: Shop, api: Api) -> None:
+    # On the second page of results, and owned by another inventory of the same name.
     for number in range(60):
         foreign_server(api, f"other-{number}")
     foreign_server(api, "shop-3", labels={"trivet-environment": "shop", "trivet-id": "another"})
-    with pytest.raises(InputError, match="has a server shop-3 that was not made for this inventory"):
+    with pytest.raises(InputError, match="has a server shop-3 that was not created for this inventory"):
         shop.rental().make()
     shop.destroy()
     assert api.changes() == []
 
 
-def test_a_node_that_has_lost_its_server_gets_no_bare_one(rented: Shop, api: Api) -> None:
+def test_does_not_recreate_a_lost_server(rented: Shop, api: Api) -> None:
     api.answer("DELETE", f"/v1/servers/{api.project.get('servers', 'shop-2')['id']}", TOKEN, {})
     api.calls.clear()
-    with pytest.raises(InputError, match="shop-2 had a server") as error:
+    with pytest.raises(InputError, match="the server of shop-2 no longer exists") as error:
         rented.rental().make()
     assert "trivet node replace shop --node shop-2" in str(error.value.next_command)
     assert api.changes() == []
 
 
-def test_checks_that_are_slower_than_the_inventory_says_refuse_a_change_until_they_are_set(rented: Shop) -> None:
+def test_rejects_a_change_until_slow_health_checks_are_fixed(rented: Shop) -> None:
     rented.variables["trivet_balancer_check_interval_seconds"] = 5
-    with pytest.raises(InputError, match=r"needs 55 s to notice that a node leaves, and .* says 25 s"):
+    with pytest.raises(InputError, match=r"needs 55 s to detect a drained node, but .* specifies 25 s"):
         rented.provider().check(rented.node())
     rented.rental().make()
     rented.provider().check(rented.node())
 
 
-def test_a_balancer_that_uses_no_node_is_an_error(rented: Shop, api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_fails_if_the_balancer_has_no_healthy_node(rented: Shop, api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
     rented.rental().await_customers()
     monkeypatch.setattr(api.project.ground, "is_healthy", lambda port, address: (port, address) != (443, "10.0.0.12"))
-    with pytest.raises(TrivetError, match="first check of every node by the load balancer shop is not done"):
+    with pytest.raises(TrivetError, match="health check of every node by the load balancer shop timed out"):
         rented.rental().await_customers()
 
 
-def test_only_its_own_is_destroyed(shop: Shop, api: Api) -> None:
-    # The operator's key was in the project before.
+def test_destroys_only_its_own_resources(shop: Shop, api: Api) -> None:
+    # The operator's key already existed in the project.
     api.project.post_ssh_keys({"name": "laptop", "public_key": PUBLIC_KEY})
     foreign_server(api, "shop-9", labels={"trivet-environment": "shop"})
     api.project.post_volumes({"name": "shop", "size": 10, "location": "fsn1"})
@@ -205,27 +209,27 @@ def test_only_its_own_is_destroyed(shop: Shop, api: Api) -> None:
     shop.provider().create("shop-web-1", "6")
     shop.destroy()
     assert api.project.names() == before
-    # Its addresses are other people's now.
+    # Its addresses now belong to other customers.
     assert not (shop.folder / "host_vars").exists() and shop.known_hosts() == {}
     assert shop.load().public_addresses == ("10.0.0.5",)
 
 
-def test_what_is_protected_or_used_by_others_refuses_it(rented: Shop, api: Api, clock: Clock) -> None:
+def test_refuses_to_destroy_protected_or_shared_resources(rented: Shop, api: Api, clock: Clock) -> None:
     api.project.get("volumes", "shop-1")["protection"]["delete"] = True
     other = foreign_server(api, "erp", firewalls=[{"firewall": api.project.get("firewalls", "shop")["id"]}])
     api.project.servers_attach_to_network(other, {"network": "shop", "ip": "10.0.0.99"})
     clock.sleep(10)
     assert rented.rental().survey()[1] == [
         "the volume shop-1 is protected against deletion",
-        "the server erp, which Trivet did not make, uses the network shop",
-        "the server erp, which Trivet did not make, uses the firewall shop",
+        "the server erp, which Trivet did not create, uses the network shop",
+        "the server erp, which Trivet did not create, uses the firewall shop",
     ]
 
 
-def test_a_volume_that_does_not_come_loose_is_all_that_is_left(rented: Shop, api: Api) -> None:
+def test_destroys_everything_but_a_stuck_volume(rented: Shop, api: Api) -> None:
     api.project.sticking = True
     api.project.failing.add("detach_volume")
-    with pytest.raises(TrivetError, match=r"left at Hetzner: volume shop-1, .*does not come loose") as error:
+    with pytest.raises(TrivetError, match=r"could not delete at Hetzner: volume shop-1, .*cannot detach") as error:
         rented.destroy()
     assert "support" in str(error.value.next_command)
     assert api.project.names() == {"volumes": NODES}
@@ -234,7 +238,7 @@ def test_a_volume_that_does_not_come_loose_is_all_that_is_left(rented: Shop, api
     assert api.project.names() == {}
 
 
-def test_after_its_end_it_can_be_made_again(rented: Shop, api: Api) -> None:
+def test_can_provision_again_after_destroying(rented: Shop, api: Api) -> None:
     keys = rented.known_hosts()
     rented.destroy()
     rented.rental().make()

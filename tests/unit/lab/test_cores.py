@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where a runner goes while the nodes come first, on a tree of files like the kernel's."""
+"""CPU priorities of the runner and the nodes, on a fake cgroup tree."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ GROUP = cores.GROUP
 
 
 class Tree:
-    """Files in place of control groups: what was written is what the kernel would have been told."""
+    """Plain files that stand in for cgroups and record what is written."""
 
     def __init__(self, folder: Path, own: str) -> None:
         self.root = folder / "cgroup"
@@ -31,7 +31,7 @@ class Tree:
         return file.read_text(encoding="utf-8") if file.exists() else None
 
 
-def test_with_controllers_of_their_own_the_runner_gets_a_small_share_and_returns_to_where_it_was(
+def test_cgroup_v1_lowers_the_runners_weight_and_restores_its_cgroup(
     tmp_path: Path,
 ) -> None:
     tree = Tree(tmp_path, "3:cpuset:/\n2:cpu,cpuacct:/session\n0::/\n")
@@ -43,7 +43,7 @@ def test_with_controllers_of_their_own_the_runner_gets_a_small_share_and_returns
     assert tree.read("cpu/session/cgroup.procs") == str(os.getpid())
 
 
-def test_with_one_tree_of_all_controllers_too(tmp_path: Path) -> None:
+def test_cgroup_v2_lowers_the_runners_weight(tmp_path: Path) -> None:
     tree = Tree(tmp_path, "0::/user.slice/session-1.scope\n")
     (tree.root / "user.slice" / "session-1.scope").mkdir(parents=True)
     (tree.root / "cgroup.subtree_control").write_text("memory cpu pids\n", encoding="utf-8")
@@ -54,20 +54,20 @@ def test_with_one_tree_of_all_controllers_too(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("own", ["0::/\n", "3:cpuset:/\n0::/\n"])
-def test_without_a_controller_nothing_is_done(tmp_path: Path, own: str) -> None:
+def test_does_nothing_without_a_cpu_controller(tmp_path: Path, own: str) -> None:
     tree = Tree(tmp_path, own)
     (tree.root / "cgroup.subtree_control").write_text("memory pids\n", encoding="utf-8")
     with tree.lower_runner_priority():
         assert [file.name for file in tree.root.iterdir()] == ["cgroup.subtree_control"]
 
 
-def test_what_may_not_be_written_to_stops_nobody(tmp_path: Path) -> None:
+def test_ignores_unwritable_cgroups(tmp_path: Path) -> None:
     tree = Tree(tmp_path, "1:cpu:/\n")
     with tree.lower_runner_priority():
         assert list(tree.root.iterdir()) == []
 
 
-def test_a_failure_meanwhile_does_not_keep_the_runner_at_low_priority(tmp_path: Path) -> None:
+def test_restores_the_priority_after_an_error(tmp_path: Path) -> None:
     tree = Tree(tmp_path, "1:cpu:/\n")
     (tree.root / "cpu").mkdir()
     with pytest.raises(KeyError), tree.lower_runner_priority():
@@ -83,16 +83,18 @@ def cpuset(root: Path, name: str, cpus: str) -> Path:
 
 
 @pytest.mark.parametrize("place", ["cpuset", "."])
-def test_containers_of_one_core_do_not_share_it(place: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_pins_single_core_containers_to_separate_cores(
+    place: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(os, "sched_getaffinity", lambda _process: {2, 3})
     files = [cpuset(tmp_path / place, name, cpus) for name, cpus in (("a", "3"), ("b", "2-3"), ("c", "3"), ("d", "3"))]
-    # One that has stopped has no group.
+    # A stopped container has no cgroup.
     cores.pin_one_core_each(["a", "b", "stopped", "c", "d"], tmp_path)
     assert [file.read_text(encoding="utf-8").strip() for file in files] == ["2", "2-3", "3", "2"]
 
 
 @pytest.mark.parametrize("own", ["1:cpu:/\n", "0::/\n"])
-def test_where_the_kernel_can_the_runner_gives_way(own: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_uses_cpu_idle_for_the_runner_if_available(own: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     tree = Tree(tmp_path, own)
     (tree.root / "cgroup.subtree_control").write_text("cpu\n", encoding="utf-8")
     group = tree.root / ("cpu" if "cpu" in own else ".") / GROUP
@@ -101,12 +103,12 @@ def test_where_the_kernel_can_the_runner_gives_way(own: str, tmp_path: Path, mon
     with tree.lower_runner_priority():
         assert (group / "cpu.idle").read_text(encoding="utf-8") == "1"
         assert (group / "cgroup.procs").read_text(encoding="utf-8") == str(os.getpid())
-        # The kernel refuses a share of a group that gives way.
+        # The kernel rejects a weight for an idle cgroup.
         assert not (group / "cpu.shares").exists()
         assert not (group / "cpu.weight").exists()
 
 
-def test_who_gives_way_and_gets_nothing_takes_part_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_clears_cpu_idle_when_starved(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     tree = Tree(tmp_path, "1:cpu:/\n")
     files = {name: tree.root / "cpu" / name / "cpu.idle" for name in (GROUP, "lxc.payload.a", "of-somebody-else")}
     for file in files.values():
@@ -128,7 +130,7 @@ def test_who_gives_way_and_gets_nothing_takes_part_again(tmp_path: Path, monkeyp
 
 
 @pytest.mark.parametrize("place", ["cpu", "."])
-def test_a_container_gives_way_and_takes_part_again(place: str, tmp_path: Path) -> None:
+def test_sets_and_clears_cpu_idle_for_a_container(place: str, tmp_path: Path) -> None:
     file = tmp_path / place / "lxc.payload.a" / "cpu.idle"
     file.parent.mkdir(parents=True)
     file.write_text("0\n", encoding="utf-8")
@@ -138,7 +140,7 @@ def test_a_container_gives_way_and_takes_part_again(place: str, tmp_path: Path) 
     assert file.read_text(encoding="utf-8") == "0"
 
 
-def test_where_the_kernel_cannot_have_it_give_way_a_container_keeps_its_share(tmp_path: Path) -> None:
+def test_leaves_a_container_unchanged_without_cpu_idle(tmp_path: Path) -> None:
     (tmp_path / "cpu" / "lxc.payload.a").mkdir(parents=True)
     for name in ("a", "stopped"):
         cores.set_idle(name, True, tmp_path)
@@ -146,7 +148,7 @@ def test_where_the_kernel_cannot_have_it_give_way_a_container_keeps_its_share(tm
 
 
 @pytest.mark.parametrize("place", ["cpu", "."])
-def test_who_is_waited_for_takes_part_meanwhile_and_gives_way_again(place: str, tmp_path: Path) -> None:
+def test_raises_the_runners_priority_temporarily(place: str, tmp_path: Path) -> None:
     file = tmp_path / place / GROUP / "cpu.idle"
     file.parent.mkdir(parents=True)
     file.write_text("1\n", encoding="utf-8")
@@ -156,12 +158,12 @@ def test_who_is_waited_for_takes_part_meanwhile_and_gives_way_again(place: str, 
     assert file.read_text(encoding="utf-8") == "1"
 
 
-def test_where_no_runner_gives_way_none_is_made_to(tmp_path: Path) -> None:
+def test_normal_priority_does_nothing_without_a_runner_cgroup(tmp_path: Path) -> None:
     with cores.normal_runner_priority(tmp_path):
         assert list(tmp_path.rglob("*")) == []
 
 
-def test_a_group_that_is_gone_meanwhile_is_no_failure(tmp_path: Path) -> None:
+def test_tolerates_a_removed_cgroup(tmp_path: Path) -> None:
     file = tmp_path / GROUP / "cpu.idle"
     file.parent.mkdir(parents=True)
     file.write_text("1\n", encoding="utf-8")

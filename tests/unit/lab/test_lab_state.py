@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a lab computes beside its grid."""
+"""A lab's stored state, variables and sizes."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def test_state_survives_a_save(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
     assert state.machines == [*nodes, *web, state.builder]
 
 
-def test_group_vars_of_a_lab_come_before_what_it_copied(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lab_group_vars_override_copied_variables(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TRIVET_LABS", str(tmp_path))
     copied = {"nginx_client_max_body": "1m", "redis_enabled": True, "php_fpm_version": "8.2"}
     state = LabState(
@@ -42,7 +42,7 @@ def test_group_vars_of_a_lab_come_before_what_it_copied(tmp_path: Path, monkeypa
     variables = state.inventory / "group_vars"
     (variables / "all").mkdir(parents=True)
     (state.inventory / "lab.yml").write_text("plugin: trivet.commerce.lab\nlab: lab\n", encoding="utf-8")
-    # Written by `lab up`: no word of an operator.
+    # Written by `lab up`, not by the operator.
     (variables / "all" / "common.yml").write_text("php_fpm_version: '8.4'\n", encoding="utf-8")
     (variables / "all" / "own.yml").write_text("nginx_client_max_body: 2m\n", encoding="utf-8")
     (variables / "trivet_nodes.yml").write_text("redis_enabled: false\n", encoding="utf-8")
@@ -55,7 +55,7 @@ def test_group_vars_of_a_lab_come_before_what_it_copied(tmp_path: Path, monkeypa
     }
 
 
-def test_the_nodes_of_a_lab_have_its_debian_and_what_follows(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nodes_get_the_labs_debian_release_and_its_defaults(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TRIVET_LABS", str(tmp_path))
     nodes, builder = [GridNode("lab-1", 1, "10.86.3.11")], GridNode("lab-grid", 231, "10.86.3.251")
     state = LabState("lab", 3, "6", nodes, ["10.86.3.21"], [], builder, TRIXIE.name, like="x", scale=0.5)
@@ -64,11 +64,11 @@ def test_the_nodes_of_a_lab_have_its_debian_and_what_follows(tmp_path: Path, mon
     (state.inventory / "lab.yml").write_text("plugin: trivet.commerce.lab\nlab: lab\n", encoding="utf-8")
     found = inventory_listing(state.inventory)["_meta"]["hostvars"]
     assert terms_of(found["lab-1"])[PHP_VERSION] == TRIXIE.php
-    # The machine beside them has a Debian of its own.
+    # The grid machine has its own Debian release.
     assert terms_of(found["lab-grid"])[DEBIAN_RELEASE] == DEFAULT.name
 
 
-def test_a_lab_keeps_the_grid_machines_that_it_has(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_never_removes_grid_machines(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TRIVET_LABS", str(tmp_path))
     state = LabState("lab", 3, "6", [], [], like="x", scale=0.5)
     for wanted, there in ((0, 0), (1, 1), (3, 3), (1, 3)):
@@ -79,14 +79,14 @@ def test_a_lab_keeps_the_grid_machines_that_it_has(tmp_path: Path, monkeypatch: 
     assert len({node.address for node in state.machines}) == 3
 
 
-def test_a_release_that_there_is_not_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_rejects_an_unknown_debian_release(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TRIVET_LABS", str(tmp_path))
     environment = load_environment("integration")
     with pytest.raises(InputError, match="bookworm or trixie, not 'sid'"):
         Lab("lab").up(environment, release="sid")
 
 
-def test_a_size_of_the_table_is_scaled() -> None:
+def test_scales_node_sizes() -> None:
     state = LabState("lab", 3, "6", [], [], like="production", scale=0.5)
     assert state.node_size("6").memory_mib == 1920
 
@@ -96,7 +96,7 @@ def test_scale_is_a_fraction() -> None:
 
 
 @pytest.mark.parametrize(("cpus", "gib", "other", "magento"), [(2, 24, 0.5, 1.0), (2, 12, 0.4, 0.8), (8, 64, 1.0, 1.0)])
-def test_a_magento_does_not_lose_memory_for_lack_of_cpus(monkeypatch, cpus, gib, other, magento):
+def test_magento_scale_is_not_limited_by_cpus(monkeypatch, cpus, gib, other, magento):
     monkeypatch.setattr("os.cpu_count", lambda: cpus)
     monkeypatch.setattr("os.sysconf", {"SC_PAGE_SIZE": 2**30, "SC_PHYS_PAGES": gib}.get)
     assert (fitting_scale(), fitting_scale(for_magento=True)) == (other, magento)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whatever an inventory says: it is an environment, or one clear error."""
+"""Any inventory yields either an environment or one clear error."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ VALUES = st.recursive(
 
 @settings(max_examples=300, deadline=None)
 @given(st.dictionaries(st.sampled_from(NAMES), VALUES, min_size=1, max_size=2))
-def test_a_value_that_does_not_fit_is_told(wrong: dict[str, Any]) -> None:
+def test_reports_an_invalid_value(wrong: dict[str, Any]) -> None:
     listing = copy.deepcopy(GOOD)
     listing["_meta"]["hostvars"]["shop-2"] |= wrong
     for host in listing["_meta"]["hostvars"].values():
@@ -51,5 +51,5 @@ def test_a_value_that_does_not_fit_is_told(wrong: dict[str, Any]) -> None:
         assert len(found.nodes) == 3
 
 
-def test_the_inventory_that_is_changed_is_a_good_one() -> None:
+def test_the_base_inventory_is_valid() -> None:
     assert Environment.from_inventory(json.loads(json.dumps(GOOD)), Path("shop")).name == "shop"

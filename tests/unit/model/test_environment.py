@@ -36,7 +36,7 @@ def environment(data: dict[str, Any]) -> Environment:
 
 
 @pytest.mark.parametrize("count", [1, 3])
-def test_one_and_three_nodes_are_taken(count: int) -> None:
+def test_accepts_one_or_three_nodes(count: int) -> None:
     found = environment(listing(count))
     assert [node.node_id for node in found.nodes] == list(range(1, count + 1))
     assert len(found.gateways) == count
@@ -48,20 +48,20 @@ def test_other_counts_are_refused(count: int) -> None:
         environment(listing(count))
 
 
-def test_the_first_domain_is_the_main_one_and_an_application_is_not_needed() -> None:
+def test_the_first_domain_is_the_main_one_and_the_application_is_optional() -> None:
     found = environment(listing())
     assert (found.domain, found.domains) == ("shop.example", ("shop.example", "www.shop.example"))
     assert found.application is None and found.probe_contract is None
 
 
-def test_what_trivet_needs_to_know_of_the_application() -> None:
+def test_parses_the_application() -> None:
     told = {"name": "blog", "health_page": "/up", "secrets": ["blog_key"], "probe": "pages", "locations": []}
     found = environment(listing(trivet_application=told))
     assert found.application == Application("blog", "/up", ("blog_key",), "pages")
     assert found.probe_contract == "pages"
 
 
-def test_two_nodes_with_one_address() -> None:
+def test_rejects_two_nodes_with_the_same_address() -> None:
     data = listing()
     data["_meta"]["hostvars"]["node-2"]["ansible_host"] = "192.0.2.11"
     with pytest.raises(InputError, match=r"node-1 and node-2 have the same address 192\.0\.2\.11"):
@@ -71,42 +71,42 @@ def test_two_nodes_with_one_address() -> None:
 @pytest.mark.parametrize(
     ("override", "words"),
     [
-        ({"trivet_size": "7"}, "size '7' is not in the table"),
+        ({"trivet_size": "7"}, "unknown size '7'"),
         ({"trivet_size": None}, "trivet_size is not set"),
-        ({"trivet_domains": []}, r"trivet_domains is \[\]; it takes a list"),
-        ({"trivet_domains": "shop.example"}, "trivet_domains is 'shop.example'; it takes a list of host names"),
+        ({"trivet_domains": []}, r"trivet_domains is \[\]; it must be a list"),
+        ({"trivet_domains": "shop.example"}, "trivet_domains is 'shop.example'; it must be a list of host names"),
         ({"trivet_domains": "a.example, b.example"}, r"the main one first: \[a.example, b.example\]"),
-        ({"trivet_domains": ["shop example"]}, "has 'shop example', which is no host name"),
-        ({"trivet_domains": ["shop..example"]}, "no host name"),
-        ({"trivet_domains": ["a.example", "a.example"]}, "names a domain twice"),
-        ({"trivet_application": "{{ a_template }}"}, "no dictionary of plain values"),
-        ({"trivet_application": {"name": "x"}}, "health_page is ''; it takes a path"),
+        ({"trivet_domains": ["shop example"]}, "has 'shop example', which is not a host name"),
+        ({"trivet_domains": ["shop..example"]}, "not a host name"),
+        ({"trivet_domains": ["a.example", "a.example"]}, "trivet_domains contains a duplicate"),
+        ({"trivet_application": "{{ a_template }}"}, "must be a dictionary of plain values"),
+        ({"trivet_application": {"name": "x"}}, "health_page is ''; it must be a path"),
         ({"trivet_application": {"health_page": "/up"}}, "trivet_application.name is not set"),
-        ({"trivet_application": {"name": "x", "health_page": "/up", "secrets": "one"}}, "secrets takes a list"),
-        ({"trivet_domains": ["a.example", "A.example"]}, "names a domain twice"),
+        ({"trivet_application": {"name": "x", "health_page": "/up", "secrets": "one"}}, "secrets must be a list"),
+        ({"trivet_domains": ["a.example", "A.example"]}, "trivet_domains contains a duplicate"),
         ({"trivet_gateway_addresses": "192.0.2.21, 192.0.2.22"}, r"write a list: \[192.0.2.21, 192.0.2.22\]"),
         ({"trivet_gateway_addresses": ["192.0.2.21/24", "192.0.2.22", "192.0.2.23"]}, "; write 192.0.2.21"),
         ({"trivet_gateway_addresses": ["192.0.2.21"]}, "one address for each of the 3 nodes"),
-        ({"trivet_gateway_addresses": ["192.0.2.21"] * 3}, "names an address twice"),
+        ({"trivet_gateway_addresses": ["192.0.2.21"] * 3}, "trivet_gateway_addresses contains a duplicate"),
         ({"trivet_gateway_addresses": ["192.0.2.11", "192.0.2.22", "192.0.2.23"]}, "both a gateway address and"),
         ({"trivet_gateway_addresses": ["here", "192.0.2.22", "192.0.2.23"]}, "not an IPv4 address"),
-        ({"trivet_node_id": 1}, "each once"),
-        ({"trivet_node_id": "1"}, "it takes 1, 2 or 3, for a web node 11 and more, without quotes"),
-        ({"database_port": 70000}, "node-1: database_port is 70000; it takes a port from 1 to 65535"),
-        ({"redis_cache_port": 3307}, "database_port and redis_cache_port are both 3307"),
+        ({"trivet_node_id": 1}, "consecutively from 1"),
+        ({"trivet_node_id": "1"}, "it must be 1, 2 or 3, or from 11 for a web node, without quotes"),
+        ({"database_port": 70000}, "node-1: database_port is 70000; it must be a port from 1 to 65535"),
+        ({"redis_cache_port": 3307}, "database_port and redis_cache_port both use port 3307"),
     ],
 )
-def test_bad_values_are_named(override: dict[str, Any], words: str) -> None:
+def test_reports_invalid_values(override: dict[str, Any], words: str) -> None:
     with pytest.raises(InputError, match=words):
         environment(listing(**override))
 
 
-def test_settings_of_the_services_are_the_inventorys() -> None:
+def test_reads_service_settings_from_the_inventory() -> None:
     assert environment(listing()).terms == SettingValues()
     assert environment(listing(database_port=3407)).terms[database.PORT] == 3407
 
 
-def test_a_node_with_a_port_of_its_own_is_refused() -> None:
+def test_rejects_a_port_that_differs_between_nodes() -> None:
     data = listing()
     data["_meta"]["hostvars"]["node-2"]["nginx_port"] = 8181
     with pytest.raises(InputError, match="nginx_port is '8181' for node-2 and '8080' for node-1"):
@@ -123,7 +123,7 @@ def test_the_error_names_the_file() -> None:
 
 
 def with_web(**changes: Any) -> dict[str, Any]:
-    """Three nodes and two web nodes, of which the second is being made; changes are to the first web node."""
+    """Three nodes and two web nodes, the second of which is joining. `changes` apply to the first web node."""
     data = listing()
     shared = data["_meta"]["hostvars"]["node-1"]
     for number in (1, 2):
@@ -134,7 +134,7 @@ def with_web(**changes: Any) -> dict[str, Any]:
     return data
 
 
-def test_web_nodes_stand_beside_the_service_nodes() -> None:
+def test_lists_web_nodes_separately_from_service_nodes() -> None:
     found = environment(with_web())
     assert [node.name for node in found.nodes] == ["node-1", "node-2", "node-3"]
     assert [(node.name, node.node_id, node.in_service) for node in found.web_nodes] == [
@@ -146,7 +146,7 @@ def test_web_nodes_stand_beside_the_service_nodes() -> None:
     assert found.node("web-2").address == "192.0.2.32"
 
 
-def test_an_environment_without_web_nodes_has_none() -> None:
+def test_has_no_web_nodes_by_default() -> None:
     found = environment(listing())
     assert found.web_nodes == ()
     assert found.machines == found.proxies == found.nodes
@@ -155,19 +155,19 @@ def test_an_environment_without_web_nodes_has_none() -> None:
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        ({"trivet_node_id": 4}, "trivet_node_id of web-1 is 4; web nodes have 11 and more"),
+        ({"trivet_node_id": 4}, "trivet_node_id of web-1 is 4; web node ids start at 11"),
         ({"trivet_node_id": 12}, "web-1 and web-2 have the same trivet_node_id 12"),
-        ({"trivet_node_id": None}, "for a web node 11 and more"),
+        ({"trivet_node_id": None}, "from 11 for a web node"),
         ({"ansible_host": "192.0.2.12"}, "node-2 and web-1 have the same address"),
         ({"ansible_host": "192.0.2.21"}, "both a gateway address and the address of web-1"),
     ],
 )
-def test_bad_web_nodes_are_named(change: dict[str, Any], words: str) -> None:
+def test_reports_invalid_web_nodes(change: dict[str, Any], words: str) -> None:
     with pytest.raises(InputError, match=words):
         environment(with_web(**change))
 
 
-def test_a_node_has_one_kind() -> None:
+def test_rejects_a_node_in_both_groups() -> None:
     data = with_web()
     data["trivet_web"]["hosts"].append("node-2")
     data["_meta"]["hostvars"]["node-2"]["trivet_node_id"] = 13
@@ -175,7 +175,7 @@ def test_a_node_has_one_kind() -> None:
         environment(data)
 
 
-def test_the_machine_that_takes_pushes_is_no_node() -> None:
+def test_the_grid_machine_must_not_be_a_node() -> None:
     data = listing()
     data["trivet_grid"] = {"hosts": ["grid"]}
     data["_meta"]["hostvars"]["grid"] = {"ansible_host": "grid.example", "ansible_user": "admin"}
@@ -184,7 +184,7 @@ def test_the_machine_that_takes_pushes_is_no_node() -> None:
     assert environment(listing()).grid is None
     assert found.grid is not None and found.grid.login == "admin@grid.example"
     data["trivet_grid"] = {"hosts": ["node-2"]}
-    with pytest.raises(InputError, match="node-2 is a node and in trivet_grid"):
+    with pytest.raises(InputError, match="node-2 is both a node and in trivet_grid"):
         environment(data)
 
 
@@ -206,14 +206,15 @@ def test_a_grid_may_have_several_machines_each_with_an_address() -> None:
         environment(data)
 
 
-def test_bad_projects_are_named() -> None:
+def test_reports_invalid_projects() -> None:
     with pytest.raises(
-        InputError, match=r"hosts\.yml: trivet_projects\.shop takes the keys branches, keys, roles, integration, origin"
+        InputError,
+        match=r"hosts\.yml: trivet_projects\.shop .* no keys other than branches, keys, roles, integration, origin",
     ):
         environment(listing(trivet_projects={"shop": []}))
 
 
-def test_domains_are_those_that_browsers_ask_for() -> None:
+def test_normalizes_domains_as_browsers_do() -> None:
     found = environment(listing(trivet_domains=["Shop.Example.com", "müller.example", "a.example."]))
     assert found.domains == ("shop.example.com", "xn--mller-kva.example", "a.example")
 
@@ -227,12 +228,12 @@ def test_the_name_of_a_node_may_be_its_address() -> None:
     assert environment(named).nodes[0].address == "192.0.2.11"
 
 
-def test_an_edge_is_a_machine_of_its_own_and_no_node() -> None:
+def test_an_edge_needs_its_own_machine() -> None:
     data = {**listing(), "trivet_edge": {"hosts": ["far"]}}
     data["_meta"]["hostvars"]["far"] = {"ansible_host": "far.example"}
     found = environment(data)
     assert [edge.login for edge in found.edges] == ["root@far.example"] and len(found.machines) == 3
     data["_meta"]["hostvars"]["far"] = {"ansible_host": "192.0.2.12"}
     for name in ("far", "node-2"):
-        with pytest.raises(InputError, match=f"{name} of trivet_edge is the machine of node-2"):
+        with pytest.raises(InputError, match=f"{name} in trivet_edge shares a machine with node-2"):
             environment({**data, "trivet_edge": {"hosts": [name]}})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which machine of a grid an environment goes to."""
+"""The placement of environments on grid machines."""
 
 from __future__ import annotations
 
@@ -14,28 +14,28 @@ ROOM, FULL = 4000, 100
 @pytest.mark.parametrize(
     ("seen", "beside", "wanted"),
     [
-        # A copy stays beside what it is copied from, though more is free elsewhere.
+        # A copy stays on its source's machine, even if another has more free memory.
         ([Seen(FIRST, 8000, ROOM), Seen("b", 8000, 7000)], FIRST, FIRST),
         ([Seen(FIRST, 8000, FULL), Seen("b", 8000, 3000), Seen("c", 8000, ROOM)], FIRST, "c"),
-        # Where no machine has room, it is nowhere better.
+        # No machine has enough free memory.
         ([Seen(FIRST, 8000, FULL), Seen("b", 8000, FULL - 1)], "b", FIRST),
-        # What has no parent goes where most is free; of two alike it is the first.
+        # Without a parent, the machine with the most free memory wins; on a tie, the first.
         ([Seen(FIRST, 8000, 3000), Seen("b", 8000, ROOM), Seen("c", 8000, ROOM)], None, "b"),
-        # A machine that is lost, or about to be switched off, gets none.
+        # An unreachable or evacuated machine is never chosen.
         ([Seen(FIRST, 8000, 3000), Seen("b", 0, 0)], "b", FIRST),
         ([Seen(FIRST, 8000, 3000), Seen("b", 8000, ROOM, evacuated=True)], "b", FIRST),
     ],
 )
-def test_an_environment_has_its_place(seen: list[Seen], beside: str | None, wanted: str) -> None:
+def test_chooses_the_machine(seen: list[Seen], beside: str | None, wanted: str) -> None:
     assert place(seen, 2000, beside) == wanted
 
 
-def test_no_machine_takes_it() -> None:
-    with pytest.raises(InputError, match="no machine of the grid takes an environment now"):
+def test_fails_if_no_machine_is_available() -> None:
+    with pytest.raises(InputError, match="no grid machine is available"):
         place([Seen("b", 0, 0), Seen("c", 8000, ROOM, evacuated=True)], 2000)
 
 
-def test_machines_have_names() -> None:
+def test_maps_between_names_and_identifiers() -> None:
     machines = Machines("grid", "192.0.2.1", {"grid-2": "192.0.2.2"})
     assert [machines.named(name) for name in ("grid", "grid-2")] == [FIRST, "grid-2"] == list(machines.all)
     assert [machines.called(member) for member in machines.all] == ["grid", "grid-2"]

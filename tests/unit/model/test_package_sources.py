@@ -81,7 +81,7 @@ def test_presets_are_loaded_without_a_download(inventory: Path) -> None:
         ({"key_file": "fingerprint"}, "is not an OpenPGP public key"),
         ({"key_file": None}, "php_source.key_file is None"),
         ({"versions": "8.2"}, "must be a list"),
-        ({"versions": ["7.4"]}, "out of 8.1"),
+        ({"versions": ["7.4"]}, "versions from 8.1"),
         ({"suite": "sid"}, "unknown key 'suite'"),
     ],
 )
@@ -97,7 +97,7 @@ def test_a_bad_source_is_refused(inventory: Path, change: dict[str, Any], messag
         ({"php_source": "ondrej"}, "it must be sury or"),
         ({"database_source": "mariadb"}, "database_series is not"),
         ({"database_series": "12.3"}, "add this line to the inventory: database_source: mariadb"),
-        ({"database_series": "10.11"}, "use Debian 12 (base_debian_release: bookworm), or name a repository"),
+        ({"database_series": "10.11"}, "use Debian 12 (base_debian_release: bookworm), or set a repository"),
         ({"database_series": "11.4", "database_source": "mariadb"}, "bookworm and database_source: mariadb"),
         ({"database_series": "latest"}, "database_series is 'latest'"),
         ({"database_series": "11.8", "base_debian_release": "bookworm"}, "Debian 12 has MariaDB 10.11"),
@@ -229,7 +229,7 @@ def test_an_upgrade_changes_the_series_only_without_the_setting(inventory: Path)
         environment = load(inventory, base_debian_release=BOOKWORM.name, **variables)
         return list(judge_upgrade(Upgrade(environment, BOOKWORM, TRIXIE)))
 
-    assert "MariaDB 11.8 joins a cluster of 10.11" in str(judged())
+    assert "MariaDB 11.8 can join a 10.11 cluster" in str(judged())
     assert judged(database_series="10.11", database_source=setting(inventory)) == []
     assert judged(database_series="11.8", database_source="mariadb") == []
     [refusal] = judged(database_series="10.11")

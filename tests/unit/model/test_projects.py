@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`trivet_projects` is checked before anything is touched."""
+"""Validation of `trivet_projects`."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def shop(**changed: Any) -> dict[str, Any]:
     return {"branches": {"production": "production"}, "keys": [{"name": "anna", "key": KEY}], **changed}
 
 
-def test_none_is_none() -> None:
+def test_an_empty_value_means_no_projects() -> None:
     assert projects_of(None, "here") == {} == projects_of({}, "here")
 
 
@@ -33,37 +33,37 @@ def test_a_project_has_branches_and_pushers() -> None:
 @pytest.mark.parametrize(
     ("value", "words"),
     [
-        ([], "takes a dictionary"),
+        ([], "must be a dictionary"),
         ({"Shop": shop()}, "lower-case"),
         ({"../x": shop()}, "lower-case"),
-        ({"shop": []}, "takes the keys"),
-        ({"shop": shop(other=1)}, "takes the keys"),
-        ({"shop": shop(integration="yes")}, r"shop\.integration is 'yes'; it takes true or false"),
-        ({"shop": shop(branches={})}, "takes the environment"),
-        ({"shop": shop(branches={"a..b": "x"})}, "cannot name a branch"),
-        ({"shop": shop(branches={"-x": "x"})}, "cannot name a branch"),
-        ({"shop": shop(branches={"x y": "x"})}, "cannot name a branch"),
-        ({"shop": shop(branches={"x": "../y"})}, "cannot name an environment"),
-        ({"shop": shop(branches={"a": "x", "b": "x"})}, "named by two branches"),
-        ({"shop": shop(keys={})}, "takes a list"),
-        ({"shop": shop(keys=[{"name": "anna"}])}, "takes a list"),
-        ({"shop": shop(keys=[{"name": 'a"b', "key": KEY}])}, "cannot name a person"),
-        ({"shop": shop(keys=[{"name": "a b", "key": KEY}])}, "cannot name a person"),
-        ({"shop": shop(keys=[{"name": "anna", "key": "secret"}])}, "no public SSH key"),
-        ({"shop": shop(keys=[{"name": "anna", "key": f"{KEY}\n{OTHER}"}])}, "no public SSH key"),
+        ({"shop": []}, "no keys other than"),
+        ({"shop": shop(other=1)}, "no keys other than"),
+        ({"shop": shop(integration="yes")}, r"shop\.integration is 'yes'; it must be true or false"),
+        ({"shop": shop(branches={})}, "must map branches to environments"),
+        ({"shop": shop(branches={"a..b": "x"})}, "not a valid branch name"),
+        ({"shop": shop(branches={"-x": "x"})}, "not a valid branch name"),
+        ({"shop": shop(branches={"x y": "x"})}, "not a valid branch name"),
+        ({"shop": shop(branches={"x": "../y"})}, "not a valid environment name"),
+        ({"shop": shop(branches={"a": "x", "b": "x"})}, "two branches deploy to x"),
+        ({"shop": shop(keys={})}, "must be a list"),
+        ({"shop": shop(keys=[{"name": "anna"}])}, "must be a list"),
+        ({"shop": shop(keys=[{"name": 'a"b', "key": KEY}])}, "not a valid user name"),
+        ({"shop": shop(keys=[{"name": "a b", "key": KEY}])}, "not a valid user name"),
+        ({"shop": shop(keys=[{"name": "anna", "key": "secret"}])}, "not a public SSH key"),
+        ({"shop": shop(keys=[{"name": "anna", "key": f"{KEY}\n{OTHER}"}])}, "not a public SSH key"),
         ({"shop": shop(keys=[{"name": "anna", "key": f'command="id" {KEY}'}])}, "options before its type"),
         ({"shop": shop(keys=[{"name": "anna", "key": "{{ lookup('file', 'anna.pub') }}"}])}, "is a template"),
         ({"shop": shop(keys=[{"name": "anna", "key": "---- BEGIN SSH2 PUBLIC KEY ----"}])}, "PuTTY's format"),
         ({"shop": shop(keys=[{"name": "anna", "key": KEY}, {"name": "ben", "key": KEY}])}, "have the same key"),
-        ({"shop": shop(), "blog": shop()}, "both go to production"),
+        ({"shop": shop(), "blog": shop()}, "both deploy to production"),
     ],
 )
-def test_what_is_wrong_is_named(value: Any, words: str) -> None:
+def test_reports_invalid_settings(value: Any, words: str) -> None:
     with pytest.raises(InputError, match=words):
         projects_of(value, "here")
 
 
 @pytest.mark.parametrize("key", [f"{KEY}\n", f" {KEY}", KEY.replace(" ", "\t"), KEY.replace(" ", "  ")])
-def test_white_space_in_a_key_does_not_count(key: str) -> None:
+def test_normalizes_whitespace_in_a_key(key: str) -> None:
     (project,) = projects_of({"shop": shop(keys=[{"name": "anna", "key": key}])}, "here").values()
     assert project.keys == (("anna", KEY),)

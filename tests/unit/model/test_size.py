@@ -19,12 +19,12 @@ def test_names_are_the_cpu_total_of_three_nodes() -> None:
 
 @pytest.mark.parametrize("name", ["", "7", "six", "-6"])
 def test_unknown_sizes_are_refused(name: str) -> None:
-    with pytest.raises(InputError, match="is not in the table"):
+    with pytest.raises(InputError, match="unknown size"):
         size_named(name)
 
 
 @given(st.sampled_from(list(SIZES)), st.floats(0.01, 1), st.integers(1, 64))
-def test_scaling_never_gives_nothing_nor_more_than_the_machine(name: str, factor: float, limit: int) -> None:
+def test_a_scaled_size_is_positive_and_within_the_cpu_limit(name: str, factor: float, limit: int) -> None:
     size = scaled(SIZES[name], factor, limit)
     assert 1 <= size.cpus <= min(limit, max(1, SIZES[name].cpus))
     assert size.memory_mib <= SIZES[name].memory_mib

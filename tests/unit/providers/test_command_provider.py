@@ -24,7 +24,7 @@ NODE = Node("node-2", 2, "192.0.2.2")
 
 @pytest.fixture
 def program(tmp_path: Path) -> Path:
-    """Logs how it is called; fails for the verb in the file `fails`."""
+    """A program that logs its calls, and fails the action named in the file `fails`."""
     path = tmp_path / "machines"
     path.write_text(
         f'#!/bin/sh\ncd {tmp_path}\necho "$*" "$TRIVET_NODE" "$TRIVET_ADDRESS" "$TRIVET_SIZE" "$TRIVET_CPUS"'
@@ -48,7 +48,7 @@ def environment(program: str) -> Environment:
     )
 
 
-def test_each_verb_is_one_call_that_names_the_machine(program: Path) -> None:
+def test_each_action_is_one_call_with_the_machine_name(program: Path) -> None:
     provider = provider_for(environment(str(program)))
     provider.check(NODE)
     provider.stop(NODE)
@@ -64,7 +64,7 @@ def test_each_verb_is_one_call_that_names_the_machine(program: Path) -> None:
 
 
 @pytest.mark.parametrize("verb", ["check", "stop", "resize", "start"])
-def test_a_verb_that_fails_is_named_with_the_programs_last_words(program: Path, verb: str) -> None:
+def test_reports_a_failed_action_with_the_last_output(program: Path, verb: str) -> None:
     (program.parent / "fails").write_text(verb)
     provider = CommandProvider(environment(str(program)))
     calls = {
@@ -81,37 +81,35 @@ def test_a_verb_that_fails_is_named_with_the_programs_last_words(program: Path, 
     assert raised.value.message == f"{program} {verb} node-2 failed with exit code 7: quota exceeded"
 
 
-def test_a_program_that_never_ends_is_ended_with_its_children(
+def test_terminates_a_hung_program_and_its_children(
     program: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     program.write_text(f"#!/bin/sh\nsleep 60 & echo $! > {tmp_path}/child\nwait\n")
     monkeypatch.setattr("trivet.machines.providers.command.TIMEOUT_SECONDS", 1.5)
-    with pytest.raises(TrivetError, match="stop node-2 did not end within"):
+    with pytest.raises(TrivetError, match="stop node-2 timed out after"):
         CommandProvider(environment(str(program))).stop(NODE)
-    # A signal takes effect when its process gets a core.
+    # A signal takes effect only when its process is next scheduled.
     until(lambda: not alive(int((tmp_path / "child").read_text())))
 
 
-def test_a_program_that_ignores_the_polite_signal_is_killed(
-    program: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_kills_a_program_that_ignores_sigterm(program: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     program.write_text(f"#!/bin/sh\ntrap '' TERM\necho $$ > {tmp_path}/self\nwhile :; do sleep 0.1; done\n")
     monkeypatch.setattr("trivet.machines.providers.command.TIMEOUT_SECONDS", 1.5)
     monkeypatch.setattr("trivet.machines.providers.command.GRACE_SECONDS", 0.5)
-    with pytest.raises(TrivetError, match="did not end within"):
+    with pytest.raises(TrivetError, match="timed out after"):
         CommandProvider(environment(str(program))).stop(NODE)
     assert not alive(int((tmp_path / "self").read_text()))
 
 
 @pytest.mark.parametrize("program", ["", "/nowhere/machines"])
-def test_a_program_that_is_not_there_is_found_before_anything_is_touched(program: str) -> None:
+def test_rejects_a_missing_program_up_front(program: str) -> None:
     with pytest.raises(InputError, match="trivet_provider_command"):
         provider_for(environment(program))
 
 
-def test_an_unknown_provider_is_named() -> None:
+def test_reports_an_unknown_provider() -> None:
     unknown = replace(environment("true"), variables={"trivet_provider": "clouds"})
-    with pytest.raises(InputError, match="'clouds'; it takes incus, command, aws or hetzner"):
+    with pytest.raises(InputError, match="'clouds'; it must be incus, command, aws or hetzner"):
         provider_for(unknown)
 
 
@@ -120,13 +118,13 @@ EXAMPLE = Path(__file__).parents[3] / "docs" / "examples" / "command_provider.py
 
 @pytest.fixture
 def machines(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The folder in which the example of the documentation keeps its machines."""
+    """The directory in which the documented example program stores its machines."""
     folder = tmp_path / "machines"
     monkeypatch.setenv("MACHINES", str(folder))
     return folder
 
 
-def test_the_example_does_every_verb_and_every_verb_twice(machines: Path) -> None:
+def test_the_example_implements_every_action_idempotently(machines: Path) -> None:
     said: list[str] = []
     provider = CommandProvider(environment(str(EXAMPLE)), said.append)
     address = provider.create("web-1", "6")
@@ -153,10 +151,10 @@ def test_the_example_does_every_verb_and_every_verb_twice(machines: Path) -> Non
     assert [path.name for path in machines.glob("*.json")] == ["web-2.json"]
 
 
-def test_the_example_gives_a_replaced_machine_its_address_again(machines: Path) -> None:
+def test_the_example_keeps_the_address_of_a_replaced_machine(machines: Path) -> None:
     provider = CommandProvider(environment(str(EXAMPLE)))
     provider.create("node-2", "6", NODE.address)
-    # Also while the old machine is still there, which has the address.
+    # This also works while the old machine still has the address.
     provider.check_create("node-2", "6", NODE.address)
     provider.delete(NODE)
     provider.check_create("node-2", "6", NODE.address)
@@ -165,7 +163,7 @@ def test_the_example_gives_a_replaced_machine_its_address_again(machines: Path) 
         provider.check_create("node-3", "6", NODE.address)
 
 
-def test_the_example_says_why_it_refuses(machines: Path) -> None:
+def test_the_example_explains_its_errors(machines: Path) -> None:
     provider = CommandProvider(environment(str(EXAMPLE)))
     with pytest.raises(TrivetError, match="check node-2 failed with exit code 1: there is no machine node-2"):
         provider.check(NODE)
@@ -174,7 +172,7 @@ def test_the_example_says_why_it_refuses(machines: Path) -> None:
         provider.resize(replace(NODE, address=address), "12")
 
 
-def test_a_program_that_makes_no_machines_refuses_to_make_one(program: Path) -> None:
+def test_check_create_fails_if_the_program_does_not_support_it(program: Path) -> None:
     program.write_text('#!/bin/sh\necho "$1 is not made by this program" >&2; exit 64\n')
     with pytest.raises(TrivetError, match="check-create node-2 failed with exit code 64: check-create is not made"):
         CommandProvider(environment(str(program))).check_create("node-2", "6", NODE.address)
@@ -202,24 +200,24 @@ def test_the_request_is_one_line_of_json(program: Path, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("answer", "complaint"),
     [
-        ("", "answered no address; expected is a line such as"),
-        ("made it", "answered no address"),
-        ('{"address": "web-1.example"}', "'web-1.example', which is no IPv4 address"),
-        ('{"address": 17}', "17, which is no IPv4 address"),
+        ("", "returned no address; expected a line such as"),
+        ("made it", "returned no address"),
+        ('{"address": "web-1.example"}', "'web-1.example', which is not an IPv4 address"),
+        ('{"address": 17}', "17, which is not an IPv4 address"),
         ('{"address": "192.0.2.9"', "which is not JSON"),
         ('{"address": "192.0.2.2"}', "192.0.2.2, which is the address of node-2"),
         ('{"address": "192.0.2.31"}', "192.0.2.31, which is the address of web-2"),
         ('{"address": "192.0.2.22"}', "192.0.2.22, which is the address of a gateway"),
     ],
 )
-def test_an_answer_without_a_usable_address_says_what_was_expected(program: Path, answer: str, complaint: str) -> None:
+def test_explains_a_response_without_a_usable_address(program: Path, answer: str, complaint: str) -> None:
     program.write_text(f"#!/bin/sh\nprintf '%s' '{answer}'\n")
     with pytest.raises(TrivetError, match="create web-1") as raised:
         CommandProvider(environment(str(program))).create("web-1", "6")
     assert complaint in raised.value.message
 
 
-def test_progress_is_told_while_the_program_runs(program: Path) -> None:
+def test_reports_progress_while_the_program_runs(program: Path) -> None:
     told: list[float] = []
     program.write_text('#!/bin/sh\necho \'{"progress": "waiting"}\'\nsleep 1\n')
     begun = time.monotonic()
@@ -228,7 +226,7 @@ def test_progress_is_told_while_the_program_runs(program: Path) -> None:
     assert time.monotonic() - told[0] > 0.5, f"told after the end, {told[0] - begun:.1f} s after the start"
 
 
-def test_ctrl_c_ends_trivet_and_not_the_program(program: Path, tmp_path: Path) -> None:
+def test_ctrl_c_stops_trivet_but_not_the_program(program: Path, tmp_path: Path) -> None:
     program.write_text(
         f"#!/bin/sh\ntouch {tmp_path}/begun\nsleep 1\necho words\necho more >&2\ntouch {tmp_path}/ended\n"
     )
@@ -247,7 +245,7 @@ def test_ctrl_c_ends_trivet_and_not_the_program(program: Path, tmp_path: Path) -
         text=True,
     )
     until(lambda: (tmp_path / "begun").exists())
-    # As the terminal does: to the whole group in the foreground.
+    # Like a terminal, signal the whole foreground process group.
     os.killpg(process.pid, signal.SIGINT)
     _, error = process.communicate(timeout=30)
     assert process.returncode != 0 and "KeyboardInterrupt" in error
@@ -255,7 +253,7 @@ def test_ctrl_c_ends_trivet_and_not_the_program(program: Path, tmp_path: Path) -
     until(lambda: (tmp_path / "ended").exists())
 
 
-def test_a_file_that_cannot_be_executed_is_named(program: Path) -> None:
+def test_reports_a_file_that_cannot_be_executed(program: Path) -> None:
     program.write_text("#!/nowhere/shell\n")
     with pytest.raises(TrivetError, match="stop node-2 could not be started"):
         CommandProvider(environment(str(program))).stop(NODE)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The provider of labs, as far as it decides without Incus."""
+"""The lab provider's logic, without Incus."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def instance(lab: str) -> Instance:
 
 
 @pytest.mark.parametrize("present", [{}, {"lab-1": instance("lab")}])
-def test_a_machine_that_is_there_or_gone_can_be_made_anew(
+def test_can_recreate_an_existing_or_missing_machine(
     present: dict[str, Instance], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(LabState, "load", lambda _name: STATE)
@@ -45,16 +45,16 @@ def test_a_machine_that_is_there_or_gone_can_be_made_anew(
     assert answers == [], "Incus was not asked"
 
 
-def test_the_name_of_another_labs_machine_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_rejects_the_name_of_another_labs_machine(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(LabState, "load", lambda _name: STATE)
     monkeypatch.setattr(instances, "listed", lambda: {"lab-1": instance("other")})
-    with pytest.raises(InputError, match="lab-1 exists that belongs to lab other"):
+    with pytest.raises(InputError, match="lab-1 already belongs to lab other"):
         provider_for(ENVIRONMENT).check_create("lab-1", "6", "10.0.0.11")
 
 
 @pytest.fixture
 def calls(monkeypatch: pytest.MonkeyPatch) -> list[tuple[object, ...]]:
-    """What Incus and the kernel are told."""
+    """Record the calls to Incus and to the kernel."""
     told: list[tuple[object, ...]] = []
     monkeypatch.setattr(LabState, "load", lambda _name: STATE)
     monkeypatch.setattr(instances, "start", lambda name: told.append(("start", name)))
@@ -64,7 +64,7 @@ def calls(monkeypatch: pytest.MonkeyPatch) -> list[tuple[object, ...]]:
     return told
 
 
-def test_an_allowance_is_set_while_the_container_takes_part(calls: list[tuple[object, ...]]) -> None:
+def test_clears_cpu_idle_before_setting_an_allowance(calls: list[tuple[object, ...]]) -> None:
     LabPriorities().lower_node_priority("lab-1")
     assert calls == [("idle", "lab-1", False), ("allowance", "lab-1", 10), ("idle", "lab-1", True)]
     calls.clear()
@@ -72,14 +72,14 @@ def test_an_allowance_is_set_while_the_container_takes_part(calls: list[tuple[ob
     assert calls == [("idle", "lab-1", False), ("allowance", "lab-1", 100)]
 
 
-def test_only_where_machines_share_cores_somebody_comes_first() -> None:
+def test_only_labs_have_cpu_priorities() -> None:
     assert isinstance(core_priorities(ENVIRONMENT), LabPriorities)
     other = replace(ENVIRONMENT, variables={"trivet_provider": "command"})
     assert isinstance(core_priorities(other), OwnCores)
 
 
 @pytest.mark.parametrize(("allowance", "low"), [("10%", [("idle", "lab-1", True)]), ("100%", [])])
-def test_a_container_of_low_priority_has_it_after_a_stop_too(
+def test_a_low_priority_survives_a_restart(
     allowance: str, low: list[tuple[object, ...]], calls: list[tuple[object, ...]], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     started = Instance("lab-1", "Running", 1, 1024, "lab", made=True, cpu_allowance=allowance)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a machine that was just made or started is waited for."""
+"""Waiting for SSH on a newly created or started machine."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from trivet.model import Environment, Node
 NODE = Node("node-2", 2, "192.0.2.12")
 ENVIRONMENT = Environment("test", Path("inventories/test"), (NODE,), ("192.0.2.22",), "6", "shop.example")
 
-# In the words of OpenSSH (sshconnect.c), shortened: another key, none with StrictHostKeyChecking=yes, none by default.
+# Shortened OpenSSH errors (sshconnect.c): a changed key, and an unknown key with strict and with default checking.
 CHANGED = """\
 @@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@
 @    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @
@@ -31,7 +31,7 @@ UNTOLD = "Host key verification failed."
 
 
 class FakeNodes:
-    """Nodes of which the one says what `errors` has, then answers."""
+    """Nodes whose commands fail with each of `errors` in turn, and then succeed."""
 
     errors: list[str]
 
@@ -56,7 +56,7 @@ def quick(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(reachable, "PAUSE_SECONDS", 0)
 
 
-def test_a_machine_that_boots_is_waited_for() -> None:
+def test_waits_for_a_booting_machine() -> None:
     FakeNodes.errors = ["Connection refused", "No route to host"]
     wait_for_ssh(ENVIRONMENT, NODE)
     assert FakeNodes.errors == []
@@ -70,16 +70,16 @@ def test_a_machine_that_boots_is_waited_for() -> None:
         (UNTOLD, UNTOLD),
     ],
 )
-def test_a_host_key_that_is_not_known_is_not_waited_for(error: str, words: str) -> None:
+def test_fails_immediately_on_a_host_key_error(error: str, words: str) -> None:
     FakeNodes.errors = [error]
     with pytest.raises(TrivetError) as raised:
         wait_for_ssh(ENVIRONMENT, NODE)
-    assert raised.value.message == f"node-2 runs, but SSH to 192.0.2.12 is refused for its host key: {words}"
+    assert raised.value.message == f"node-2 is running, but the SSH host key of 192.0.2.12 was rejected: {words}"
     assert str(raised.value.next_command).startswith("ssh-keygen -R 192.0.2.12; ssh root@192.0.2.12 true")
 
 
-def test_a_machine_that_never_answers_is_given_up_with_what_ssh_said(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_times_out_with_the_ssh_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(reachable, "WAIT_SECONDS", -1)
     FakeNodes.errors = ["Permission denied (publickey)"]
-    with pytest.raises(TrivetError, match=r"takes no command over SSH after .*Permission denied \(publickey\)"):
+    with pytest.raises(TrivetError, match=r"SSH still fails after .*Permission denied \(publickey\)"):
         wait_for_ssh(ENVIRONMENT, NODE)

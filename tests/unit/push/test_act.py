@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a developer may ask for by SSH: the verbs of their role, in their projects, without a way around."""
+"""Authorization of commands over SSH, by role and by project."""
 
 from __future__ import annotations
 
@@ -34,15 +34,19 @@ def registry(tmp_path: Path) -> Registry:
         ("logs main error -n 5 --follow", "logs -n 5 --follow -- shop:main error"),
         ("db dump main", "db dump --file - -- shop:main"),
         ("environment sync x code data", "environment sync --yes -- shop:x code data"),
+        ("environment sleep main", "environment sleep -- shop:main"),
+        ("environment pause main", "environment sleep -- shop:main"),
+        ("environment wake main --json", "environment wake --json -- shop:main"),
+        ("environment resume main --json", "environment wake --json -- shop:main"),
         ("console", "desk link"),
         ("ssh main", "ssh -- shop:main"),
     ],
 )
-def test_a_contributor_gets_the_command(registry: Registry, asked: str, words: str) -> None:
+def test_builds_the_command_for_a_contributor(registry: Registry, asked: str, words: str) -> None:
     assert granted(SETTINGS, registry, "ben", asked) == words.split()
 
 
-def test_what_follows_the_branch_is_the_applications(registry: Registry) -> None:
+def test_passes_the_text_after_the_branch_to_the_application(registry: Registry) -> None:
     text = "php -r 'echo \"a b\";' | cat; rsync --server . /app"
     for between in (" ", " -- "):
         words = granted(SETTINGS, registry, "ben", f"ssh main{between}{text}")
@@ -52,7 +56,7 @@ def test_what_follows_the_branch_is_the_applications(registry: Registry) -> None
     assert words == ["db", "sql", "-r", "database", "--", "shop:main", query]
 
 
-def test_an_environment_is_named_as_its_host(registry: Registry) -> None:
+def test_accepts_an_environment_id_as_the_branch(registry: Registry) -> None:
     found = registry.new("shop", "feature/x", "shops.example", None)
     other = registry.new("blog", "main", "shops.example", None)
     assert granted(SETTINGS, registry, "ben", f"ssh {found.id} id")[2] == "shop:feature/x"
@@ -60,11 +64,11 @@ def test_an_environment_is_named_as_its_host(registry: Registry) -> None:
         granted(SETTINGS, registry, "ben", f"ssh {other.id} id")
 
 
-def test_the_name_of_a_host_is_no_way_around_project_and_role(registry: Registry) -> None:
+def test_an_environment_id_does_not_bypass_project_or_role(registry: Registry) -> None:
     own, other = (registry.new(project, "main", "shops.example", None) for project in ("shop", "blog"))
     with pytest.raises(InputError, match="ben has no project blog"):
         granted(SETTINGS, registry, "ben", f"ssh shop:{other.id} id")
-    with pytest.raises(InputError, match="carl is viewer of main"):
+    with pytest.raises(InputError, match="carl has the role viewer on main"):
         granted(SETTINGS, registry, "carl", f"ssh shop:{own.id} id")
     decoy = registry.new("shop", other.id, "shops.example", None)
     with pytest.raises(InputError, match="name of another environment"):
@@ -74,54 +78,57 @@ def test_the_name_of_a_host_is_no_way_around_project_and_role(registry: Registry
 @pytest.mark.parametrize(
     ("person", "asked", "words"),
     [
-        ("ben", "environment delete main", "ben is contributor of main, and this takes admin"),
-        ("ben", "variable set main X 1", "this takes admin"),
-        ("vera", "ssh main", "vera is viewer of main, and this takes contributor"),
-        ("vera", "branch staging main", "vera is viewer of main"),
-        ("carl", "db dump main", "carl is viewer of main"),
+        ("ben", "environment delete main", "ben has the role contributor on main, but this requires admin"),
+        ("ben", "variable set main X 1", "this requires admin"),
+        ("vera", "ssh main", "vera has the role viewer on main, but this requires contributor"),
+        ("vera", "environment pause main", "but this requires contributor"),
+        ("vera", "environment resume main", "but this requires contributor"),
+        ("ben", "environment pause main --json", "--json is not allowed over SSH; environment pause accepts no"),
+        ("vera", "branch staging main", "vera has the role viewer on main"),
+        ("carl", "db dump main", "carl has the role viewer on main"),
         ("ben", "ssh blog:main", "ben has no project blog"),
         ("eve", "environment list", "eve has"),
-        ("ben", "db dump main --file /etc/passwd", "and not --file"),
-        ("ben", "db dump --file=/etc/passwd main", "and not --file=/etc/passwd"),
-        ("ben", "ssh --machine main", "and not --machine"),
-        ("ben", "ssh", "name the branch"),
-        ("ben", "mount upload main pub/media /etc", "this account takes"),
-        ("ben", "environment push /etc main", "this account takes"),
-        ("ben", "deploy production /etc", "this account takes"),
+        ("ben", "db dump main --file /etc/passwd", "--file is not allowed"),
+        ("ben", "db dump --file=/etc/passwd main", "--file=/etc/passwd is not allowed"),
+        ("ben", "ssh --machine main", "--machine is not allowed"),
+        ("ben", "ssh", "missing branch"),
+        ("ben", "mount upload main pub/media /etc", "this account accepts only"),
+        ("ben", "environment push /etc main", "this account accepts only"),
+        ("ben", "deploy production /etc", "this account accepts only"),
         ("ben", "logs main 'error", "No closing quotation"),
-        ("ben", "console anna", "takes nothing more"),
-        ("anna", "restore production", "this account takes"),
-        ("ben", "", "this account takes"),
+        ("ben", "console anna", "takes no arguments"),
+        ("anna", "restore production", "this account accepts only"),
+        ("ben", "", "this account accepts only"),
     ],
 )
-def test_what_a_role_does_not_have_is_refused(registry: Registry, person: str, asked: str, words: str) -> None:
+def test_rejects_disallowed_commands(registry: Registry, person: str, asked: str, words: str) -> None:
     with pytest.raises(InputError, match=words):
         granted(SETTINGS, registry, person, asked)
 
 
-def test_a_refusal_is_told_with_what_to_do(registry: Registry) -> None:
+def test_formats_an_error_with_its_next_command(registry: Registry) -> None:
     with pytest.raises(InputError) as refused:
         granted(SETTINGS, registry, "ben", "environment delete main")
     assert told(refused.value)[1:] == ["  next: ask an admin of the project"]
     assert told(InputError("why")) == ["E: why"]
 
 
-def test_a_role_may_hold_for_a_branch_alone(registry: Registry) -> None:
+def test_a_role_can_apply_to_one_branch(registry: Registry) -> None:
     assert granted(SETTINGS, registry, "vera", "ssh staging id")
     assert granted(SETTINGS, registry, "vera", "environment info main")
     assert granted(SETTINGS, registry, "anna", "environment delete main")[-1] == "shop:main"
 
 
-def test_the_data_of_a_parent_need_the_role_there(registry: Registry) -> None:
+def test_copying_a_parents_data_requires_the_role_on_the_parent(registry: Registry) -> None:
     main = registry.new("shop", "main", "shops.example", None)
     registry.new("shop", "staging", "shops.example", main)
-    with pytest.raises(InputError, match="vera is viewer of main"):
+    with pytest.raises(InputError, match="vera has the role viewer on main"):
         granted(SETTINGS, registry, "vera", "environment sync staging data")
 
 
 @settings(suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(st.sampled_from(sorted(VERBS)), st.lists(st.text(alphabet="ab-:/'\" \\\n;$", max_size=8), max_size=5))
-def test_no_text_becomes_an_option_that_is_not_allowed(registry: Registry, verb: str, parts: list[str]) -> None:
+def test_no_input_produces_a_disallowed_option(registry: Registry, verb: str, parts: list[str]) -> None:
     try:
         words = granted(SETTINGS, registry, "anna", f"{verb} {' '.join(parts)}")
     except InputError:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is kept of a push, and what another one waits for."""
+"""Activity records and the push queue."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def begun(directory: Path, told: list[str], new: str = PUSH.new) -> Activity:
     return Activity.begin(directory, told.append, kind="push", project="shop", push=push, by="anna")
 
 
-def test_an_activity_is_kept_with_its_log(tmp_path: Path) -> None:
+def test_stores_an_activity_with_its_log(tmp_path: Path) -> None:
     told: list[str] = []
     activity = begun(tmp_path, told)
     activity.line("Building")
@@ -39,7 +39,7 @@ def test_an_activity_is_kept_with_its_log(tmp_path: Path) -> None:
     assert activities(tmp_path, "other") == []
 
 
-def test_one_that_cannot_be_read_hides_no_other_and_is_told(tmp_path: Path) -> None:
+def test_reports_an_unreadable_record_and_lists_the_others(tmp_path: Path) -> None:
     for state in (DONE, REFUSED):
         begun(tmp_path, []).end(state, state)
     first, second = sorted(tmp_path.glob("*.json"))
@@ -67,13 +67,13 @@ def test_an_activity_whose_process_was_killed_has_failed(tmp_path: Path) -> None
 
 
 @pytest.mark.parametrize("name", ["x", "../x", "", "*"])
-def test_only_what_is_listed_has_a_log(tmp_path: Path, name: str) -> None:
+def test_reads_logs_of_listed_activities_only(tmp_path: Path, name: str) -> None:
     (tmp_path / "x.log").write_text("secret")
     with pytest.raises(InputError, match="no activity"):
         log_of(tmp_path, name)
 
 
-def test_a_second_push_waits_and_says_for_whom(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_second_push_waits_and_names_the_first(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(turn, "POLL_SECONDS", 0.01)
     first, told = begun(tmp_path, []), []
     entered = threading.Event()
@@ -100,21 +100,21 @@ def test_a_second_push_waits_and_says_for_whom(tmp_path: Path, monkeypatch: pyte
     assert "by anna" in told[0]
 
 
-def test_nobody_waits_without_an_end(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waiting_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(turn, "POLL_SECONDS", 0.01)
     told: list[str] = []
-    with pytest.raises(LeaseHeld, match="waited 0 s in vain for a rotation"):
-        Queue(tmp_path, "e", 0.05, told.append).until(lambda: "a rotation")
-    assert told == ["Waiting for a rotation"]
+    with pytest.raises(LeaseHeld, match="timed out after 0 s waiting for a rollout"):
+        Queue(tmp_path, "e", 0.05, told.append).until(lambda: "a rollout")
+    assert told == ["Waiting for a rollout"]
 
 
-def test_another_environment_is_not_waited_for(tmp_path: Path) -> None:
+def test_does_not_wait_for_another_environment(tmp_path: Path) -> None:
     told: list[str] = []
     with Queue(tmp_path, "a", 1, told.append).turn("1"), Queue(tmp_path, "b", 1, told.append).turn("2"):
         assert told == []
 
 
-def test_who_was_overtaken_while_waiting_is_refused(tmp_path: Path) -> None:
+def test_detects_a_push_superseded_while_waiting(tmp_path: Path) -> None:
     own = begun(tmp_path, [])
     faster = begun(tmp_path, [], new="c" * 40)
     assert overtaken(own.record, activities(tmp_path)) is None
@@ -124,6 +124,6 @@ def test_who_was_overtaken_while_waiting_is_refused(tmp_path: Path) -> None:
     save(tmp_path, faster.record)
     found = overtaken(own.record, activities(tmp_path))
     assert found is not None and found.id == faster.record.id
-    # One that stands on it goes on from there.
+    # A push that builds on the other one may continue.
     own.record.old = "c" * 40
     assert overtaken(own.record, activities(tmp_path)) is None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Administrators are a type: no name of a person makes one."""
+"""Administrator is a type: no user name can grant its rights."""
 
 from __future__ import annotations
 
@@ -20,41 +20,41 @@ SHOP = Project("shop", {"main": "production"}, ("anna", "eve@example.com"), True
 
 
 @pytest.mark.parametrize("name", ["ben@example.com", "root@grid", "@", "administrator", ""])
-def test_a_person_without_a_key_is_no_administrator_whatever_the_name(name: str) -> None:
+def test_no_name_makes_a_user_an_administrator(name: str) -> None:
     with pytest.raises(InputError, match="has no project shop"):
         SHOP.need(name, CONTRIBUTOR, "main")
     SHOP.need(Administrator(name), ADMIN, "main")
 
 
-def test_a_role_holds_for_a_name_that_is_an_address() -> None:
-    with pytest.raises(InputError, match=r"eve@example.com is viewer of main"):
+def test_roles_apply_to_email_addresses() -> None:
+    with pytest.raises(InputError, match=r"eve@example.com has the role viewer on main"):
         SHOP.need("eve@example.com", CONTRIBUTOR, "main")
 
 
-def test_another_process_is_told_the_type() -> None:
+def test_passes_the_type_to_another_process() -> None:
     for who in (Administrator("ben@laptop"), "anna", "eve@example.com", ""):
         heard = from_variable(to_variable(who))
         assert heard == who and type(heard) is type(who)
-    with pytest.raises(InputError, match="cannot name a person"):
+    with pytest.raises(InputError, match="not a valid user name"):
         to_variable("administrator:eve")
-    # What is kept of them is their name alone.
+    # Only the name is stored.
     assert type(json.loads(json.dumps(Administrator("ben@laptop")))) is str
 
 
-def test_who_types_on_the_machine_is_an_administrator(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_local_user_is_an_administrator(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("SSH_CONNECTION", raising=False)
     monkeypatch.delenv(PERSON_VARIABLE, raising=False)
     assert isinstance(acting_person(), Administrator)
     for told in ("anna", "eve@example.com"):
         monkeypatch.setenv(PERSON_VARIABLE, told)
         assert type(acting_person()) is str
-    # As an earlier controller has it.
+    # The format that an earlier controller sends.
     monkeypatch.setenv("SSH_CONNECTION", "192.0.2.1 1 192.0.2.2 22")
     monkeypatch.setenv(PERSON_VARIABLE, "ben@laptop")
     assert isinstance(acting_person(), Administrator)
 
 
-def test_the_hook_of_a_merge_knows_an_administrator(tmp_path: Path) -> None:
+def test_the_hook_recognizes_an_administrators_merge(tmp_path: Path) -> None:
     bare = tmp_path / "shop.git"
     subprocess.run(["git", "init", "--quiet", "--bare", str(bare)], check=True)
     tree = subprocess.run(["git", "-C", str(bare), "mktree"], input="", capture_output=True, text=True, check=True)

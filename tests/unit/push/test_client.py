@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A client that is gone is noticed, and never waited for without an end."""
+"""Detecting a disconnected or stalled push client."""
 
 from __future__ import annotations
 
@@ -18,21 +18,21 @@ def test_a_long_line_arrives_whole() -> None:
     assert os.read(reader, 65536) == b"x" * 20000 + b"\n"
 
 
-def test_nobody_at_the_other_end() -> None:
+def test_fails_on_a_closed_pipe() -> None:
     reader, writer = os.pipe()
     os.close(reader)
     with pytest.raises(BrokenPipeError):
         Client(writer).write("x")
 
 
-def test_a_reader_that_reads_nothing_any_more(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_times_out_if_the_client_stops_reading(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client, "PATIENCE_SECONDS", 0.05)
     _reader, writer = os.pipe()
     with pytest.raises(TimeoutError):
         Client(writer).write("x" * 200_000)
 
 
-def test_the_connection_has_ended(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_detects_a_closed_connection(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client, "_comes_from_server", lambda: True)
     _reader, writer = os.pipe()
     connected = Client(writer)
@@ -42,7 +42,7 @@ def test_the_connection_has_ended(monkeypatch: pytest.MonkeyPatch) -> None:
         connected.write("y")
 
 
-def test_a_lost_client_breaks_off_what_can_be_broken_off_and_nothing_else() -> None:
+def test_a_lost_client_interrupts_only_interruptible_steps() -> None:
     told: list[str] = []
 
     def write(line: str) -> None:

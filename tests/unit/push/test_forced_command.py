@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a client asks for over SSH: a push or a fetch of a project of its own, or nothing."""
+"""The forced command allows Git only to push to and fetch from the user's own projects."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ SETTINGS = Settings(
         ("git-receive-pack shop.git", "receive-pack"),
     ],
 )
-def test_what_git_sends_is_understood(command: str, verb: str) -> None:
+def test_parses_git_commands(command: str, verb: str) -> None:
     assert asked(command) == (verb, "shop")
 
 
@@ -69,7 +69,7 @@ def test_everything_else_is_refused(command: str) -> None:
 
 
 @given(st.text())
-def test_no_text_leads_out_of_the_names_of_projects(text: str) -> None:
+def test_no_input_yields_an_invalid_project_name(text: str) -> None:
     for command in (text, f"git-receive-pack '{text}'", f"git-receive-pack {text}"):
         try:
             verb, project = asked(command)
@@ -79,17 +79,17 @@ def test_no_text_leads_out_of_the_names_of_projects(text: str) -> None:
         assert project.isascii() and project.replace("-", "").isalnum() and project[0].isalpha()
 
 
-def test_a_project_of_others_is_as_unknown_as_one_that_is_not_there() -> None:
+def test_hides_other_users_projects() -> None:
     assert allowed(SETTINGS, "anna", "shop").name == "shop"
     told = []
     for name in ("blog", "nothing"):
         with pytest.raises(InputError) as refused:
             allowed(SETTINGS, "anna", name)
         told.append(refused.value.message.replace(name, "X"))
-    assert told[0] == told[1] == "anna has no project X; there is shop"
+    assert told[0] == told[1] == "anna has no project X; available: shop"
 
 
-def test_git_gets_nothing_of_the_client_but_the_version_of_its_protocol() -> None:
+def test_passes_only_the_protocol_version_to_git() -> None:
     given_by_client = {"GIT_PROTOCOL": "version=2", "GIT_DIR": "/", "LD_PRELOAD": "/x", "PATH": "/evil", "HOME": "/h"}
     made = environment_of(given_by_client, "anna")
     assert made["GIT_PROTOCOL"] == "version=2"

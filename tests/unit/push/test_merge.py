@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Branches are merged in a real repository, whose hook decides as that of a grid machine does."""
+"""Merging branches in a real repository, with a hook that accepts or rejects pushes."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Work:
         self.have("main", "file", "one\ntwo\nthree\nfour\nfive\n")
 
     def have(self, branch: str, name: str, text: str, at: str = "") -> str:
-        """Commit a file to a branch and push it; its commit."""
+        """Commit a file to a branch, push it, and return the commit."""
         if at:
             git(self.folder, "checkout", "--quiet", "-B", branch, at)
         elif git(self.folder, "branch", "--list", branch):
@@ -41,7 +41,7 @@ class Work:
         return git(self.folder, "rev-parse", "HEAD")
 
     def hook(self, text: str) -> None:
-        """What decides whether a branch may move."""
+        """Install the pre-receive hook."""
         file = self.bare / "hooks" / "pre-receive"
         file.write_text(f"#!/bin/sh\n{text}\n")
         file.chmod(0o755)
@@ -56,7 +56,7 @@ def work(tmp_path: Path) -> Work:
     return Work(tmp_path)
 
 
-def test_a_branch_without_own_commits_is_moved_on(work: Work) -> None:
+def test_fast_forwards_if_possible(work: Work) -> None:
     new = work.have("feature/x", "more", "x", at="main")
     told: list[str] = []
     work.hook('read old new name; echo "$TRIVET_PUSHER deploys $name"')
@@ -65,7 +65,7 @@ def test_a_branch_without_own_commits_is_moved_on(work: Work) -> None:
     assert told == ["anna deploys refs/heads/main"]
 
 
-def test_both_sides_are_in_a_merge_commit_of_who_merged(work: Work) -> None:
+def test_creates_a_merge_commit_as_the_user(work: Work) -> None:
     theirs = work.have("feature/x", "more", "x", at="main")
     ours = work.have("main", "other", "y")
     commit = work.branches.merge("feature/x", "main", lambda line: None)
@@ -74,7 +74,7 @@ def test_both_sides_are_in_a_merge_commit_of_who_merged(work: Work) -> None:
     assert git(work.bare, "ls-tree", "--name-only", "main").split() == ["file", "more", "other"]
 
 
-def test_a_conflict_names_the_files_and_moves_nothing(work: Work) -> None:
+def test_a_conflict_names_the_files_and_updates_no_branch(work: Work) -> None:
     work.have("feature/x", "file", "one\n2\nthree\nfour\nfive\n", at="main")
     ours = work.have("main", "file", "one\nzwei\nthree\nfour\nfive\n")
     with pytest.raises(InputError, match="both changed file"):
@@ -82,7 +82,7 @@ def test_a_conflict_names_the_files_and_moves_nothing(work: Work) -> None:
     assert git(work.bare, "rev-parse", "main") == ours
 
 
-def test_what_does_not_go_live_moves_nothing(work: Work) -> None:
+def test_a_rejected_push_updates_no_branch(work: Work) -> None:
     before = git(work.bare, "rev-parse", "main")
     work.have("feature/x", "more", "x", at="main")
     work.hook("echo 'E: Error: no way'; exit 1")
@@ -93,9 +93,9 @@ def test_what_does_not_go_live_moves_nothing(work: Work) -> None:
     assert git(work.bare, "rev-parse", "main") == before
 
 
-def test_nothing_to_merge_and_no_branch_are_told(work: Work) -> None:
+def test_reports_nothing_to_merge_and_a_missing_branch(work: Work) -> None:
     work.have("feature/x", "more", "x", at="main")
-    with pytest.raises(InputError, match="feature/x has all that main has"):
+    with pytest.raises(InputError, match="feature/x already contains main"):
         work.branches.merge("main", "feature/x", lambda line: None)
     with pytest.raises(InputError, match="has no branch nowhere"):
         work.branches.merge("nowhere", "main", lambda line: None)
@@ -103,7 +103,7 @@ def test_nothing_to_merge_and_no_branch_are_told(work: Work) -> None:
         Branches(work.bare.with_name("other.git"), "anna")
 
 
-def test_a_branch_begins_where_its_parent_is_and_is_made_once(work: Work) -> None:
+def test_creates_a_branch_from_its_parent_once(work: Work) -> None:
     assert work.branches.begin("feature/Ünö", "main")
     assert work.branches.commit("feature/Ünö") == git(work.bare, "rev-parse", "main")
     work.have("main", "more", "x")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which environment a push is for, and which pushes are refused."""
+"""Mapping a push to its environment, and rejecting invalid pushes."""
 
 from __future__ import annotations
 
@@ -18,45 +18,45 @@ def push(*lines: str) -> Push | None:
     return push_of(refs_of(f"{line}\n" for line in lines), SHOP)
 
 
-def test_a_branch_goes_to_its_environment() -> None:
+def test_maps_a_branch_to_its_environment() -> None:
     assert push(f"{OLD} {NEW} refs/heads/staging") == Push("staging", "qa", OLD, NEW)
 
 
-def test_a_new_branch_has_no_commit_before() -> None:
+def test_a_new_branch_has_no_previous_commit() -> None:
     assert push(f"{NONE} {NEW} refs/heads/production") == Push("production", "production", "", NEW)
 
 
-def test_tags_move_nothing() -> None:
+def test_tags_deploy_nothing() -> None:
     assert push(f"{NONE} {NEW} refs/tags/v1", f"{OLD} {NONE} refs/tags/v0") is None
 
 
-def test_tags_may_come_along() -> None:
+def test_accepts_tags_with_a_branch() -> None:
     assert push(f"{NONE} {NEW} refs/tags/v1", f"{OLD} {NEW} refs/heads/staging") == Push("staging", "qa", OLD, NEW)
 
 
-def test_an_unknown_branch_is_told_the_mapping() -> None:
+def test_an_unknown_branch_error_lists_the_mapping() -> None:
     with pytest.raises(
-        InputError, match=r"feature goes to no environment; production goes to production, staging goes"
+        InputError, match=r"feature is not mapped to an environment; production deploys to production, staging deploys"
     ):
         push(f"{NONE} {NEW} refs/heads/feature")
 
 
-def test_a_branch_that_is_mapped_no_more_may_be_deleted() -> None:
+def test_allows_deleting_an_unmapped_branch() -> None:
     assert push(f"{OLD} {NONE} refs/heads/feature") is None
 
 
-def test_the_branch_of_an_environment_is_not_deleted() -> None:
-    with pytest.raises(InputError, match="production, which serves: it cannot be deleted"):
+def test_rejects_deleting_a_mapped_branch() -> None:
+    with pytest.raises(InputError, match="cannot delete production: it is the branch of the environment"):
         push(f"{OLD} {NONE} refs/heads/production")
 
 
 def test_other_refs_are_refused() -> None:
-    with pytest.raises(InputError, match="refs/notes/commits goes to no environment"):
+    with pytest.raises(InputError, match="refs/notes/commits is not mapped to an environment"):
         push(f"{NONE} {NEW} refs/notes/commits")
 
 
-def test_two_environments_are_two_pushes() -> None:
-    with pytest.raises(InputError, match="production and staging go to environments of their own"):
+def test_rejects_a_push_to_two_environments() -> None:
+    with pytest.raises(InputError, match="production and staging deploy to different environments"):
         push(f"{OLD} {NEW} refs/heads/production", f"{OLD} {NEW} refs/heads/staging")
 
 
@@ -74,17 +74,17 @@ def test_two_environments_are_two_pushes() -> None:
         f"{OLD} {NEW.upper()} refs/heads/production",
     ],
 )
-def test_what_is_no_line_of_git_is_refused(line: str) -> None:
-    with pytest.raises(InputError, match="no line of a hook"):
+def test_rejects_an_invalid_hook_line(line: str) -> None:
+    with pytest.raises(InputError, match="not a valid pre-receive line"):
         push(line)
 
 
-def test_with_integration_every_other_branch_has_an_environment_of_its_own() -> None:
+def test_integration_gives_each_other_branch_an_environment() -> None:
     project = Project("shop", {"production": "production"}, ("anna",), integration=True)
     push = push_of(refs_of([f"{NONE} {NEW} refs/heads/feature/x"]), project)
     assert push is not None
     assert (push.branch, push.environment) == ("feature/x", environment_id("shop", "feature/x"))
     mapped = push_of(refs_of([f"{NONE} {NEW} refs/heads/production"]), project)
     assert mapped is not None and mapped.environment == "production"
-    with pytest.raises(InputError, match="refs/notes/commits goes to no environment"):
+    with pytest.raises(InputError, match="refs/notes/commits is not mapped to an environment"):
         push_of(refs_of([f"{NONE} {NEW} refs/notes/commits"]), project)

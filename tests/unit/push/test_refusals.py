@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Git would refuse after its hook is refused by the hook; what it takes is not."""
+"""The hook rejects exactly the ref updates that Git would reject after it."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def commit(directory: Path, text: str) -> None:
 
 @pytest.fixture
 def work(tmp_path: Path) -> Path:
-    """A work tree of three commits; the first two are in `shop.git` beside it."""
+    """A work tree with three commits. The first two are also in the adjacent `shop.git`."""
     made = tmp_path / "work"
     made.mkdir()
     git(made, "init", "--quiet", "-b", "production")
@@ -60,7 +60,7 @@ def work(tmp_path: Path) -> Path:
 
 def pushed(place: Path, *words: str) -> str:
     said = git(place, "push", "--force", f"file://{place.parent}/shop.git", *words)
-    # What the hook lets through, Git takes.
+    # Git must accept whatever the hook accepts.
     assert ("BUILT" in said) != ("[remote rejected]" in said), said
     return said
 
@@ -71,9 +71,9 @@ def shallow(work: Path) -> Path:
 
 
 @pytest.mark.parametrize("branch", ["production", "feature"])
-def test_a_shallow_clone_of_ci_is_refused_before_the_build(work: Path, branch: str) -> None:
+def test_rejects_a_shallow_ci_clone_before_the_build(work: Path, branch: str) -> None:
     said = pushed(shallow(work), f"HEAD:refs/heads/{branch}")
-    assert "REFUSED the history that is pushed is cut off" in said and "BUILT" not in said
+    assert "REFUSED cannot push from a shallow clone" in said and "BUILT" not in said
     for words in ("fetch-depth: 0", "GIT_DEPTH: 0", "git fetch --unshallow"):
         assert words in said
 
@@ -83,18 +83,18 @@ def test_a_first_push_of_a_shallow_clone_is_refused(work: Path) -> None:
     for name in git(shop, "for-each-ref", "--format=%(refname)").split():
         git(shop, "update-ref", "-d", name)
     git(shop, "gc", "--quiet", "--prune=now")
-    assert "REFUSED the history" in pushed(shallow(work), "HEAD:refs/heads/production")
+    assert "REFUSED cannot push from a shallow clone" in pushed(shallow(work), "HEAD:refs/heads/production")
 
 
-def test_a_shallow_clone_whose_history_is_there_may_push(work: Path) -> None:
-    """Git takes it: the repository has what the clone was cut off at."""
+def test_accepts_a_shallow_clone_whose_history_is_present(work: Path) -> None:
+    """Git accepts it, because the repository has the clone's boundary commit."""
     git(work, "reset", "--quiet", "--hard", "HEAD~1")
     ci = shallow(work)
     commit(ci, "four")
     assert "BUILT" in pushed(ci, "HEAD:refs/heads/production")
 
 
-def test_what_a_killed_push_left_refuses_no_other(work: Path) -> None:
+def test_ignores_the_shallow_file_of_a_killed_push(work: Path) -> None:
     left = work.parent / "shop.git" / "shallow_abcdef"
     left.write_text(git(work, "rev-parse", "HEAD"))
     os.utime(left, (time.time() - 60, time.time() - 60))
@@ -104,27 +104,27 @@ def test_what_a_killed_push_left_refuses_no_other(work: Path) -> None:
 def test_an_annotated_tag_is_refused_as_a_branch_before_the_build(work: Path) -> None:
     git(work, "tag", "--annotate", "--message", "one", "v1")
     said = pushed(work, "v1:refs/heads/production")
-    assert "REFUSED production would be at a tag" in said and "BUILT" not in said
+    assert "REFUSED production would point to a tag" in said and "BUILT" not in said
     assert "BUILT" in pushed(work, "v1^{}:refs/heads/production", "v1")
 
 
-def test_a_branch_that_is_a_folder_of_another_is_refused_before_the_build(work: Path) -> None:
+def test_rejects_a_branch_that_is_a_path_prefix_of_another(work: Path) -> None:
     git(work.parent / "shop.git", "update-ref", "refs/heads/feature/x", "production")
     said = pushed(work, "HEAD:refs/heads/feature")
-    assert "REFUSED Git cannot have feature beside feature/x" in said
-    assert "feature/x/y beside feature/x" in pushed(work, "HEAD:refs/heads/feature/x/y")
+    assert "REFUSED cannot create feature while feature/x exists" in said
+    assert "feature/x/y while feature/x exists" in pushed(work, "HEAD:refs/heads/feature/x/y")
     for taken in ("feature/x", "feature/xy", "featur"):
         assert "BUILT" in pushed(work, f"HEAD:refs/heads/{taken}")
 
 
-def test_a_branch_may_be_renamed_into_a_folder_of_its_name(work: Path) -> None:
+def test_allows_renaming_a_branch_to_a_path_below_it(work: Path) -> None:
     git(work.parent / "shop.git", "update-ref", "refs/heads/feature", "production")
     assert "BUILT" in pushed(work, ":refs/heads/feature", "HEAD:refs/heads/feature/x")
     assert "BUILT" in pushed(work, "HEAD:refs/heads/feature", ":refs/heads/feature/x")
 
 
-def test_names_of_one_push_exclude_one_another_too() -> None:
-    with pytest.raises(InputError, match="refs/tags/v1 beside refs/tags/v1/x"):
+def test_rejects_conflicting_names_within_one_push() -> None:
+    with pytest.raises(InputError, match="refs/tags/v1 while refs/tags/v1/x exists"):
         refuse_names(["refs/tags/v1/x", "refs/tags/v1"], [])
     refuse_names(["refs/heads/v1", "refs/tags/v1/x"], ["refs/heads/v1"])
 
@@ -142,10 +142,10 @@ sys.exit(not push.receive("shop", sys.stdin, by="anna", quarantine=os.environ["G
 """
 
 
-def test_the_client_is_told_what_to_do(work: Path) -> None:
+def test_shows_the_client_the_next_command(work: Path) -> None:
     (work.parent / "program.py").write_text(RECEIVE)
     said = git(shallow(work), "push", "--force", f"file://{work.parent}/shop.git", "HEAD:refs/heads/production")
     lines = [line.removeprefix("remote: ").rstrip() for line in said.splitlines()]
-    assert lines[0].startswith("E: the history that is pushed is cut off")
+    assert lines[0].startswith("E: cannot push from a shallow clone")
     assert lines[1].startswith("  next: git fetch --unshallow")
     assert lines[2] == "Push refused: nothing was changed"

@@ -35,7 +35,7 @@ def bare(tmp_path: Path) -> Path:
 
 
 def quarantined(bare: Path) -> Path:
-    """The repository's objects as Git has them while a push is looked at."""
+    """Move the repository's objects to a quarantine directory, as during a push."""
     quarantine = bare / "objects" / "tmp_objdir-incoming-x"
     quarantine.mkdir()
     for folder in list((bare / "objects").iterdir()):
@@ -48,7 +48,7 @@ def test_a_commit_in_quarantine_is_read(bare: Path, monkeypatch: pytest.MonkeyPa
     new = git(bare, "rev-parse", "main")
     old = git(bare, "rev-parse", "main~1")
     quarantine = quarantined(bare)
-    # What a hook has of its own repository.
+    # The variables that Git sets for a hook.
     monkeypatch.setenv("GIT_QUARANTINE_PATH", str(quarantine))
     monkeypatch.setenv("GIT_DIR", str(bare.parent / "nowhere"))
     with repository.opened(bare, str(quarantine)) as objects:
@@ -61,7 +61,7 @@ def test_a_commit_in_quarantine_is_read(bare: Path, monkeypatch: pytest.MonkeyPa
     assert not objects.exists()
 
 
-def test_nothing_that_the_repository_names_is_run(bare: Path, tmp_path: Path) -> None:
+def test_runs_no_program_from_the_repositorys_configuration(bare: Path, tmp_path: Path) -> None:
     new = git(bare, "rev-parse", "main")
     mark = tmp_path / "mark"
     program = tmp_path / "program"
@@ -77,16 +77,19 @@ def test_nothing_that_the_repository_names_is_run(bare: Path, tmp_path: Path) ->
 
 
 @pytest.mark.parametrize("quarantine", ["/etc", "/", "objects/../..", "/nonexistent/x"])
-def test_a_folder_of_others_is_no_quarantine(bare: Path, quarantine: str) -> None:
-    with pytest.raises(InputError, match=r"has no objects of shop\.git"), repository.opened(bare, quarantine):
+def test_rejects_a_quarantine_outside_the_repository(bare: Path, quarantine: str) -> None:
+    with (
+        pytest.raises(InputError, match=r"is not an object directory of shop\.git"),
+        repository.opened(bare, quarantine),
+    ):
         pass
 
 
-def test_a_link_is_no_quarantine(bare: Path, tmp_path: Path) -> None:
+def test_rejects_a_symlink_as_quarantine(bare: Path, tmp_path: Path) -> None:
     (tmp_path / "other").mkdir()
     (bare / "objects" / "tmp_objdir-x").symlink_to(tmp_path / "other")
     with (
-        pytest.raises(InputError, match="has no objects"),
+        pytest.raises(InputError, match="is not an object directory"),
         repository.opened(bare, str(bare / "objects" / "tmp_objdir-x")),
     ):
         pass

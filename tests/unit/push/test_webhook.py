@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real request over HTTP has a branch of a real repository here, by the hook that decides about every push."""
+"""Webhooks over real HTTP mirror a branch into a real repository, through its pre-receive hook."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def git(directory: Path, *words: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Followed(Project):
-    """A project whose repository is in a folder of a test."""
+    """A project whose repository is in a temporary directory."""
 
     place: Path = field(default=Path())
 
@@ -44,7 +44,7 @@ class Followed(Project):
 
 @dataclass
 class Hook:
-    """A receiver, the repository that it serves, and the work tree of the one elsewhere."""
+    """A webhook server, its repository, and the upstream work tree."""
 
     port: int
     work: Path
@@ -108,17 +108,17 @@ def hook(tmp_path: Path) -> Iterator[Hook]:
     receiver.server_close()
 
 
-def test_a_signed_push_of_either_kind_brings_the_branch_here(hook: Hook) -> None:
+def test_mirrors_a_signed_github_or_gitlab_push(hook: Hook) -> None:
     body = pushed()
     for text, headers in (("one", github(body)), ("two", gitlab())):
         commit = hook.commit(text)
         status, told = hook.post(body, headers)
-        assert status == 202 and "feature/x is fetched" in told
+        assert status == 202 and "feature/x will be fetched" in told
         until(lambda commit=commit: hook.there() == commit)  # type: ignore[misc]
     assert (hook.here / "by").read_text().split() == ["administrator:anna@github", "administrator:anna@gitlab"]
 
 
-def test_a_rewritten_branch_comes_as_it_is(hook: Hook) -> None:
+def test_mirrors_a_force_pushed_branch(hook: Hook) -> None:
     hook.commit("one")
     hook.post(pushed(), gitlab())
     until(lambda: hook.there() != "")
@@ -141,21 +141,21 @@ def test_a_rewritten_branch_comes_as_it_is(hook: Hook) -> None:
         {"X-GitHub-Event": "push", "X-Hub-Signature": "sha1=" + "0" * 40},
     ],
 )
-def test_without_the_secret_nothing_happens(hook: Hook, headers: dict[str, str]) -> None:
+def test_rejects_a_request_without_the_secret(hook: Hook, headers: dict[str, str]) -> None:
     hook.commit("one")
     assert hook.post(pushed(), headers)[0] == 403
     time.sleep(0.2)
     assert hook.there() == ""
 
 
-def test_an_unknown_project_answers_as_a_wrong_secret_does(hook: Hook) -> None:
+def test_an_unknown_project_looks_like_a_wrong_secret(hook: Hook) -> None:
     wrong = hook.post(pushed(), gitlab("x"))
     for path in ("/webhook/blog", "/webhook/", "/webhook/../shop", "/", "/webhook/shop/x"):
         assert hook.post(pushed(), gitlab(), path) == wrong
     assert wrong[0] == 403
 
 
-def test_what_is_no_push_of_a_branch_is_taken_and_changes_nothing(hook: Hook) -> None:
+def test_accepts_and_ignores_other_events(hook: Hook) -> None:
     hook.commit("one")
     for body in (pushed("refs/tags/v1"), pushed(after=ZEROS)):
         assert hook.post(body, github(body)) == (200, "nothing to deploy\n")
@@ -165,7 +165,7 @@ def test_what_is_no_push_of_a_branch_is_taken_and_changes_nothing(hook: Hook) ->
     assert hook.there() == ""
 
 
-def test_what_the_hook_refuses_stays_as_it_was(hook: Hook) -> None:
+def test_a_push_rejected_by_the_hook_changes_nothing(hook: Hook) -> None:
     (hook.here / "refuse").touch()
     hook.commit("one")
     hook.post(pushed(), gitlab())
@@ -174,7 +174,7 @@ def test_what_the_hook_refuses_stays_as_it_was(hook: Hook) -> None:
     assert hook.there() == ""
 
 
-def test_too_much_is_refused_unread(hook: Hook) -> None:
+def test_rejects_an_oversized_body_without_reading_it(hook: Hook) -> None:
     connection = http.client.HTTPConnection("127.0.0.1", hook.port, timeout=10)
     connection.putrequest("POST", "/webhook/shop")
     connection.putheader("Content-Length", str(webhook.LARGEST_BYTES + 1))
@@ -182,7 +182,7 @@ def test_too_much_is_refused_unread(hook: Hook) -> None:
     assert connection.getresponse().status == 413
 
 
-def test_branches_come_at_once_and_each_in_order() -> None:
+def test_mirrors_branches_in_parallel_and_each_in_order() -> None:
     project, done = Project("shop", {}, ()), list[str]()
     first, go = threading.Event(), threading.Event()
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A push is told in the platform's words and order."""
+"""The push log follows Magento Cloud's wording and order."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.push.messages import Deploying, configuration, routes
 from trivet.release.project import check
 
 
-def test_the_steps_of_a_deploy_have_the_platforms_words() -> None:
+def test_deploy_steps_use_magento_clouds_wording() -> None:
     told: list[str] = []
     tell = Deploying("store", told.append)
     for event in (
@@ -44,7 +44,7 @@ def test_the_steps_of_a_deploy_have_the_platforms_words() -> None:
     ]
 
 
-def test_the_end_tells_services_with_versions_and_every_route() -> None:
+def test_the_summary_lists_services_and_routes() -> None:
     folder: Path = collection_root() / "demo" / "store"
     project = check(folder, environment="production", domains=["shop.example"])
     assert list(configuration(project, project.applications)) == [

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the real OpenSSH makes of Trivet's options and an operator's configuration."""
+"""How the real OpenSSH combines Trivet's options with an operator's configuration."""
 
 import configparser
 import shlex

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An agent that answers nonsense is part of the verdict, never an error."""
+"""An invalid agent response appears in the health report instead of raising an error."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from trivet.node.status.assess import assess
 
 
 @pytest.mark.parametrize("output", ["", "1", "[]", '{"node": 1}', "Traceback"])
-def test_an_answer_that_is_no_facts_is_told(output: str) -> None:
+def test_reports_a_response_without_valid_facts(output: str) -> None:
     answered = _facts(RemoteResult("node-1", 0, output, "last words"), 1.0, 2.0)
-    assert answered == Unreachable("the agent did not answer: last words")
+    assert answered == Unreachable("the agent did not respond: last words")
 
 
 @pytest.mark.parametrize(
     "shell", ["sudo: trivet-agent: command not found", "bash: line 1: exec: trivet-agent: not found"]
 )
-def test_a_node_without_an_agent_is_told_as_not_set_up(shell: str) -> None:
+def test_reports_a_node_without_an_agent_as_not_set_up(shell: str) -> None:
     answered = _facts(RemoteResult("node-1", 127, "", shell), 1.0, 2.0)
     assert isinstance(answered, Unreachable) and not answered.is_set_up
     silent = {"node-1": answered}

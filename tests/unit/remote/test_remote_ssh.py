@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How commands reach nodes: the words given to ssh, and what becomes of its answers. `ssh` is a script here."""
+"""The arguments passed to ssh and the handling of its output, with a script in place of `ssh`."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def options(words: list[str]) -> dict[str, str]:
 
 @pytest.fixture
 def ssh(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str], Path]:
-    """Puts a script in the place of ssh; it is given the words of ssh and logs them, one JSON list a line."""
+    """Install a fake ssh that logs its arguments, one JSON list per line."""
 
     def install(body: str) -> Path:
         folder, log = tmp_path / "bin", tmp_path / "calls"
@@ -62,7 +62,7 @@ def calls(log: Path) -> list[list[str]]:
     return [line.rstrip("\0").split("\0") for line in log.read_text().splitlines()]
 
 
-def test_ssh_never_asks_and_never_waits_for_ever() -> None:
+def test_ssh_never_prompts_and_has_timeouts() -> None:
     words = ssh_command(ENVIRONMENT.nodes[0])
     assert words[0] == "ssh"
     given = options(words)
@@ -71,7 +71,7 @@ def test_ssh_never_asks_and_never_waits_for_ever() -> None:
     assert int(given["ServerAliveInterval"]) * int(given["ServerAliveCountMax"]) <= 15
 
 
-def test_ssh_takes_what_the_inventory_says() -> None:
+def test_ssh_uses_the_inventory_options() -> None:
     variables: dict[str, Any] = {
         "ansible_ssh_private_key_file": "/keys/a key",
         "ansible_port": 2222,
@@ -89,7 +89,7 @@ def test_ssh_takes_what_the_inventory_says() -> None:
     assert ENVIRONMENT.nodes[0].login == "root@192.0.2.1"
 
 
-def test_arguments_arrive_as_they_were_given(ssh: Callable[[str], Path]) -> None:
+def test_passes_arguments_unchanged(ssh: Callable[[str], Path]) -> None:
     log = ssh('sh -c "$remote"')
     awkward = ["it's", "two words", "$HOME", '"', ";", "a\\b"]
     with Nodes(ENVIRONMENT) as nodes:
@@ -129,7 +129,7 @@ eval "${remote%%; exec *}; ${remote#*; exec }"
 """
 
 
-def test_a_login_that_is_not_root_s_becomes_root(ssh: Callable[[str], Path]) -> None:
+def test_a_non_root_login_uses_sudo(ssh: Callable[[str], Path]) -> None:
     log = ssh(SUDO)
     with Nodes(ENVIRONMENT) as nodes:
         assert nodes.run(ADMIN, ["echo", "it's"]).output == "it's\n"
@@ -139,7 +139,7 @@ def test_a_login_that_is_not_root_s_becomes_root(ssh: Callable[[str], Path]) -> 
 
 
 @pytest.mark.parametrize("wanted", ["", "open sesame"])
-def test_a_password_goes_to_sudo_whether_or_not_it_asks_and_never_to_the_command(
+def test_the_sudo_password_never_reaches_the_command(
     wanted: str, ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setenv("WANTED", wanted)
@@ -153,7 +153,7 @@ def test_a_password_goes_to_sudo_whether_or_not_it_asks_and_never_to_the_command
 
 
 @pytest.mark.parametrize("wanted", ["", "open sesame"])
-def test_a_stream_goes_through_a_sudo_that_asks(
+def test_streams_through_sudo_with_a_password(
     wanted: str, ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("WANTED", wanted)
@@ -172,20 +172,20 @@ def test_a_stream_goes_through_a_sudo_that_asks(
     assert "sesame" not in log.read_text()
 
 
-def test_on_a_terminal_sudo_asks_a_person() -> None:
+def test_sudo_prompts_on_a_terminal() -> None:
     command = node_command(ASKED, ["id"], terminal=True)
     assert command.words[-1] == "sudo -H -u root -- id" and not command.preface
 
 
 @pytest.mark.parametrize("variables", [{"ansible_become_method": "su"}, {"ansible_become_user": "postgres"}])
-def test_another_way_to_become_root_is_refused(variables: dict[str, Any], ssh: Callable[[str], Path]) -> None:
+def test_rejects_other_become_methods(variables: dict[str, Any], ssh: Callable[[str], Path]) -> None:
     ssh("exit 0")
     node = Node("node-1", 1, "192.0.2.1", {"ansible_user": "admin", **variables})
-    with Nodes(ENVIRONMENT) as nodes, pytest.raises(InputError, match="node-1: Trivet becomes root by sudo"):
+    with Nodes(ENVIRONMENT) as nodes, pytest.raises(InputError, match="node-1: Trivet can only become root with sudo"):
         nodes.run(node, ["true"])
 
 
-def test_what_a_login_says_unasked_is_no_answer(ssh: Callable[[str], Path]) -> None:
+def test_strips_login_banners(ssh: Callable[[str], Path]) -> None:
     ssh(f'echo Welcome; eval "${{remote%; exec *}}"\n{AGENT}')
     with Nodes(ENVIRONMENT) as nodes:
         assert nodes.agent(ENVIRONMENT.nodes[0], "proxy") == {"asked": "anew"}
@@ -193,7 +193,7 @@ def test_what_a_login_says_unasked_is_no_answer(ssh: Callable[[str], Path]) -> N
             assert nodes.agent(ENVIRONMENT.nodes[0], "proxy") == {"asked": ["proxy"]}
 
 
-def test_options_of_ansible_s_settings_are_taken_after_our_own(ssh: Callable[[str], Path]) -> None:
+def test_trivets_options_precede_those_from_ansible(ssh: Callable[[str], Path]) -> None:
     log = ssh("exit 0")
     variables = {"ansible_ssh_args": "-o ControlPath=none -J bastion", "ansible_host_key_checking": False}
     with Nodes(ENVIRONMENT) as nodes:
@@ -204,7 +204,7 @@ def test_options_of_ansible_s_settings_are_taken_after_our_own(ssh: Callable[[st
     assert "bastion" in words and "StrictHostKeyChecking=no" in words
 
 
-def test_each_node_has_a_connection_of_its_own(ssh: Callable[[str], Path]) -> None:
+def test_each_node_has_its_own_connection(ssh: Callable[[str], Path]) -> None:
     log = ssh("echo here")
     with Nodes(ENVIRONMENT) as nodes:
         results = nodes.run_on(ENVIRONMENT.nodes, ["true"])
@@ -222,7 +222,7 @@ def test_connections_are_closed_at_the_end(ssh: Callable[[str], Path]) -> None:
     assert not Path(options(opened)["ControlPath"]).parent.exists()
 
 
-def test_the_connection_to_one_node_ends_before_the_others(ssh: Callable[[str], Path]) -> None:
+def test_closes_the_connection_to_a_single_node(ssh: Callable[[str], Path]) -> None:
     log = ssh("exit 0")
     with Nodes(ENVIRONMENT) as nodes:
         nodes.run_on(ENVIRONMENT.nodes, ["true"])
@@ -231,7 +231,7 @@ def test_the_connection_to_one_node_ends_before_the_others(ssh: Callable[[str], 
         assert calls(log)[-1] == ["-o", f"ControlPath={kept.pop()}", "-O", "exit", "none"]
 
 
-def test_a_node_that_is_not_reached_is_told_from_a_command_that_failed(ssh: Callable[[str], Path]) -> None:
+def test_distinguishes_an_unreachable_node_from_a_failed_command(ssh: Callable[[str], Path]) -> None:
     ssh("[ $login = root@192.0.2.1 ] && { echo no route >&2; exit 255; }; exit 3")
     with Nodes(ENVIRONMENT) as nodes:
         lost, failed = nodes.run_on(ENVIRONMENT.nodes[:2], ["true"])
@@ -239,15 +239,15 @@ def test_a_node_that_is_not_reached_is_told_from_a_command_that_failed(ssh: Call
     assert (failed.reached, failed.code) == (True, 3)
 
 
-def test_a_silent_node_counts_as_not_reached(ssh: Callable[[str], Path]) -> None:
+def test_a_timeout_counts_as_unreachable(ssh: Callable[[str], Path]) -> None:
     ssh("exec sleep 30")
     with Nodes(ENVIRONMENT) as nodes:
         result = nodes.run(ENVIRONMENT.nodes[0], ["true"], timeout=0.2)
     assert not result.reached
-    assert "no answer" in result.error
+    assert "no response" in result.error
 
 
-def test_the_agent_is_asked_for_json(ssh: Callable[[str], Path]) -> None:
+def test_parses_the_agents_json_response(ssh: Callable[[str], Path]) -> None:
     ssh("""printf '{"asked": "%s"}' "${remote#*exec }" """)
     with Nodes(ENVIRONMENT) as nodes:
         answers = nodes.agents(ENVIRONMENT.nodes, "drain", "all", "--owner", "me@here:1")
@@ -258,7 +258,7 @@ def test_the_agent_is_asked_for_json(ssh: Callable[[str], Path]) -> None:
 @pytest.mark.parametrize(
     ("body", "message"),
     [
-        ("echo no route >&2; exit 255", "node-1 was not reached: no route"),
+        ("echo no route >&2; exit 255", "node-1 is unreachable: no route"),
         (
             f"echo '{json.dumps({'error': 'gluster is ill'})}'; exit 1",
             "node-1: trivet-agent files heal: gluster is ill",
@@ -267,19 +267,19 @@ def test_the_agent_is_asked_for_json(ssh: Callable[[str], Path]) -> None:
             "echo 'sh: trivet-agent: not found' >&2; exit 127",
             "node-1: trivet-agent files heal: sh: trivet-agent: not found",
         ),
-        ("echo Welcome", "node-1: trivet-agent files heal: the answer is no JSON object: 'Welcome'"),
-        ("echo 7", "node-1: trivet-agent files heal: the answer is no JSON object: '7'"),
+        ("echo Welcome", "node-1: trivet-agent files heal: the response is not a JSON object: 'Welcome'"),
+        ("echo 7", "node-1: trivet-agent files heal: the response is not a JSON object: '7'"),
         ("echo 7; exit 1", "node-1: trivet-agent files heal: 7"),
     ],
 )
-def test_an_agent_that_fails_is_an_error_with_its_words(body: str, message: str, ssh: Callable[[str], Path]) -> None:
+def test_an_agent_failure_raises_its_message(body: str, message: str, ssh: Callable[[str], Path]) -> None:
     ssh(body)
     with Nodes(ENVIRONMENT) as nodes, pytest.raises(RemoteError) as raised:
         nodes.agent(ENVIRONMENT.nodes[0], "files", "heal")
     assert raised.value.message == message
 
 
-def test_a_session_answers_without_a_connection_for_each_question(ssh: Callable[[str], Path]) -> None:
+def test_a_session_serves_many_requests_over_one_connection(ssh: Callable[[str], Path]) -> None:
     log = ssh(AGENT)
     with Nodes(ENVIRONMENT) as nodes:
         with nodes.sessions(ENVIRONMENT.nodes, "proxy", "redis"):
@@ -295,22 +295,20 @@ def test_a_session_answers_without_a_connection_for_each_question(ssh: Callable[
 
 
 @pytest.mark.parametrize(("question", "timeout"), [("slow", 0.3), ("gone", 10.0)])
-def test_a_session_that_is_lost_is_an_error_once_and_then_done_without(
+def test_a_lost_session_fails_once_and_then_falls_back(
     question: str, timeout: float, ssh: Callable[[str], Path]
 ) -> None:
     ssh(AGENT)
     node = ENVIRONMENT.nodes[0]
     with Nodes(ENVIRONMENT) as nodes, nodes.sessions([node]):
         began = time.monotonic()
-        with pytest.raises(RemoteError, match="node-1 was not reached"):
+        with pytest.raises(RemoteError, match="node-1 is unreachable"):
             nodes.agent(node, question, timeout=timeout)
         assert time.monotonic() - began < 4
         assert nodes.agent(node, "proxy", "release") == {"asked": "anew"}
 
 
-def test_a_session_is_opened_anew_some_time_after_it_was_lost(
-    ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_reopens_a_lost_session_after_a_delay(ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(session, "REOPEN_SECONDS", 0.0)
     ssh(AGENT)
     node = ENVIRONMENT.nodes[0]
@@ -320,7 +318,7 @@ def test_a_session_is_opened_anew_some_time_after_it_was_lost(
         assert nodes.agent(node, "proxy", "states") == {"asked": ["proxy", "states"]}
 
 
-def test_a_node_has_no_session_while_none_is_wanted(ssh: Callable[[str], Path]) -> None:
+def test_does_not_use_a_disabled_session(ssh: Callable[[str], Path]) -> None:
     ssh(AGENT)
     node = ENVIRONMENT.nodes[0]
     with Nodes(ENVIRONMENT) as nodes:
@@ -332,7 +330,7 @@ def test_a_node_has_no_session_while_none_is_wanted(ssh: Callable[[str], Path]) 
             assert nodes.agent(node, "a") == {"asked": ["a"]}
 
 
-def test_a_context_within_another_uses_its_sessions_and_leaves_them(ssh: Callable[[str], Path]) -> None:
+def test_a_nested_context_reuses_sessions_and_leaves_them_open(ssh: Callable[[str], Path]) -> None:
     log = ssh(AGENT)
     with Nodes(ENVIRONMENT) as nodes, nodes.sessions(ENVIRONMENT.nodes, "proxy", "redis"):
         with nodes.sessions(ENVIRONMENT.nodes[:1], "redis"):
@@ -341,8 +339,8 @@ def test_a_context_within_another_uses_its_sessions_and_leaves_them(ssh: Callabl
         assert len(calls(log)) == 3
 
 
-def test_nobody_waits_for_an_answer_that_is_not_his(ssh: Callable[[str], Path]) -> None:
-    """The lease is renewed while a step waits for half a minute."""
+def test_a_busy_session_does_not_block_another_thread(ssh: Callable[[str], Path]) -> None:
+    """The lease must be renewed while a step waits for half a minute."""
     ssh(AGENT.replace("sleep 20", "sleep 2"))
     node = ENVIRONMENT.nodes[0]
     with Nodes(ENVIRONMENT) as nodes, nodes.sessions([node]), ThreadPoolExecutor() as pool:
@@ -354,7 +352,7 @@ def test_nobody_waits_for_an_answer_that_is_not_his(ssh: Callable[[str], Path]) 
             waiting.result()
 
 
-def test_after_ctrl_c_no_question_gets_the_answer_of_the_one_before(
+def test_a_request_after_ctrl_c_does_not_get_the_previous_response(
     ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def interrupted(*_arguments: object) -> None:
@@ -369,7 +367,7 @@ def test_after_ctrl_c_no_question_gets_the_answer_of_the_one_before(
         assert nodes.agent(node, "proxy", "release") == {"asked": "anew"}
 
 
-def test_ctrl_c_waits_for_no_answer_of_another_thread(ssh: Callable[[str], Path]) -> None:
+def test_ctrl_c_does_not_wait_for_another_threads_request(ssh: Callable[[str], Path]) -> None:
     ssh(AGENT.replace("sleep 20", "exec sleep 20"))
     node = ENVIRONMENT.nodes[0]
     began = time.monotonic()
@@ -386,13 +384,13 @@ def test_ctrl_c_waits_for_no_answer_of_another_thread(ssh: Callable[[str], Path]
 @pytest.mark.parametrize(
     "body", ["echo no such command >&2; exit 2", 'echo \'{"error": "no session"}\'', "echo nonsense"]
 )
-def test_an_agent_without_sessions_is_asked_as_ever(body: str, ssh: Callable[[str], Path]) -> None:
+def test_falls_back_if_the_agent_has_no_sessions(body: str, ssh: Callable[[str], Path]) -> None:
     ssh(f"case $remote in *session*) {body} ; exit ;; esac; echo '{{}}'")
     with Nodes(ENVIRONMENT) as nodes, nodes.sessions(ENVIRONMENT.nodes, "proxy"):
         assert nodes.agents(ENVIRONMENT.nodes, "proxy", "states") == {node.name: {} for node in ENVIRONMENT.nodes}
 
 
-def test_a_node_with_a_door_is_entered_by_its_program(tmp_path: Path, ssh: Callable[[str], Path]) -> None:
+def test_uses_a_nodes_exec_transport(tmp_path: Path, ssh: Callable[[str], Path]) -> None:
     log = ssh('sh -c "$remote"')
     program = tmp_path / "enter"
     program.write_text('#!/bin/sh\necho "$1 $2"; shift 2; exec "$@"\n')
@@ -423,7 +421,7 @@ socketserver.TCPServer(("127.0.0.1", port), handler).serve_forever()
 
 
 @pytest.mark.parametrize("forwards", ["yes", "no"])
-def test_a_tunnel_is_open_when_the_web_server_answers(
+def test_a_tunnel_is_open_when_the_web_server_responds(
     forwards: str, ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr(tunnels, "OPEN_SECONDS", 2)
@@ -435,14 +433,14 @@ def test_a_tunnel_is_open_when_the_web_server_answers(
             pass
         return
     with (
-        pytest.raises(RemoteError, match="web server of node-1 is not reached by its SSH") as raised,
+        pytest.raises(RemoteError, match="cannot reach the web server of node-1 through an SSH tunnel") as raised,
         tunnels.WebTunnels(one),
     ):
         pass
     assert "AllowTcpForwarding" in (raised.value.next_command or "")
 
 
-def test_a_probe_may_begin_while_one_node_is_away_and_not_two(
+def test_the_tunnel_check_tolerates_one_node_down_but_not_two(
     ssh: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     def wait_open(name: str, _port: int) -> None:
@@ -462,9 +460,16 @@ def test_a_probe_may_begin_while_one_node_is_away_and_not_two(
 
 @pytest.mark.parametrize(
     ("code", "told"),
-    [(255, "not reached: the connection was lost"), (137, "memory runs out"), (143, "SIGTERM"), (3, "gave no reason")],
+    [
+        (255, "unreachable: the connection was lost"),
+        (137, "ran out of memory"),
+        (143, "SIGTERM"),
+        (3, "failed without output"),
+    ],
 )
-def test_a_failure_without_a_word_is_told_with_what_to_do(ssh: Callable[[str], Path], code: int, told: str) -> None:
+def test_a_failure_without_output_gets_a_reason_and_next_command(
+    ssh: Callable[[str], Path], code: int, told: str
+) -> None:
     ssh(f"exit {code}")
     with pytest.raises(RemoteError, match=told) as raised, Nodes(ENVIRONMENT) as nodes:
         nodes.agent(ENVIRONMENT.nodes[0], "proxy", "states")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What keeps a scratch database apart from other throw-away containers, and what is in it."""
+"""The scratch database's image, and its separation from other ephemeral containers."""
 
 from __future__ import annotations
 
@@ -19,5 +19,5 @@ def test_no_two_containers_share_an_address_a_name_or_a_lock() -> None:
         assert len({of(kind, place) for kind, place in each}) == len(each)
 
 
-def test_the_image_has_what_a_restore_runs() -> None:
+def test_the_image_has_the_tools_for_a_restore() -> None:
     assert {"mariadb-server", "mariadb-backup", "restic", "openssh-client", *TOOLS} <= set(PACKAGES)

@@ -57,7 +57,7 @@ def test_the_image_has_the_extensions_of_the_release() -> None:
     assert "php8.4-gmp" in verification_image(environment(listing()), backup(NEW, "8.4", ("gmp",))).packages
 
 
-def test_a_php_that_nothing_supplies_is_reported_with_the_setting() -> None:
+def test_reports_an_unavailable_php_version_with_the_setting() -> None:
     with pytest.raises(InputError, match=r"needs PHP 8\.3") as raised:
         verification_image(environment(listing()), backup(NEW, "8.3"))
     assert "php_source: sury" in str(raised.value.next_command)
