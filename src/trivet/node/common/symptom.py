@@ -25,7 +25,7 @@ OUTAGE_LOOKS = 3
 DOWN = ("inactive", "failed")
 SILENCE = re.compile(
     r"timed out|did not end in|still hangs|no answer in|ERROR 20\d\d|refuses connections|nobody listens|not mounted"
-    r"|Resource temporarily unavailable"
+    r"|no response from .* within|nothing is listening|connection closed by|Resource temporarily unavailable"
     r"|closed the connection|closed connection|reset by peer|Connection failed|Transport endpoint is not connected"
 )
 """Matches the errors of a service that is running but not responding. Other errors (too many connections, a full disk,

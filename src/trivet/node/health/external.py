@@ -177,7 +177,7 @@ def unix_dialogue(path: Path, question: str, deadline: Deadline) -> str:
                     raise NoAnswer(f"{path}: the response is too large")
                 connection.settimeout(deadline.call())
     except (ConnectionRefusedError, FileNotFoundError) as error:
-        raise NotRunning(f"nobody listens on {path}") from error
+        raise NotRunning(f"nothing is listening on {path}") from error
     except OSError as error:
         raise NoAnswer(f"{path}: {error}") from error
     return response.decode(errors="replace")
