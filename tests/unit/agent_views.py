@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A healthy cluster as each of its agents sees it, and ways to break it."""
+"""A healthy cluster as each of its agents sees it, and helpers that inject faults."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ def node(number: int, count: int = 3) -> NodeFacts:
 
 
 def reports(cluster: Cluster) -> Reports:
-    """What members with these facts report of themselves."""
+    """Return the election reports of members with these facts."""
     return {
         name: MemberReport(
             node=name,
@@ -101,7 +101,7 @@ def reports(cluster: Cluster) -> Reports:
 
 
 def view(cluster: Cluster, name: str, heard: set[str] | None = None, said: Reports | None = None) -> View:
-    """The look of one agent; ``heard`` are the members that answered it, all by default."""
+    """Return one agent's view. ``heard`` names the members that responded, by default all."""
     peers = {peer: facts for peer, facts in cluster.items() if peer != name and (heard is None or peer in heard)}
     said = reports(cluster) if said is None else said
     known = {member: report for member, report in said.items() if member in {*peers, name}}
@@ -109,7 +109,7 @@ def view(cluster: Cluster, name: str, heard: set[str] | None = None, said: Repor
 
 
 def change(cluster: Cluster, name: str, service: str, **values: Any) -> Cluster:
-    """The cluster with facts of one service of one node replaced."""
+    """Return the cluster with the facts of one service on one node replaced."""
     facts = cluster[name]
     if service in facts.services:
         return {**cluster, name: facts.having(replace(facts.services[service], **values))}
@@ -125,7 +125,7 @@ def stopped(cluster: Cluster, name: str, which: str) -> Cluster:
 
 
 def database_down(cluster: Cluster, name: str, seqno: int = 9, state: str = "inactive") -> Cluster:
-    """A member whose server does not run, stopped cleanly."""
+    """Return the cluster with one member's server stopped cleanly."""
     down = DatabaseFacts(unit=state, error="ERROR 2002", down=True, saved_uuid=UUID, saved_seqno=seqno)
     broken = unit(cluster, name, "mariadb", state)
     broken = {**broken, name: broken[name].having(down)}
@@ -133,7 +133,7 @@ def database_down(cluster: Cluster, name: str, seqno: int = 9, state: str = "ina
 
 
 def outage(*seqnos: int) -> Cluster:
-    """All members stopped."""
+    """Return a cluster with all members stopped."""
     cluster = healthy()
     for name, seqno in zip(NAMES, seqnos, strict=True):
         cluster = database_down(cluster, name, seqno)
@@ -150,7 +150,7 @@ def _proxies_see(cluster: Cluster, server: str, status: str) -> Cluster:
 
 
 def silent(cluster: Cluster, name: str, service: str) -> Cluster:
-    """A service that is alive and does not answer."""
+    """Return the cluster with one service running but not responding."""
     if service in ("cache", "session"):
         hung = RedisInstance(error="10.0.0.1:6380: timed out")
         return change(cluster, name, "redis", instances={**cluster[name].of(RedisFacts).instances, service: hung})

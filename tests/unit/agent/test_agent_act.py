@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the agent's acts order of systemd, GlusterFS, Redis and the search cluster."""
+"""The commands that repair actions send to systemd, GlusterFS, Redis and the search cluster."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def perform(kind: str, *arguments: str, config: NodeConfig = CONFIG, data: dict[
     return actions.perform(Remedy(kind, arguments), config, data or {})
 
 
-def test_every_remedy_can_be_done() -> None:
+def test_every_repair_action_is_implemented() -> None:
     assert set(actions.ACTS) == {
         START,
         KILL,
@@ -83,12 +83,12 @@ def test_every_remedy_can_be_done() -> None:
     }
 
 
-def test_a_start_is_ordered_and_not_waited_for(orders: list[str]) -> None:
+def test_start_does_not_block(orders: list[str]) -> None:
     assert "mariadb.service" in perform(START, "mariadb")
     assert orders == ["systemctl reset-failed mariadb.service", "systemctl start --no-block mariadb.service"]
 
 
-def test_a_unit_that_systemd_has_forgotten_is_started(orders: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_starts_a_unit_that_systemd_has_unloaded(orders: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     run = actions.run_command  # type: ignore[attr-defined]
 
     def forgotten(words: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
@@ -101,7 +101,7 @@ def test_a_unit_that_systemd_has_forgotten_is_started(orders: list[str], monkeyp
     assert orders == ["systemctl start --no-block nginx.service"]
 
 
-def test_php_fpm_is_the_one_that_starts_with_the_machine(orders: list[str]) -> None:
+def test_uses_the_enabled_php_fpm_unit(orders: list[str]) -> None:
     perform(START, "php-fpm")
     assert orders[-1] == "systemctl start --no-block php8.2-fpm.service"
     (actions.WANTED / "php8.2-fpm.service").unlink()
@@ -116,7 +116,7 @@ def test_php_fpm_is_the_one_that_starts_with_the_machine(orders: list[str]) -> N
         perform(START, "php-fpm")
 
 
-def test_what_hangs_is_killed_first(orders: list[str]) -> None:
+def test_kills_a_hung_unit_before_restarting_it(orders: list[str]) -> None:
     perform(KILL, "php-fpm", "nginx")
     assert orders == [
         "systemctl kill --signal=SIGKILL --kill-whom=all php8.2-fpm.service",
@@ -126,12 +126,12 @@ def test_what_hangs_is_killed_first(orders: list[str]) -> None:
     ]
 
 
-def test_the_bricks_outlive_the_management_daemon(orders: list[str]) -> None:
+def test_killing_glusterd_spares_the_bricks(orders: list[str]) -> None:
     perform(KILL, "glusterd")
     assert orders[0] == "systemctl kill --signal=SIGKILL --kill-whom=main glusterd.service"
 
 
-def test_a_unit_that_does_not_come_back_is_told(orders: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reports_a_unit_that_does_not_become_active(orders: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     plain = actions.run_command  # type: ignore[attr-defined]
 
     def command(words: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
@@ -146,7 +146,7 @@ def test_a_unit_that_does_not_come_back_is_told(orders: list[str], monkeypatch: 
     assert orders[-1] == "systemctl restart --no-block mariadb.service"
 
 
-def test_a_position_is_recovered_and_bootstrapped_in_units_of_their_own(orders: list[str]) -> None:
+def test_position_recovery_and_bootstrap_use_transient_units(orders: list[str]) -> None:
     perform(SETTLE)
     perform(BOOTSTRAP, f"{UUID}:9")
     run = "systemd-run --quiet --collect --wait --pipe -- /usr/local/bin/trivet-agent database"
@@ -158,7 +158,7 @@ def test_missing_bricks_are_started(orders: list[str], monkeypatch: pytest.Monke
     assert orders == ["gluster volume start shared force"]
     monkeypatch.setattr(files, "RUN_DIRECTORY", tmp_path)
     (tmp_path / "vols" / "shared").mkdir(parents=True)
-    # Its own process is no brick, and lives on.
+    # The self-heal daemon is not a brick, and keeps running.
     (tmp_path / "vols" / "shared" / "brick.pid").write_text(str(os.getpid()))
     perform(RESTART_BRICK)
     with subprocess.Popen(["bash", "-c", "exec -a /usr/sbin/glusterfsd sleep 60"]) as brick:
@@ -171,7 +171,7 @@ def test_missing_bricks_are_started(orders: list[str], monkeypatch: pytest.Monke
         assert brick.wait(5) == -signal.SIGKILL
 
 
-def test_a_limit_that_somebody_owns_by_now_stays(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_keeps_an_allocation_limit_that_has_gained_an_owner(monkeypatch: pytest.MonkeyPatch) -> None:
     removed: list[str] = []
     monkeypatch.setattr(search, "allow_all", lambda _data: removed.append("all"))
     monkeypatch.setattr(search, "allocation", lambda _data: ("primaries", Flag(owner="alice", expires=9e9)))
@@ -181,11 +181,11 @@ def test_a_limit_that_somebody_owns_by_now_stays(monkeypatch: pytest.MonkeyPatch
     perform(ALLOW_ALLOCATION)
     assert removed == []
     monkeypatch.setattr(search, "allocation", lambda _data: ("primaries", None))
-    assert "instead of primaries" in perform(ALLOW_ALLOCATION)
+    assert "from primaries to all" in perform(ALLOW_ALLOCATION)
     assert removed == ["all"]
 
 
-def test_exhausted_retries_are_tried_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_retries_failed_allocations(monkeypatch: pytest.MonkeyPatch) -> None:
     asked: list[tuple[str, str]] = []
     monkeypatch.setattr(search, "request", lambda _data, method, path: asked.append((method, path)))
     perform(RETRY_ALLOCATION)
@@ -193,7 +193,7 @@ def test_exhausted_retries_are_tried_again(monkeypatch: pytest.MonkeyPatch) -> N
 
 
 class Redis:
-    """A server that knows its role and notes what it is told."""
+    """A fake Redis server that has a role and records its commands."""
 
     def __init__(self, address: str, role: str, port: int = 0) -> None:
         self.role = role
@@ -220,21 +220,21 @@ class Redis:
         self._listener.close()
 
 
-def test_a_second_primary_follows_a_primary_only() -> None:
+def test_demotes_a_second_primary_only_to_a_real_primary() -> None:
     own = Redis("127.0.0.1", "master")
     other = Redis("127.0.0.2", "slave", own.port)
     config = replace(CONFIG, terms=SettingValues({"redis_cache_port": own.port}))
-    with pytest.raises(AgentError, match="no primary"):
+    with pytest.raises(AgentError, match="no longer the primary"):
         perform(FOLLOW, "cache", "127.0.0.2", config=config)
     assert own.told == []
     other.role = "master"
-    assert perform(FOLLOW, "cache", "127.0.0.2", config=config) == "cache follows 127.0.0.2"
+    assert perform(FOLLOW, "cache", "127.0.0.2", config=config) == "cache now replicates from 127.0.0.2"
     assert own.told == [f"REPLICAOF 127.0.0.2 {own.port}", "CONFIG REWRITE"]
     own.close()
     other.close()
 
 
-# ---------------------------------------------------------------- the cheap look
+# ---------------------------------------------------------------- liveness check
 
 
 HEADER = "# pxname,svname,sid,status,bck,weight,scur,qcur,addr,last_chk,check_status,lastchg\n"
@@ -272,12 +272,12 @@ def seen(changed: Servers, weight: int = 1) -> list[Server]:
         ({("redis_cache_primary", "n1"): "DOWN"}, ("redis-cache",)),
     ],
 )
-def test_the_proxy_says_what_this_node_serves(changed: Servers, found: tuple[str, ...]) -> None:
+def test_finds_failing_backends_from_haproxy(changed: Servers, found: tuple[str, ...]) -> None:
     assert liveness.unserved(CONFIG, seen(changed)) == found
     assert liveness.unserved(CONFIG, seen(changed, weight=0)) == found, "drained is no fault"
 
 
-def test_a_unit_without_a_process_is_named(tmp_path: Path) -> None:
+def test_finds_units_without_a_process(tmp_path: Path) -> None:
     for unit, processes in (("nginx", "7\n"), ("haproxy", ""), ("php8.1-fpm", ""), ("php8.2-fpm", "8\n9\n")):
         (tmp_path / f"{unit}.service").mkdir()
         (tmp_path / f"{unit}.service" / "cgroup.procs").write_text(processes)
@@ -285,7 +285,7 @@ def test_a_unit_without_a_process_is_named(tmp_path: Path) -> None:
     assert liveness.without_processes(units, (tmp_path / "none", tmp_path)) == ("haproxy", "keepalived")
 
 
-def test_a_start_of_a_unit_is_seen_by_its_control_group(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_detects_a_restart_from_the_cgroup(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     pid_file = tmp_path / "glusterd.pid"
     pid_file.write_text("7")
     monkeypatch.setattr(liveness, "STARTED", (pid_file,))
@@ -301,7 +301,7 @@ def test_a_start_of_a_unit_is_seen_by_its_control_group(tmp_path: Path, monkeypa
     assert changed == {str(tmp_path / "nginx.service")}
 
 
-def test_a_daemon_that_gives_no_sign_any_more_is_named(tmp_path: Path) -> None:
+def test_detects_a_missing_heartbeat(tmp_path: Path) -> None:
     sign = tmp_path / "keepalived.alive"
     assert gateway.silent_file("keepalived", sign, 10.0) == ()
     sign.touch()
@@ -311,7 +311,7 @@ def test_a_daemon_that_gives_no_sign_any_more_is_named(tmp_path: Path) -> None:
     assert gateway.silent_file("keepalived", sign, 10.0) == ("keepalived",)
 
 
-def test_files_that_wait_to_be_healed_are_seen_in_the_index_of_the_brick(tmp_path: Path) -> None:
+def test_detects_pending_heals_from_the_brick_index(tmp_path: Path) -> None:
     index = tmp_path / "xattrop"
     assert not files_pulse.heal_waits(index)
     index.mkdir()
@@ -321,7 +321,7 @@ def test_files_that_wait_to_be_healed_are_seen_in_the_index_of_the_brick(tmp_pat
     assert files_pulse.heal_waits(index)
 
 
-def test_what_does_not_answer_is_named_in_time(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reports_a_hung_check_within_the_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     hanging = threading.Event()
 
     def hang() -> tuple[str, ...]:
@@ -340,10 +340,10 @@ def test_what_does_not_answer_is_named_in_time(monkeypatch: pytest.MonkeyPatch) 
     hanging.set()
 
 
-def test_the_sentinel_is_asked_on_its_port() -> None:
+def test_queries_sentinel_on_its_port() -> None:
     sentinel = Redis("127.0.0.1", "master")
     config = replace(CONFIG, terms=SettingValues({"redis_sentinel_port": sentinel.port}))
-    assert liveness.questions(config, Deadline(2.0))["pulse of the Sentinel"]() == ()
+    assert liveness.questions(config, Deadline(2.0))["Sentinel liveness check"]() == ()
     sentinel.close()
     alone = NodeConfig("test", "n1", 1, "127.0.0.1", "lo", MEMBERS[:1])
-    assert "pulse of the Sentinel" not in liveness.questions(alone, Deadline(2.0))
+    assert "Sentinel liveness check" not in liveness.questions(alone, Deadline(2.0))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agents' channel over the loopback: who has no secret, or says again what was said, gets nothing."""
+"""The agent channel over loopback: unsigned and replayed messages are rejected."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def config(number: int) -> NodeConfig:
 
 
 class Served:
-    """An agent that answers, and what it was asked."""
+    """A fake agent that records its requests."""
 
     def __init__(self) -> None:
         self.asked: list[tuple[str, str, dict[str, Any]]] = []
@@ -57,7 +57,7 @@ def serving(number: int = 2, secret: str = SECRET) -> Iterator[tuple[Served, int
 
 @contextmanager
 def impostor(reply: Callable[[bytes], bytes]) -> Iterator[int]:
-    """A server at the address of n2 that has no secret of its own."""
+    """Run a server on n2's address that does not know the secret."""
     listener = listening("127.0.0.2", 0)
 
     def run() -> None:
@@ -73,25 +73,25 @@ def impostor(reply: Callable[[bytes], bytes]) -> Iterator[int]:
     listener.close()
 
 
-def test_a_question_is_answered_by_who_was_asked() -> None:
+def test_request_gets_a_response_from_its_recipient() -> None:
     with serving() as (served, port):
         answer = Channel(config(1), SECRET, port).ask(MEMBERS[1], "look", seconds=3)
     assert answer == {"you said": {"seconds": 3}}
     assert served.asked == [("n1", "look", {"seconds": 3})]
 
 
-def test_a_refusal_is_told() -> None:
+def test_rejected_request_raises_its_error() -> None:
     with serving() as (_served, port), pytest.raises(AgentError, match="n2: not today"):
         Channel(config(1), SECRET, port).ask(MEMBERS[1], "refuse")
 
 
-def test_without_the_secret_nothing_is_answered() -> None:
+def test_ignores_a_request_with_the_wrong_secret() -> None:
     with serving() as (served, port), pytest.raises(AgentError):
         Channel(config(1), "some-other-long-secret", port).ask(MEMBERS[1], "look")
     assert served.asked == []
 
 
-def test_an_answer_without_the_secret_is_not_believed() -> None:
+def test_rejects_a_response_with_the_wrong_secret() -> None:
     with (
         impostor(lambda asked: b"0 " + asked.partition(b" ")[2]) as port,
         pytest.raises(Untrusted, match="not signed"),
@@ -99,13 +99,13 @@ def test_an_answer_without_the_secret_is_not_believed() -> None:
         Channel(config(1), SECRET, port).ask(MEMBERS[1], "look")
 
 
-def test_a_question_sent_back_is_no_answer() -> None:
-    with impostor(lambda asked: asked) as port, pytest.raises(Untrusted, match="not for this question"):
+def test_rejects_a_reflected_request() -> None:
+    with impostor(lambda asked: asked) as port, pytest.raises(Untrusted, match="does not match the request"):
         Channel(config(1), SECRET, port).ask(MEMBERS[1], "look")
 
 
 def dialogue(port: int, message: Callable[[str], bytes], address: str = "127.0.0.1") -> bytes:
-    """Say something to n2 by hand; its answer, empty when it gives none."""
+    """Send a raw message to n2, and return the response, which may be empty."""
     with socket.create_connection(("127.0.0.2", port), 5, (address, 0)) as connection:
         stream = connection.makefile("rb")
         challenge = json.loads(stream.readline())["challenge"]
@@ -122,7 +122,7 @@ def signed(**changes: Any) -> Callable[[str], bytes]:
     return message
 
 
-def test_what_was_said_once_cannot_be_said_again() -> None:
+def test_rejects_a_replayed_request() -> None:
     heard: list[bytes] = []
 
     def once(challenge: str) -> bytes:
@@ -145,31 +145,31 @@ def test_what_was_said_once_cannot_be_said_again() -> None:
         ({"challenge": "older"}, "127.0.0.1"),
     ],
 )
-def test_what_is_signed_but_out_of_place_is_not_answered(changes: dict[str, Any], address: str) -> None:
+def test_ignores_a_signed_request_with_the_wrong_sender_or_recipient(changes: dict[str, Any], address: str) -> None:
     with serving() as (served, port):
         assert dialogue(port, signed(**changes), address) == b""
         assert served.asked == []
 
 
 @pytest.mark.parametrize("noise", [b"\n", b"nonsense\n", b"\xff\xfe \x00\n", b"GET / HTTP/1.1\r\n"])
-def test_noise_ends_the_connection_and_nothing_else(noise: bytes) -> None:
+def test_garbage_closes_only_its_connection(noise: bytes) -> None:
     with serving() as (served, port):
         assert dialogue(port, lambda _challenge: noise) == b""
         assert dialogue(port, signed()) != b""
         assert len(served.asked) == 1
 
 
-def test_a_changed_message_is_not_believed() -> None:
+def test_rejects_a_modified_message() -> None:
     with serving() as (served, port):
         assert dialogue(port, lambda challenge: signed()(challenge).replace(b"look", b"vote")) == b""
         assert served.asked == []
 
 
-def test_who_is_not_there_is_said_in_time(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reports_an_unreachable_agent_within_the_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(channel, "ANSWER_SECONDS", 0.2)
-    with listening("127.0.0.2", 0) as silent, pytest.raises(AgentError, match="n2 does not answer"):
+    with listening("127.0.0.2", 0) as silent, pytest.raises(AgentError, match="n2 is not responding"):
         Channel(config(1), SECRET, silent.getsockname()[1]).ask(MEMBERS[1], "look")
-    with pytest.raises(AgentError, match="n3 does not answer"):
+    with pytest.raises(AgentError, match="n3 is not responding"):
         Channel(config(1), SECRET, 1).ask(MEMBERS[2], "look")
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The check port, asked over the loopback."""
+"""The check port over loopback."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from trivet.node.services.proxy.hold import AsyncRuntime
 
 
 def run(talk: Callable[[int], Awaitable[Any]], replies: check_port.Replies) -> Any:
-    """What a talk with the port ends with."""
+    """Run a client against the port, and return its result."""
 
     async def answering() -> Any:
         listener = listening("127.0.0.1", 0)
@@ -36,7 +36,7 @@ def run(talk: Callable[[int], Awaitable[Any]], replies: check_port.Replies) -> A
 
 
 async def ask(port: int, *parts: bytes) -> bytes:
-    """The answer to a question that is sent in parts."""
+    """Send a request in parts, and return the response."""
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
     for part in parts:
         writer.write(part)
@@ -57,12 +57,12 @@ def at_once(question: str) -> str:
 
 @pytest.mark.parametrize(("replies", "said"), [(at_once, b"web\n"), (slowly, b"WEB\n")])
 @pytest.mark.parametrize("parts", [(b"web\n",), (b"we", b"b", b"\n")])
-def test_a_line_is_answered(replies: check_port.Replies, said: bytes, parts: tuple[bytes, ...]) -> None:
+def test_responds_to_a_line(replies: check_port.Replies, said: bytes, parts: tuple[bytes, ...]) -> None:
     assert run(lambda port: ask(port, *parts), replies) == said
 
 
 @pytest.mark.parametrize("parts", [(b"x" * 100,), (b"x" * 60, b"y" * 60)])
-def test_what_is_no_line_is_not_answered(parts: tuple[bytes, ...]) -> None:
+def test_ignores_an_invalid_line(parts: tuple[bytes, ...]) -> None:
     async def talk(port: int) -> bytes:
         try:
             return await ask(port, *parts)
@@ -72,19 +72,19 @@ def test_what_is_no_line_is_not_answered(parts: tuple[bytes, ...]) -> None:
     assert run(talk, at_once) == b""
 
 
-def test_who_says_nothing_is_not_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_closes_an_idle_connection(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(check_port, "REQUEST_SECONDS", 0.2)
     assert run(lambda port: ask(port, b"we"), at_once) == b""
 
 
-def test_many_are_answered_at_once() -> None:
+def test_handles_concurrent_requests() -> None:
     async def talk(port: int) -> list[bytes]:
         return await asyncio.gather(*(ask(port, b"web\n") for _ in range(100)))
 
     assert run(talk, at_once) == [b"web\n"] * 100
 
 
-def test_without_file_descriptors_it_rests_and_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_resumes_after_running_out_of_file_descriptors(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(check_port, "REST_SECONDS", 0.05)
     accept, failures = socket.socket.accept, iter([OSError(24, "Too many open files")])
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agent's command line, and the zip application that it is shipped as."""
+"""The agent's command line and its zipapp."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ ROOT = Path(__file__).resolve().parents[3]
 
 @pytest.fixture(scope="module")
 def zipapp() -> ModuleType:
-    """The lookup plugin, which builds the zip application."""
+    """Load the lookup plugin that builds the zipapp."""
     init_plugin_loader(collections_path().split(":"))
     spec = importlib.util.spec_from_file_location("agent_zipapp", ROOT / "plugins/lookup/agent_zipapp.py")
     assert spec
@@ -84,12 +84,12 @@ def zipapp() -> ModuleType:
         "resume --owner me",
     ],
 )
-def test_every_command_of_the_contract_is_known(words: str) -> None:
+def test_parses_every_documented_command(words: str) -> None:
     arguments = words.split()
     assert callable(commands.build_parser(arguments[0]).parse_args(arguments).run)
 
 
-def test_a_missing_configuration_is_told_as_json(
+def test_reports_a_missing_configuration_as_json(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(commands, "NODE_FILE", tmp_path / "node.json")
@@ -100,7 +100,7 @@ def test_a_missing_configuration_is_told_as_json(
 @pytest.mark.parametrize(
     ("words", "rights"), [(["release", "list"], 0o644), (["heal"], 0o600), (["backup", "due"], 0o600)]
 )
-def test_only_units_say_who_reads_what_a_command_writes(
+def test_only_unit_commands_keep_their_umask(
     words: list[str], rights: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def writing(_words: list[str]) -> tuple[int, dict[str, Any]]:
@@ -117,7 +117,7 @@ def test_only_units_say_who_reads_what_a_command_writes(
 
 
 def fake_command(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """``fake``: says its word, or fails in a way that nobody expects."""
+    """Add the command ``fake``, which echoes its argument or raises an unexpected error."""
 
     def run(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
         if args.word == "ill":
@@ -129,7 +129,7 @@ def fake_command(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
     fake.set_defaults(run=run)
 
 
-def test_a_session_answers_one_command_after_the_other(
+def test_session_runs_commands_in_order(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     node = tmp_path / "node.json"
@@ -138,32 +138,32 @@ def test_a_session_answers_one_command_after_the_other(
     monkeypatch.setitem(commands.MODULES, "fake", "agent.fake")
     monkeypatch.setitem(sys.modules, "trivet.node.agent.fake", SimpleNamespace(add_commands=fake_command))  # type: ignore[arg-type]
     questions = ['["fake", "first"]', '["fake", "ill"]', '["no", "such"]', "nonsense", '["fake", "last"]']
-    asked = tmp_path / "questions"
+    asked = tmp_path / "requests"
     asked.write_text("\n".join(questions) + "\n")
     with asked.open() as stdin:
         monkeypatch.setattr(sys, "stdin", stdin)
         assert program.main(["session", "fake"]) == 0
-        assert stdin.read() == "", "what a command starts does not read the questions"
+        assert stdin.read() == "", "child processes must not read the requests"
     ready, first, ill, unknown, nonsense, last, end = map(json.loads, capsys.readouterr().out.splitlines())
     assert ready == {"session": "ready"}
     assert first == {"code": 0, "answer": {"word": "first", "name": "n1"}}
     assert ill == {"code": 1, "answer": {"error": "LookupError: nobody expects this"}}
     assert (unknown["code"], nonsense["code"]) == (2, 2)
-    assert 'no command: ["no", "such"]' in unknown["answer"]["error"]
+    assert 'invalid command: ["no", "such"]' in unknown["answer"]["error"]
     assert last["answer"]["word"] == "last"
     assert end == {"answered": 5}
 
 
-def test_the_same_source_gives_the_same_zip_application(zipapp: ModuleType) -> None:
+def test_zipapp_build_is_reproducible(zipapp: ModuleType) -> None:
     root = zipapp.package_root()
     assert root == ROOT / "src" / "trivet"
-    assert zipapp.archive_module(root).build(root) == zipapp.archive_module(root).build(root)
+    assert zipapp.load_archive_module(root).build(root) == zipapp.load_archive_module(root).build(root)
 
 
-def test_the_zip_application_runs_isolated(zipapp: ModuleType, tmp_path: Path) -> None:
+def test_zipapp_runs_in_isolated_mode(zipapp: ModuleType, tmp_path: Path) -> None:
     path = tmp_path / "agent.pyz"
     root = zipapp.package_root()
-    path.write_bytes(zipapp.archive_module(root).build(root))
+    path.write_bytes(zipapp.load_archive_module(root).build(root))
     done = subprocess.run(
         [sys.executable, "-I", "-S", path, "--help"], capture_output=True, text=True, timeout=60, check=True
     )

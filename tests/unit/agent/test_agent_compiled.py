@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agent's archive, compiled for the Python that runs it."""
+"""Byte-compiling the agent's archive."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def archive(folder: Path, source: str) -> Path:
     return path
 
 
-def test_what_is_compiled_is_imported_without_its_source(tmp_path: Path) -> None:
+def test_compiled_modules_import_without_their_source(tmp_path: Path) -> None:
     place = tmp_path / "compiled" / "key"
     compile_archive(archive(tmp_path, "WORD = 'ready'"), place)
     assert not list(place.rglob("*.py"))
@@ -35,14 +35,14 @@ def test_what_is_compiled_is_imported_without_its_source(tmp_path: Path) -> None
     assert list(place.parent.iterdir()) == [place]
 
 
-def test_what_cannot_be_compiled_leaves_nothing(tmp_path: Path) -> None:
+def test_failed_compilation_leaves_no_files(tmp_path: Path) -> None:
     place = tmp_path / "compiled" / "key"
-    with pytest.raises(AgentError, match="cannot be compiled"):
+    with pytest.raises(AgentError, match="cannot compile"):
         compile_archive(archive(tmp_path, "WORD ="), place)
     assert list(place.parent.iterdir()) == []
 
 
-def test_the_newest_are_kept(tmp_path: Path) -> None:
+def test_retains_the_newest_versions(tmp_path: Path) -> None:
     for age in range(KEPT + 2):
         (tmp_path / f"key{age}").mkdir()
         os.utime(tmp_path / f"key{age}", (1e9 - age, 1e9 - age))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Drain flags, and what HAProxy is told because of them."""
+"""Drain flags and the resulting agent check responses."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def flags(tmp_path: Path) -> FlagFiles:
     return FlagFiles(tmp_path / "drain")
 
 
-def test_a_flag_drains_its_service_alone(flags: FlagFiles) -> None:
+def test_flag_drains_only_its_service(flags: FlagFiles) -> None:
     flags.set("web", "rotation-1", 60)
     assert answer("web", flags) == "up 0%"
     assert {answer(service, flags) for service in SERVICES if service != "web"} == {"up 100%"}
@@ -31,14 +31,14 @@ def test_a_flag_drains_its_service_alone(flags: FlagFiles) -> None:
     assert answer("web", flags) == "up 100%"
 
 
-def test_an_owner_renews_its_flag_and_another_one_begins_anew(flags: FlagFiles) -> None:
+def test_renewal_keeps_the_start_time_only_for_the_same_owner(flags: FlagFiles) -> None:
     first = flags.set("web", "one", 60)
     time.sleep(0.01)
     assert flags.set("web", "one", 120).since == first.since
     assert flags.set("web", "two", 60).since > first.since
 
 
-def test_an_expired_flag_counts_no_more_and_is_removed(flags: FlagFiles) -> None:
+def test_expired_flag_is_ignored_and_removed(flags: FlagFiles) -> None:
     flags.set("web", "one", -1)
     flags.set("redis", "one", 60)
     assert answer("web", flags) == "up 100%"
@@ -48,7 +48,7 @@ def test_an_expired_flag_counts_no_more_and_is_removed(flags: FlagFiles) -> None
 
 
 @pytest.mark.parametrize("content", ["", "{", "[]", '{"owner": "x"}', '{"owner": "x", "since": 1, "expires": "soon"}'])
-def test_a_flag_that_cannot_be_read_drains_nothing(flags: FlagFiles, content: str) -> None:
+def test_unreadable_flag_is_ignored(flags: FlagFiles, content: str) -> None:
     flags.directory.mkdir()
     (flags.directory / "web").write_text(content, encoding="utf-8")
     assert answer("web", flags) == "up 100%"
@@ -56,12 +56,12 @@ def test_a_flag_that_cannot_be_read_drains_nothing(flags: FlagFiles, content: st
 
 
 @pytest.mark.parametrize("question", ["", "unknown", "../web", "web\0"])
-def test_whatever_is_no_service_is_not_drained(flags: FlagFiles, question: str) -> None:
+def test_unknown_service_is_never_drained(flags: FlagFiles, question: str) -> None:
     flags.set("web", "one", 60)
     assert answer(question, flags) == "up 100%"
 
 
-def test_no_drain_takes_a_primary_of_redis_out(flags: FlagFiles) -> None:
+def test_redis_primary_is_never_drained(flags: FlagFiles) -> None:
     for service in SERVICES:
         flags.set(service, "one", 60)
     answers = {backend: answer(service, flags) for backend, service in BACKEND_SERVICES.items()}
@@ -78,5 +78,5 @@ def test_all_means_every_service() -> None:
 
 def test_a_gateway_is_drained_only_behind_a_balancer() -> None:
     node = NodeConfig("shop", "n1", 1, "192.0.2.11", "eth0", ())
-    with pytest.raises(AgentError, match="shop has no balancer to leave"):
+    with pytest.raises(AgentError, match="shop has no balancer to drain from"):
         refuse_addresses(node)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who may bootstrap a Galera cluster: each unsafe act is a property that must hold for all reports."""
+"""Safety properties of the election that decides which member bootstraps a Galera cluster."""
 
 from __future__ import annotations
 
@@ -45,12 +45,12 @@ any_report = st.builds(
     view_saved=st.booleans(),
     unreadable=st.sampled_from([None, None, None, "InnoDB: corrupted"]),
 )
-"""Anything that a member, its disk or the network may say."""
+"""Arbitrary member reports."""
 
 
 @st.composite
 def nearly_sound(draw: st.DrawFn) -> Reports:
-    """Mostly sound reports: pure chance would hardly ever come to an election."""
+    """Generate mostly valid reports, because fully random ones rarely produce a winner."""
     reports = all_stopped(*(draw(st.integers(0, 5)) for _ in NAMES))
     for name in NAMES:
         match draw(st.sampled_from(["as it is"] * 6 + ["missing", "anything", "left last", "other history"])):
@@ -66,7 +66,7 @@ def nearly_sound(draw: st.DrawFn) -> Reports:
 
 
 @given(nearly_sound())
-def test_whoever_bootstraps_has_every_transaction_of_every_member(reports: Reports) -> None:
+def test_winner_has_every_transaction_of_every_member(reports: Reports) -> None:
     election = elect(MEMBERS, reports)
     if election.outcome is not Outcome.ELECTED:
         assert election.winner is None and election.position is None
@@ -87,9 +87,7 @@ def test_whoever_bootstraps_has_every_transaction_of_every_member(reports: Repor
 
 
 @given(nearly_sound(), st.permutations(NAMES), st.permutations(MEMBERS))
-def test_everyone_computes_the_same_answer_and_at_most_one_acts(
-    reports: Reports, order: list[str], members: list[Member]
-) -> None:
+def test_all_members_agree_and_at_most_one_acts(reports: Reports, order: list[str], members: list[Member]) -> None:
     shuffled = {name: reports[name] for name in order if name in reports}
     election = elect(MEMBERS, reports)
     again = elect(members, shuffled)
@@ -98,13 +96,13 @@ def test_everyone_computes_the_same_answer_and_at_most_one_acts(
 
 
 @given(nearly_sound(), st.sets(st.sampled_from(NAMES), max_size=2))
-def test_a_member_that_hears_only_some_never_bootstraps(reports: Reports, heard: set[str]) -> None:
+def test_never_bootstraps_with_missing_reports(reports: Reports, heard: set[str]) -> None:
     partial = {name: report for name, report in reports.items() if name in heard}
     assert elect(MEMBERS, partial).outcome is not Outcome.ELECTED
 
 
 @given(nearly_sound(), st.sampled_from(NAMES))
-def test_nobody_bootstraps_beside_a_primary_component(reports: Reports, name: str) -> None:
+def test_never_bootstraps_while_a_primary_component_exists(reports: Reports, name: str) -> None:
     reports[name] = replace(stopped(name, -1), unit="active", answers=True, process=True, component="Primary")
     assert elect(MEMBERS, reports).outcome is Outcome.JOIN
 
@@ -126,20 +124,20 @@ def refused(reports: Reports, words: str, outcome: Outcome = Outcome.REFUSED) ->
     return election.next_command
 
 
-def test_a_missing_member_is_named_and_so_is_the_command_for_a_human() -> None:
+def test_reports_a_missing_member_with_the_next_command() -> None:
     reports = all_stopped(7, 9, 8)
     del reports["n3"]
-    command = refused(reports, "no report of n3")
+    command = refused(reports, "no report from n3")
     assert command == f"ssh 10.0.0.2 trivet-agent database bootstrap --position {UUID}:9"
 
 
-def test_different_histories_are_left_to_a_human() -> None:
+def test_different_histories_need_an_operator() -> None:
     reports = all_stopped(7, 9, 8)
     reports["n3"] = replace(reports["n3"], uuid=OTHER_UUID)
     refused(reports, "UUIDs differ")
 
 
-def test_an_unreadable_position_is_left_to_a_human() -> None:
+def test_unreadable_position_needs_an_operator() -> None:
     reports = all_stopped(7, 9, 8)
     reports["n2"] = replace(reports["n2"], uuid="", seqno=-1, unreadable="InnoDB: corrupted")
     assert (
@@ -147,48 +145,48 @@ def test_an_unreadable_position_is_left_to_a_human() -> None:
     )
 
 
-def test_a_position_that_was_not_recovered_yet_is_waited_for() -> None:
+def test_waits_for_position_recovery() -> None:
     reports = all_stopped(7, 9, 8)
     reports["n2"] = replace(reports["n2"], seqno=-1)
-    refused(reports, "n2 is not recovered", Outcome.UNSETTLED)
+    refused(reports, "n2 has not been recovered", Outcome.UNSETTLED)
 
 
 @pytest.mark.parametrize("changes", [{"unit": "activating"}, {"process": True}, {"unit": "active", "answers": True}])
-def test_a_server_that_runs_has_no_settled_position(changes: dict[str, object]) -> None:
+def test_running_server_has_no_final_position(changes: dict[str, object]) -> None:
     reports = all_stopped(7, 9, 8)
     reports["n1"] = stopped("n1", 7, **changes)
-    refused(reports, "runs on n1", Outcome.UNSETTLED)
+    refused(reports, "is running on n1", Outcome.UNSETTLED)
 
 
-def test_a_state_transfer_is_left_alone() -> None:
+def test_does_not_interrupt_a_state_transfer() -> None:
     reports = all_stopped(7, 9, 8)
     reports["n1"] = stopped("n1", 7, transfer="wsrep_sst_mariabackup")
-    refused(reports, "state transfer runs on n1", Outcome.UNSETTLED)
+    refused(reports, "state transfer is running on n1", Outcome.UNSETTLED)
 
 
-def test_two_that_left_last_were_two_clusters() -> None:
+def test_refuses_when_two_members_are_safe_to_bootstrap() -> None:
     reports = all_stopped(7, 9, 8)
     for name in ("n1", "n2"):
         reports[name] = replace(reports[name], safe_to_bootstrap=True)
-    refused(reports, "n1, n2 each say that they left last")
+    refused(reports, "n1, n2 are all marked as the last to leave")
 
 
-def test_one_that_left_last_and_is_not_the_furthest_contradicts_itself() -> None:
+def test_refuses_when_the_safe_to_bootstrap_member_is_behind() -> None:
     reports = all_stopped(7, 9, 8)
     reports["n1"] = replace(reports["n1"], safe_to_bootstrap=True)
-    refused(reports, "another member is further")
+    refused(reports, "another member is ahead")
 
 
-def test_an_old_report_counts_as_none() -> None:
+def test_stale_report_counts_as_missing() -> None:
     reports = all_stopped(7, 9, 8)
     reports["n3"] = replace(reports["n3"], age_seconds=31.0)
     refused(reports, "n3 is older than 30 s")
 
 
-def test_a_node_that_answers_for_another_counts_as_none() -> None:
+def test_report_from_the_wrong_node_counts_as_missing() -> None:
     reports = all_stopped(7, 9, 8)
     reports["n3"] = reports["n2"]
-    refused(reports, "n3 answers as n2")
+    refused(reports, "n3 identifies itself as n2")
 
 
 def test_without_any_position_there_is_no_command() -> None:
@@ -196,16 +194,16 @@ def test_without_any_position_there_is_no_command() -> None:
 
 
 @given(any_report)
-def test_a_report_survives_the_way_to_another_node(report: MemberReport) -> None:
+def test_report_round_trips_through_json(report: MemberReport) -> None:
     assert MemberReport.from_dict(report.to_dict()) == report
 
 
-def test_a_report_that_does_not_fit_is_refused() -> None:
+def test_rejects_an_invalid_report() -> None:
     with pytest.raises(TypeError):
         MemberReport.from_dict({"node": "n1", "seqno": "9"})
 
 
-def test_how_converge_starts_a_cluster() -> None:
+def test_cluster_start_during_a_converge() -> None:
     empty = {name: MemberReport(node=name, unit="inactive") for name in NAMES}
     assert formation(MEMBERS, empty) == "bootstrap"
     assert formation(MEMBERS, {"n1": empty["n1"]}) is None

@@ -26,7 +26,7 @@ def kinds(journal: EventJournal, since: float = 0.0) -> list[str]:
     return [event["kind"] for event in journal.read(since)]
 
 
-def test_events_are_read_as_they_were_written(tmp_path: Path) -> None:
+def test_events_round_trip(tmp_path: Path) -> None:
     journal = EventJournal(tmp_path / "events")
     assert kinds(journal) == []
     first = journal.append("n1", "noticed", service="web")
@@ -36,7 +36,7 @@ def test_events_are_read_as_they_were_written(tmp_path: Path) -> None:
     assert kinds(journal, since=second["at"]) == []
 
 
-def test_a_torn_line_costs_one_event_only(tmp_path: Path) -> None:
+def test_incomplete_line_loses_only_one_event(tmp_path: Path) -> None:
     journal = EventJournal(tmp_path)
     journal.append("n1", "one")
     with (tmp_path / "events.jsonl").open("a") as stream:
@@ -57,7 +57,7 @@ def test_the_journal_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) 
     assert len(found) > 40
 
 
-def test_several_writers_do_not_mix_their_lines(tmp_path: Path) -> None:
+def test_concurrent_writers_do_not_interleave(tmp_path: Path) -> None:
     def write(name: str) -> None:
         for _ in range(50):
             EventJournal(tmp_path, largest=3000, kept=9).append("n1", name)
@@ -79,20 +79,20 @@ def folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def test_a_pause_is_a_flag_with_an_owner_and_an_end_and_is_recorded(folders: Path) -> None:
+def test_pause_sets_a_flag_and_records_an_event(folders: Path) -> None:
     answer = pause.run_pause(argparse.Namespace(owner="alice", expires=60.0), CONFIG)
     assert answer["paused"]["owner"] == "alice"
     listed = flags.look_pauses(CONFIG)
     assert [(flag.kind, flag.subject, flag.owner) for flag in listed] == [("pause", "agent", "alice")]
     assert pause.run_resume(argparse.Namespace(owner="bob"), CONFIG) == {"resumed": True}
     assert pause.run_resume(argparse.Namespace(owner="bob"), CONFIG) == {"resumed": False}
-    assert flags.undo_pause("agent", CONFIG) == "was gone already"
+    assert flags.undo_pause("agent", CONFIG) == "already cleared"
     told = events.run_events(argparse.Namespace(since=0.0), CONFIG)
     assert [(event["kind"], event["by"]) for event in told["events"]] == [("paused", "alice"), ("resumed", "bob")]
     assert (folders / "events" / "events.jsonl").exists()
 
 
-def test_a_pause_without_an_end_is_refused(folders: Path) -> None:
+def test_pause_requires_a_positive_expiry(folders: Path) -> None:
     del folders
     with pytest.raises(AgentError):
         pause.run_pause(argparse.Namespace(owner="alice", expires=0.0), CONFIG)
@@ -104,7 +104,7 @@ SYMPTOM = Symptom(
     service="web",
     subject="nginx",
     problem="down",
-    reason="nginx does not run (unit failed)",
+    reason="nginx is not running (unit failed)",
     looks=2,
     remedy=Remedy(START, ("nginx",)),
 )
@@ -114,7 +114,7 @@ def notice(news: News, symptom: Symptom = SYMPTOM) -> Notice:
     return Notice(news, symptom, 1000.0, 3, alert=True)
 
 
-def test_an_alert_says_whether_a_human_is_needed() -> None:
+def test_alert_states_whether_an_operator_is_needed() -> None:
     told = alert_of("shop", "n1", notice(News.NOTICED))
     assert (told["incident"], told["state"], told["human_needed"]) == ("shop/n1/web/nginx/down", "noticed", False)
     assert alert_of("shop", "n1", notice(News.GAVE_UP))["human_needed"]
@@ -149,20 +149,20 @@ def test_alerts_go_to_a_program_and_to_a_webhook(tmp_path: Path) -> None:
         alerts = Alerts(("sh", "-c", f"cat > {target}"), webhook)
         assert alerts.send({"state": "noticed"}) == []
         Receiver.status = 500
-        assert alerts.send({"state": "resolved"}) == ["127.0.0.1 answered 500"]
+        assert alerts.send({"state": "resolved"}) == ["127.0.0.1 returned HTTP 500"]
         server.shutdown()
     assert json.loads(target.read_text()) == {"state": "resolved"}
     assert Receiver.received == [("/hook?to=me", {"state": "noticed"}), ("/hook?to=me", {"state": "resolved"})]
 
 
-def test_an_alert_that_cannot_be_sent_is_told_and_harms_nothing() -> None:
+def test_failed_alert_is_reported_without_raising() -> None:
     problems = Alerts(("/no/such/program",), "http://127.0.0.1:1/").send({})
     assert len(problems) == 2
     assert len(Alerts(("false",)).send({})) == 1
     assert Alerts().send({}) == []
 
 
-def test_settings_of_alerts_are_checked() -> None:
+def test_validates_alert_settings() -> None:
     assert alerts_from({}) == Alerts()
     assert alerts_from({"alert_command": ["/bin/x", 1], "alert_webhook": "https://a/"}) == Alerts(
         ("/bin/x", "1"), "https://a/"

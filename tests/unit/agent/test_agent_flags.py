@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Trivet has set on a node: listed, cleared, expired. Files are real, the daemons small models."""
+"""Listing, clearing and expiring a node's flags, with real files and fake daemons."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ CONFIG: dict[str, Any] = {
 
 
 class World:
-    """The daemons of a node, and where its flags are."""
+    """A node's fake daemons and its flag directories."""
 
     def __init__(self, folder: Path) -> None:
         self.drains = FlagFiles(folder / "drain")
@@ -56,7 +56,7 @@ class World:
 
     def request(self, _config: Any, method: str, _path: str, body: Any = None) -> dict[str, Any]:
         if not self.search_answers:
-            raise AgentError("no search node answers")
+            raise AgentError("no search node is responding")
         if method == "PUT":
             for layer, changes in body.items():
                 merged = {**self.settings[layer], **changes}
@@ -106,7 +106,7 @@ def listed() -> set[tuple[str, str, str]]:
 
 
 def set_everything(world: World, seconds: float = 600) -> None:
-    """One flag of each kind, all but the hold of the owner ``one``."""
+    """Set one flag of each kind. All but the hold have the owner ``one``."""
     world.drains.set("web", "one", seconds)
     run("units", "disable", "mariadb", "--owner", "one", "--expires", "600")
     world.units.set("mariadb", "one", seconds)
@@ -126,7 +126,7 @@ EVERYTHING = {
 }
 
 
-def test_every_kind_is_listed_with_owner_end_and_words(world: World) -> None:
+def test_lists_every_kind_with_owner_expiry_and_description(world: World) -> None:
     assert run("flags", "list") == {"flags": [], "unknown": {}, "lease": None}
     set_everything(world)
     answer = run("flags", "list")
@@ -139,7 +139,7 @@ def test_every_kind_is_listed_with_owner_end_and_words(world: World) -> None:
             assert not item["expired"]
 
 
-def test_clear_undoes_what_is_named_and_is_harmless_when_repeated(world: World) -> None:
+def test_clear_removes_the_selected_flags_and_is_idempotent(world: World) -> None:
     set_everything(world)
     world.drains.set("redis", "two", 600)
     done = run("flags", "clear", "--owner", "one")
@@ -156,14 +156,14 @@ def test_clear_undoes_what_is_named_and_is_harmless_when_repeated(world: World) 
     assert listed() == set()
 
 
-def test_clear_without_a_word_of_what_is_refused(world: World) -> None:
+def test_clear_requires_a_selection(world: World) -> None:
     set_everything(world)
-    with pytest.raises(AgentError, match="say which flags"):
+    with pytest.raises(AgentError, match="select flags with"):
         run("flags", "clear", "--expired")
     assert listed() == EVERYTHING
 
 
-def test_only_what_has_expired_is_undone_by_the_timer(world: World) -> None:
+def test_expire_clears_only_expired_flags(world: World) -> None:
     set_everything(world, seconds=-1)
     world.drains.set("redis", "two", 600)
     run("units", "disable", "opensearch", "--owner", "two", "--expires", "600")
@@ -173,7 +173,7 @@ def test_only_what_has_expired_is_undone_by_the_timer(world: World) -> None:
     assert world.settings["persistent"] == {}
 
 
-def test_a_renewed_limit_of_the_allocation_does_not_expire(world: World) -> None:
+def test_renewed_allocation_limit_does_not_expire(world: World) -> None:
     set_everything(world, seconds=-1)
     before = json.loads(world.settings["persistent"][SEARCH_ALLOCATION_FLAG])
     after = run("search", "allocation", "primaries", "--owner", "one", "--expires", "600")
@@ -191,18 +191,18 @@ def test_a_limit_without_an_owner_is_listed_and_stays_until_it_is_cleared(world:
     assert world.settings == {"persistent": {}, "transient": {}}
 
 
-def test_what_cannot_be_looked_at_is_told_and_hides_nothing_else(world: World) -> None:
+def test_unreadable_kind_is_reported_and_others_are_listed(world: World) -> None:
     set_everything(world, seconds=-1)
     world.search_answers = False
-    assert run("flags", "list")["unknown"] == {"allocation": "no search node answers"}
-    assert run("flags", "expire")["unknown"] == {"allocation": "no search node answers"}
+    assert run("flags", "list")["unknown"] == {"allocation": "no search node is responding"}
+    assert run("flags", "expire")["unknown"] == {"allocation": "no search node is responding"}
     assert listed() == {("hold", "db_writer", "unknown")}
-    with pytest.raises(AgentError, match=r"no search node answers .*hold db_writer: released"):
+    with pytest.raises(AgentError, match=r"no search node is responding .*hold db_writer: released"):
         run("flags", "clear", "--all")
     assert not world.held
 
 
-def test_a_unit_that_cannot_be_enabled_keeps_its_mark(world: World) -> None:
+def test_flag_is_kept_when_enabling_fails(world: World) -> None:
     set_everything(world, seconds=-1)
     world.systemd_fails = True
     with pytest.raises(AgentError, match="unit mariadb: systemctl enable mariadb: no"):
@@ -213,7 +213,7 @@ def test_a_unit_that_cannot_be_enabled_keeps_its_mark(world: World) -> None:
     assert world.enabled["mariadb"] and world.units.names() == []
 
 
-def test_a_unit_that_cannot_be_disabled_has_a_mark_all_the_same(world: World) -> None:
+def test_flag_is_set_even_when_disabling_fails(world: World) -> None:
     world.systemd_fails = True
     with pytest.raises(AgentError):
         run("units", "disable", "mariadb", "--owner", "one", "--expires", "60")
@@ -250,7 +250,7 @@ def test_a_stopped_proxy_holds_nothing(world: World, monkeypatch: pytest.MonkeyP
     assert run("flags", "list")["flags"] == []
 
 
-def test_the_vote_in_the_lease_is_told_and_never_cleared(world: World) -> None:
+def test_lease_vote_is_listed_and_never_cleared(world: World) -> None:
     parser = argparse.ArgumentParser()
     lease_module.add_commands(parser.add_subparsers(required=True))
     args = parser.parse_args(["lease", "acquire", "--owner", "one", "--purpose", "upscale", "--seconds", "60"])
@@ -261,7 +261,7 @@ def test_the_vote_in_the_lease_is_told_and_never_cleared(world: World) -> None:
 
 
 @pytest.mark.parametrize(("seconds", "released"), [(7, False), (8, True)])
-def test_the_keeper_ends_a_hold_that_nobody_released(world: World, seconds: int, *, released: bool) -> None:
+def test_releases_an_overdue_hold(world: World, seconds: int, *, released: bool) -> None:
     class Switches(AsyncRuntime):
         async def ask(self, command: str) -> str:
             answer = world.ask(command) if command.startswith("show") else world.tell(command) or ""
@@ -279,7 +279,7 @@ def test_the_keeper_ends_a_hold_that_nobody_released(world: World, seconds: int,
 @pytest.mark.parametrize(
     ("backend", "seconds", "released"), [("web", 60, False), ("web", -1, True), ("db_writer", 60, True)]
 )
-def test_a_hold_of_requests_goes_on_while_its_run_lives(
+def test_request_hold_continues_while_its_run_is_alive(
     world: World, tmp_path: Path, backend: str, seconds: int, *, released: bool
 ) -> None:
     told: list[str] = []
@@ -303,7 +303,7 @@ def test_a_hold_of_requests_goes_on_while_its_run_lives(
     assert told == ([f"set server handover/{backend} state ready"] if released else [])
 
 
-def test_the_keeper_removes_expired_drains_within_its_round(world: World, tmp_path: Path) -> None:
+def test_removes_expired_drains_in_one_cycle(world: World, tmp_path: Path) -> None:
     world.drains.set("web", "one", -1)
     world.drains.set("redis", "one", 600)
 
@@ -315,7 +315,7 @@ def test_the_keeper_removes_expired_drains_within_its_round(world: World, tmp_pa
     assert world.drains.names() == ["redis"]
 
 
-def test_an_announcement_is_a_flag_with_an_owner_and_an_end(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_announcement_is_a_flag_with_owner_and_expiry(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for module in (announce, flags):
         monkeypatch.setattr(module, "ANNOUNCED_DIRECTORY", tmp_path)
     said = announce.run_announce(argparse.Namespace(owner="deploy@desk", expires=60.0), {})

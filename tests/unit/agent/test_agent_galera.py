@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This node's part in forming a primary component: files are real, MariaDB and systemd a small model."""
+"""One node's steps in forming a primary component, with real files and a fake MariaDB and systemd."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ CONFIG = NodeConfig.from_mapping(
 
 
 class World:
-    """A data directory, and the server that it belongs to."""
+    """A data directory and its fake server."""
 
     def __init__(self, folder: Path) -> None:
         self.data = folder / "mysql"
@@ -92,7 +92,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
     return made
 
 
-def test_a_clean_stop_tells_its_position(world: World) -> None:
+def test_reports_the_position_after_a_clean_stop(world: World) -> None:
     world.save(f"uuid:    {UUID}", "seqno:   41", "safe_to_bootstrap: 1")
     said = galera.report(CONFIG)
     assert (said.position, said.source, said.safe_to_bootstrap) == (f"{UUID}:41", "saved", True)
@@ -116,20 +116,20 @@ def test_report_retries_while_systemd_is_busy(world: World, monkeypatch: pytest.
     assert galera.run_report(argparse.Namespace(), {})["unit"] == "inactive"
 
 
-def test_after_a_crash_innodb_is_asked_once(world: World) -> None:
+def test_recovers_the_position_from_innodb_once_after_a_crash(world: World) -> None:
     assert galera.report(CONFIG).position is None
     assert (galera.settle(CONFIG).position, galera.report(CONFIG).source) == (f"{UUID}:41", "recovered")
     galera.settle(CONFIG)
     assert [words.split()[0] for words in world.commands] == ["mariadbd"]
 
 
-def test_a_recovered_position_is_forgotten_when_a_server_ran_since(world: World) -> None:
+def test_discards_a_recovered_position_after_the_server_ran(world: World) -> None:
     galera.settle(CONFIG)
     (world.data / "ib_logfile0").write_bytes(b"written by a server")
     assert galera.report(CONFIG).position is None
 
 
-def test_a_damaged_state_file_is_made_good_by_innodb(world: World) -> None:
+def test_recovers_from_innodb_when_the_state_file_is_corrupt(world: World) -> None:
     (world.data / "grastate.dat").write_bytes(b"\0\xff\0")
     assert galera.settle(CONFIG).position == f"{UUID}:41"
 
@@ -154,7 +154,7 @@ def test_a_server_that_waits_for_its_cluster_is_stopped_for_its_position(world: 
 
 
 @pytest.mark.parametrize(("listens", "transfer"), [(True, False), (False, False), (True, True)])
-def test_only_one_that_waits_and_does_not_end_is_killed(
+def test_kills_only_a_waiting_server_that_does_not_stop(
     world: World, monkeypatch: pytest.MonkeyPatch, listens: bool, transfer: bool
 ) -> None:
     monkeypatch.setattr(galera, "WAITING_SECONDS", 0.0)
@@ -172,20 +172,20 @@ def test_only_one_that_waits_and_does_not_end_is_killed(
     if killed:
         assert galera.settle(CONFIG).position == f"{UUID}:41"
     else:
-        with pytest.raises(AgentError, match="a server still runs"):
+        with pytest.raises(AgentError, match="MariaDB is still running"):
             galera.settle(CONFIG)
     assert [words for words in world.commands if " kill " in words] == (
         ["systemctl kill --signal=KILL mariadb.service"] if killed else []
     )
 
 
-def test_a_server_that_answers_is_never_killed(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_never_kills_a_responding_server(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(galera, "WAITING_SECONDS", 0.0)
     monkeypatch.setattr(galera, "STOP_POLL_SECONDS", 0.01)
     monkeypatch.setattr(galera, "STOP_SECONDS", 0.1)
     world.unit, world.deaf, world.elsewhere = "active", True, {"10.0.0.1"}
     world.values = {"wsrep_on": "ON", "wsrep_cluster_status": "non-Primary"}
-    with pytest.raises(AgentError, match="a server still runs"):
+    with pytest.raises(AgentError, match="MariaDB is still running"):
         galera.settle(CONFIG)
     assert not [words for words in world.commands if " kill " in words]
 
@@ -195,10 +195,10 @@ def test_a_server_that_answers_is_never_killed(world: World, monkeypatch: pytest
     [
         ({"unit": "active", "values": {"wsrep_on": "ON", "wsrep_cluster_status": "Primary"}}, "primary component"),
         ({"unit": "activating", "transfer": "wsrep_sst_mariabackup"}, "state transfer"),
-        ({"unit": "active"}, "does not answer"),
+        ({"unit": "active"}, "running but not responding"),
     ],
 )
-def test_what_may_be_part_of_a_cluster_is_not_stopped(world: World, changes: dict[str, Any], words: str) -> None:
+def test_does_not_stop_a_possible_cluster_member(world: World, changes: dict[str, Any], words: str) -> None:
     for name, value in changes.items():
         setattr(world, name, value)
     with pytest.raises(AgentError, match=words):
@@ -206,14 +206,14 @@ def test_what_may_be_part_of_a_cluster_is_not_stopped(world: World, changes: dic
     assert world.commands == []
 
 
-def test_the_elected_position_is_bootstrapped_and_nothing_is_left_behind(world: World) -> None:
+def test_bootstraps_the_elected_position_and_cleans_up(world: World) -> None:
     galera.settle(CONFIG)
     assert galera.bootstrap(CONFIG, f"{UUID}:41").primary
     assert world.commands[-2:] == ["galera_new_cluster", "systemctl unset-environment _WSREP_NEW_CLUSTER"]
     assert world.saved["uuid"] == UUID
 
 
-def test_a_damaged_state_file_does_not_stop_the_elected(world: World) -> None:
+def test_bootstraps_despite_a_corrupt_state_file(world: World) -> None:
     (world.data / "grastate.dat").write_bytes(b"\0\xff\0")
     galera.settle(CONFIG)
     assert galera.bootstrap(CONFIG, f"{UUID}:41").primary
@@ -225,11 +225,11 @@ def test_a_damaged_state_file_does_not_stop_the_elected(world: World) -> None:
     [
         (f"{UUID}:42", {}, "not at"),
         (f"{OTHER_UUID}:41", {}, "not at"),
-        (f"{UUID}:41", {"unit": "activating"}, "a server runs"),
-        (f"{UUID}:41", {"elsewhere": {"10.0.0.3"}}, "MariaDB runs on n3"),
+        (f"{UUID}:41", {"unit": "activating"}, "MariaDB is running;"),
+        (f"{UUID}:41", {"elsewhere": {"10.0.0.3"}}, "MariaDB is running on n3"),
     ],
 )
-def test_nothing_else_is_bootstrapped(world: World, position: str, changes: dict[str, Any], words: str) -> None:
+def test_refuses_any_other_bootstrap(world: World, position: str, changes: dict[str, Any], words: str) -> None:
     galera.settle(CONFIG)
     world.commands.clear()
     for name, value in changes.items():
@@ -240,7 +240,7 @@ def test_nothing_else_is_bootstrapped(world: World, position: str, changes: dict
     assert world.saved["safe_to_bootstrap"] == "0"
 
 
-def test_an_interrupted_bootstrap_leaves_no_order_to_bootstrap(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_interrupted_bootstrap_removes_its_marker(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     galera.settle(CONFIG)
     plain = world.command
 
@@ -255,7 +255,7 @@ def test_an_interrupted_bootstrap_leaves_no_order_to_bootstrap(world: World, mon
     assert world.commands[-1] == "systemctl unset-environment _WSREP_NEW_CLUSTER"
 
 
-def test_an_election_can_be_asked_for(world: World) -> None:
+def test_election_command(world: World) -> None:
     del world
     reports = {
         f"n{n}": replace(MemberReport(node=f"n{n}"), unit="inactive", uuid=UUID, seqno=n).to_dict() for n in (1, 2, 3)
@@ -270,5 +270,5 @@ def test_an_election_can_be_asked_for(world: World) -> None:
     }
     answer = galera.run_elect(argparse.Namespace(reports=reports), config)
     assert (answer["outcome"], answer["winner"], answer["formation"]) == ("elected", "n3", None)
-    with pytest.raises(AgentError, match="does not fit"):
+    with pytest.raises(AgentError, match="invalid member report"):
         galera.run_elect(argparse.Namespace(reports={"n1": {"node": 7}}), config)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is read from ``gluster volume heal … info --xml``."""
+"""Parsing ``gluster volume heal … info --xml``."""
 
 from __future__ import annotations
 
@@ -21,6 +21,6 @@ def test_pending_entries(counts: tuple[str, ...], pending: int | None) -> None:
     assert pending_entries(answer(*counts)) == pending
 
 
-def test_an_answer_that_is_no_xml_is_an_error() -> None:
+def test_invalid_xml_is_an_error() -> None:
     with pytest.raises(AgentError):
         pending_entries("Volume shared does not exist")

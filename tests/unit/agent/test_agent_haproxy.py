@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the agent reads from HAProxy, and which server it takes."""
+"""Parsing HAProxy's output, and selecting a server."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def server(name: str, status: str = "UP", *, backup: bool = True, weight: int = 
     return Server("db_writer", name, 1, status, backup, weight, 0, "10.0.0.1:3307", "")
 
 
-def test_servers_are_read_in_order_and_the_hold_server_is_none_of_them() -> None:
+def test_parses_servers_in_order_without_the_hold_server() -> None:
     servers = real_servers(parse_stat(STAT), "db_writer")
     assert [item.name for item in servers] == ["one", "two", "three"]
     assert (servers[0].sessions, servers[0].unchanged_seconds) == (3, 7)
@@ -84,7 +84,7 @@ def test_connections_stick_even_to_a_drained_server() -> None:
     assert choose(servers, "two") == servers[1]
 
 
-def test_without_its_server_the_active_one_comes_before_the_backups_in_order() -> None:
+def test_falls_back_to_the_active_server_then_to_backups_in_order() -> None:
     one, two, three = server("one", backup=False), server("two"), server("three")
     down = server("one", "DOWN", backup=False)
     assert choose([three, two, one], "gone") == one
@@ -94,7 +94,7 @@ def test_without_its_server_the_active_one_comes_before_the_backups_in_order() -
     assert choose([]) is None
 
 
-def test_any_answer_to_an_order_is_a_refusal() -> None:
+def test_any_output_of_a_set_command_is_an_error() -> None:
     refused("x", "\n")
     with pytest.raises(AgentError, match="No such server"):
         refused("set server a/b state maint", "No such server.\n\n")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three agents that talk over the loopback, look at a made-up cluster and repair it."""
+"""Three healers that communicate over loopback and repair a simulated cluster."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ MEMBERS = tuple(Member(name, number, f"127.0.0.{number}") for number, name in en
 
 
 class World:
-    """The machines under three agents, each with its own disk."""
+    """Three simulated machines, each with its own disk."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -54,7 +54,7 @@ class World:
         self.healers: dict[str, Healer] = {}
         self.listeners: dict[str, socket.socket] = {}
 
-    # In the place of the functions that would touch a machine.
+    # Replacements for the functions that would touch a real machine.
 
     def collect(self, config: NodeConfig, collectors: Mapping[str, tuple[object, object]]) -> dict[str, Any]:
         self.looks.append(config.name)
@@ -74,14 +74,14 @@ class World:
         return "done"
 
     def kill(self, name: str) -> None:
-        """End an agent; nobody is told."""
+        """Stop an agent without notifying the others."""
         self.healers.pop(name, None)
         if listener := self.listeners.pop(name, None):
             listener.shutdown(socket.SHUT_RDWR)
             listener.close()
 
     def rounds(self, count: int) -> None:
-        """Let every agent look so often, and wait for its repairs."""
+        """Run ``count`` checks on every agent, and wait for the repairs."""
         for _ in range(count):
             threads = [threading.Thread(target=healer.step) for healer in self.healers.values()]
             for thread in threads:
@@ -112,7 +112,7 @@ class Recorder(Alerts):
 
 @contextmanager
 def agents(world: World, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
-    """The agents of the three nodes, listening; what would touch a machine is the world's."""
+    """Start the three agents against the simulated machines."""
     monkeypatch.setattr(heal, "collect_node", world.collect)
     monkeypatch.setattr(galera, "report", world.report)
     monkeypatch.setattr(galera, "report_of", lambda node, _facts: views.reports(world.cluster)[node])
@@ -134,9 +134,9 @@ def agents(world: World, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
 
 
 def free_port() -> int:
-    """A port that is free at every address, and that the kernel gives nobody until it is bound again."""
+    """Return a port that is free on every address, and that the kernel does not assign by itself."""
     while True:
-        # Below the range that it gives to connections and to those that ask for any port.
+        # Below the ephemeral port range.
         port = random.randrange(20000, 30000)
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.bind(("", port))
@@ -149,15 +149,13 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
         yield made
 
 
-def test_a_healthy_cluster_is_looked_at_and_left_alone(world: World) -> None:
+def test_healthy_cluster_is_checked_and_not_repaired(world: World) -> None:
     world.rounds(3)
     assert world.acts == []
     assert set(world.looks) == set(NAMES)
 
 
-def test_a_node_that_is_well_is_not_looked_at_thoroughly_every_time(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_healthy_node_does_not_get_a_full_check_every_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     made = World(tmp_path)
     made.look_seconds = 3600.0
     made.pulse = ()
@@ -171,9 +169,7 @@ def test_a_node_that_is_well_is_not_looked_at_thoroughly_every_time(
         assert len(world.looks) > first
 
 
-def test_a_unit_that_was_started_anew_between_two_pulses_is_looked_at(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_restart_between_liveness_checks_triggers_a_full_check(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     made = World(tmp_path)
     made.look_seconds = 3600.0
     made.pulse = ()
@@ -188,7 +184,7 @@ def test_a_unit_that_was_started_anew_between_two_pulses_is_looked_at(
         assert len(world.looks) == looked + len(NAMES)
 
 
-def test_a_unit_that_falls_over_and_over_is_told_at_the_first_look_and_left_to_a_human(world: World) -> None:
+def test_restart_loop_is_reported_at_once_and_needs_an_operator(world: World) -> None:
     moments = (views.CLOCK - 20.0, views.CLOCK - 10.0)
     fallen = views.change(world.cluster, "n2", "host", falls={"nginx": moments})
     world.cluster = views.unit(fallen, "n2", "nginx", "activating")
@@ -205,11 +201,11 @@ def test_a_unit_that_falls_over_and_over_is_told_at_the_first_look_and_left_to_a
         "flapping",
         True,
     )
-    assert alert["reason"] == "nginx falls over and over: 2 starts in 20 s"
+    assert alert["reason"] == "nginx keeps crashing: 2 starts in 20 s"
     assert alert["next_command"] == "ssh 127.0.0.2 journalctl -u nginx -n 50 --no-pager"
 
 
-def test_what_is_to_heal_is_asked_for_now_and_then_and_always_while_something_is_wrong(
+def test_heal_report_is_requested_periodically_and_during_problems(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     made = World(tmp_path)
@@ -223,9 +219,7 @@ def test_what_is_to_heal_is_asked_for_now_and_then_and_always_while_something_is
         assert world.heal_reports.count("n1") == 3
 
 
-def test_what_does_not_change_is_not_looked_at_thoroughly_for_ever(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_unchanged_problem_stops_the_frequent_checks(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     made = World(tmp_path)
     made.look_seconds = 3600.0
     monkeypatch.setattr(heal, "RESTLESS_SECONDS", 0.5)
@@ -237,13 +231,13 @@ def test_what_does_not_change_is_not_looked_at_thoroughly_for_ever(
         looked = len(world.looks)
         world.rounds(5)
         assert len(world.looks) == looked
-        # A change of what is silent is worth a look again.
+        # A change in the liveness failures triggers a full check again.
         world.pulse = ("something", "mariadb")
         world.rounds(1)
         assert len(world.looks) > looked
 
 
-def test_a_lease_that_only_others_voted_for_stops_the_repair(world: World) -> None:
+def test_lease_voted_only_by_peers_blocks_a_repair(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     for name in ("n1", "n3"):
         VoteFile(world.places(name).lease).acquire("rotation-1", "upscale", 60.0)
@@ -252,7 +246,7 @@ def test_a_lease_that_only_others_voted_for_stops_the_repair(world: World) -> No
     assert "repair failed" in world.events("n2")
 
 
-def test_beside_a_backup_a_node_is_repaired(world: World) -> None:
+def test_repairs_a_node_during_a_backup(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     for name in ("n1", "n2", "n3"):
         VoteFile(world.places(name).lease).acquire("backup", "nightly", 60.0, LeaseMode.NO_CHANGE)
@@ -260,19 +254,19 @@ def test_beside_a_backup_a_node_is_repaired(world: World) -> None:
     assert world.acts == [("n2", Remedy(START, ("nginx",)))]
 
 
-def test_beside_a_backup_the_elected_bootstraps(world: World) -> None:
+def test_bootstraps_during_a_backup(world: World) -> None:
     world.cluster = views.outage(7, 9, 8)
     files = [VoteFile(world.places(name).lease) for name in ("n1", "n2", "n3")]
     for file in files:
         file.acquire("backup", "nightly", 60.0, LeaseMode.NO_CHANGE)
     world.rounds(5)
     assert world.acts == [("n2", Remedy(BOOTSTRAP, (f"{UUID}:9",)))]
-    # The healer gave its vote back, and the backup still has its own.
+    # The healer released its vote, and the backup still has its own.
     for file in files:
         assert [file.release("agent@n2"), file.release("backup")] == [False, True]
 
 
-def test_a_rotation_is_refused_while_a_healer_repairs(world: World) -> None:
+def test_rollout_is_refused_during_a_repair(world: World) -> None:
     file = VoteFile(world.places("n1").lease)
     file.acquire("agent@n2", "repair of galera", 60.0, LeaseMode.REPAIR)
     with pytest.raises(LeaseRefused, match="agent@n2"):
@@ -280,7 +274,7 @@ def test_a_rotation_is_refused_while_a_healer_repairs(world: World) -> None:
     file.acquire("backup", "nightly", 60.0, LeaseMode.NO_CHANGE)
 
 
-def test_a_stopped_service_is_started_once_and_told_once(world: World) -> None:
+def test_stopped_service_is_started_and_reported_once(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     world.rounds(4)
     assert world.acts == [("n2", Remedy(START, ("nginx",)))]
@@ -292,7 +286,7 @@ def test_a_stopped_service_is_started_once_and_told_once(world: World) -> None:
     assert [alert["state"] for alert in world.alerts] == ["noticed", "resolved"]
 
 
-def test_the_elected_bootstraps_and_nobody_else(world: World) -> None:
+def test_only_the_elected_member_bootstraps(world: World) -> None:
     world.cluster = views.outage(7, 9, 8)
     world.rounds(5)
     assert world.acts == [("n2", Remedy(BOOTSTRAP, (f"{UUID}:9",)))]
@@ -301,7 +295,7 @@ def test_the_elected_bootstraps_and_nobody_else(world: World) -> None:
     assert (world.alerts[0]["node"], world.alerts[0]["human_needed"]) == ("n1", False)
 
 
-def test_what_changed_since_the_look_is_not_bootstrapped(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_does_not_bootstrap_after_the_reports_changed(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     world.cluster = views.outage(7, 9, 8)
     further = views.reports(views.outage(7, 9, 11))
     monkeypatch.setattr(galera, "report", lambda config: further[config.name])
@@ -310,16 +304,16 @@ def test_what_changed_since_the_look_is_not_bootstrapped(world: World, monkeypat
     assert "repair failed" in world.events("n2")
 
 
-def test_with_a_dead_agent_nobody_bootstraps(world: World) -> None:
+def test_does_not_bootstrap_while_an_agent_is_down(world: World) -> None:
     world.cluster = views.outage(7, 9, 8)
     world.kill("n3")
     world.rounds(5)
     assert world.acts == []
     wait_for(lambda: len(world.alerts) == 1)
-    assert world.alerts[0]["human_needed"] and "no report of n3" in world.alerts[0]["reason"]
+    assert world.alerts[0]["human_needed"] and "no report from n3" in world.alerts[0]["reason"]
 
 
-def test_two_nodes_do_not_take_the_same_service_away_at_once(world: World) -> None:
+def test_two_nodes_do_not_restart_the_same_service_at_once(world: World) -> None:
     world.cluster = views.silent(views.silent(world.cluster, "n1", "search"), "n2", "search")
     world.slow = 0.3
     world.rounds(6)
@@ -327,7 +321,7 @@ def test_two_nodes_do_not_take_the_same_service_away_at_once(world: World) -> No
     assert world.most_at_once == 1
 
 
-def test_a_lease_taken_after_the_look_stops_the_repair(world: World) -> None:
+def test_lease_taken_after_the_check_blocks_the_repair(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     VoteFile(world.places("n2").lease).acquire("rotation-1", "upscale", 60.0)
     world.rounds(3)
@@ -335,17 +329,17 @@ def test_a_lease_taken_after_the_look_stops_the_repair(world: World) -> None:
     assert "repair failed" in world.events("n2")
 
 
-def test_a_rotation_that_has_a_majority_keeps_an_agent_from_the_lease(world: World) -> None:
+def test_rollout_with_a_majority_denies_the_healer_the_lease(world: World) -> None:
     world.cluster = views.silent(world.cluster, "n1", "search")
     for name in ("n2", "n3"):
         VoteFile(world.places(name).lease).acquire("rotation-1", "upscale", 60.0)
     world.rounds(5)
     assert world.acts == []
-    # The vote that the agent did get is given back.
+    # The one vote that the agent got is released.
     assert VoteFile(world.places("n1").lease).vote() is None
 
 
-def test_a_pause_set_after_the_look_stops_the_repair_and_the_vote(world: World) -> None:
+def test_pause_set_after_the_check_blocks_the_repair_and_the_vote(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     FlagFiles(world.places("n2").pause).set("agent", "alice", 60.0)
     world.rounds(3)
@@ -354,18 +348,18 @@ def test_a_pause_set_after_the_look_stops_the_repair_and_the_vote(world: World) 
         world.healers["n2"].answer("n1", "vote", {"purpose": "x", "seconds": 5})
 
 
-def test_an_agent_votes_for_the_asker_only_and_not_for_long(world: World) -> None:
+def test_vote_is_limited_to_the_sender_and_a_maximum_duration(world: World) -> None:
     given = world.healers["n2"].answer("n1", "vote", {"purpose": "x", "seconds": 1e9})
     assert given["owner"] == "agent@n1" and given["expires"] - time.time() < 1000
     with pytest.raises(RuntimeError, match="held by agent@n1"):
         world.healers["n2"].answer("n3", "vote", {"purpose": "y", "seconds": 5})
     assert world.healers["n2"].answer("n3", "return vote", {}) is False
     assert world.healers["n2"].answer("n1", "return vote", {}) is True
-    with pytest.raises(AgentError, match="unknown question"):
+    with pytest.raises(AgentError, match="unknown request"):
         world.healers["n2"].answer("n1", "reboot", {})
 
 
-def test_attempts_end_over_a_restart_of_the_agent_too(world: World) -> None:
+def test_attempt_limit_survives_an_agent_restart(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     world.rounds(2)
     old = world.healers["n2"]
@@ -373,14 +367,14 @@ def test_attempts_end_over_a_restart_of_the_agent_too(world: World) -> None:
     assert [incident.attempts for incident in again._memory.values()] == [1]
 
 
-def test_a_memory_that_cannot_be_read_is_none(tmp_path: Path) -> None:
+def test_unreadable_incident_file_is_ignored(tmp_path: Path) -> None:
     for text in ("", "[]", '{"a": 1}', '{"a": {"symptom": {}}}'):
         (tmp_path / "memory.json").write_text(text)
         assert heal.load_memory(tmp_path / "memory.json") == {}
     assert heal.load_memory(tmp_path / "none.json") == {}
 
 
-def test_settings_must_fit() -> None:
+def test_validates_the_settings() -> None:
     data = {"secret": SECRET, "pulse_seconds": 5, "look_seconds": 30, "alert_command": [], "alert_webhook": ""}
     assert Settings.from_mapping(data) == Settings(SECRET, 5.0, 30.0, Alerts())
     with pytest.raises(ValueError, match="secret"):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The hold port: who it elects, and that it holds, connects and gives up, against a stand-in of HAProxy's socket."""
+"""The hold port against a fake HAProxy socket: writer election, holding, splicing and timeouts."""
 
 from __future__ import annotations
 
@@ -43,14 +43,14 @@ def name_of(chosen: Server | None) -> str | None:
         (["gone", ""], 0, "one"),
     ],
 )
-def test_a_node_that_just_started_asks_before_it_guesses(
+def test_freshly_started_node_prefers_the_writer_of_its_peers(
     answers: list[str | None], waited: float, elected: str | None
 ) -> None:
     assert name_of(elect(SERVERS, answers, waited)) == elected
 
 
 class FakeProxy:
-    """Answers like HAProxy's stats socket, from a state that the test changes."""
+    """A fake HAProxy stats socket whose state the test controls."""
 
     def __init__(self) -> None:
         self.status = "UP"
@@ -79,7 +79,7 @@ class FakeProxy:
 
 @contextlib.asynccontextmanager
 async def stage(path: Path) -> AsyncIterator[tuple[FakeProxy, HoldPort]]:
-    """A hold port before a server that says which bytes it got, back."""
+    """Run a hold port in front of an echo server."""
     proxy = FakeProxy()
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
@@ -116,7 +116,7 @@ def on_stage(path: Path, play: Callable[[FakeProxy, HoldPort], Awaitable[None]])
 
 
 def test_a_connection_waits_for_the_release_and_then_reaches_the_server(tmp_path: Path) -> None:
-    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+    async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         proxy.switch = "MAINT"
         reader, writer = await asyncio.open_connection("127.0.0.1", held.port)
         writer.write(b"hello")
@@ -131,11 +131,11 @@ def test_a_connection_waits_for_the_release_and_then_reaches_the_server(tmp_path
         await asyncio.sleep(0.05)
         assert held.counts == {"waiting": 0, "spliced": {}}
 
-    on_stage(tmp_path, play)
+    on_stage(tmp_path, scenario)
 
 
 def test_a_known_writer_is_not_set_again(tmp_path: Path) -> None:
-    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+    async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         proxy.entry = "0x1: key=1 server_id=1 server_key=one\n"
         reader, writer = await asyncio.open_connection("127.0.0.1", held.port)
         writer.write(b"x")
@@ -143,26 +143,26 @@ def test_a_known_writer_is_not_set_again(tmp_path: Path) -> None:
         assert proxy.orders == []
         writer.close()
 
-    on_stage(tmp_path, play)
+    on_stage(tmp_path, scenario)
 
 
-def test_it_gives_up_after_its_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_closes_a_connection_after_the_hold_timeout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(hold, "HOLD_SECONDS", 0.2)
 
-    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+    async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         proxy.status = "DOWN"
         reader, writer = await asyncio.open_connection("127.0.0.1", held.port)
         assert await reader.read() == b""
         assert held.counts == {"waiting": 0, "spliced": {}}
         writer.close()
 
-    on_stage(tmp_path, play)
+    on_stage(tmp_path, scenario)
 
 
-def test_what_is_spliced_to_a_server_that_went_down_is_closed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_closes_connections_to_a_server_that_went_down(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(hold, "WATCH_SECONDS", 0.05)
 
-    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+    async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         reader, writer = await asyncio.open_connection("127.0.0.1", held.port)
         writer.write(b"x")
         assert await reader.read(100) == b"got x"
@@ -170,7 +170,7 @@ def test_what_is_spliced_to_a_server_that_went_down_is_closed(tmp_path: Path, mo
         assert await reader.read() == b""
         writer.close()
 
-    on_stage(tmp_path, play)
+    on_stage(tmp_path, scenario)
 
 
 @pytest.fixture
@@ -186,13 +186,11 @@ async def until(held: HoldPort, waiting: int, spliced: int) -> None:
 
 
 @pytest.mark.usefixtures("one_request_at_a_time")
-def test_held_requests_get_as_many_turns_as_newer_requests_take(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_held_requests_get_one_extra_slot_per_newer_request(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(hold, "TURN_SECONDS", 60.0)
     monkeypatch.setattr(hold, "WATCH_SECONDS", 0.01)
 
-    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+    async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         # Requests from before the hold do not count.
         proxy.switch, proxy.sessions = "MAINT", 4
         visitors = [await asyncio.open_connection("127.0.0.1", held.port) for _ in range(6)]
@@ -206,15 +204,15 @@ def test_held_requests_get_as_many_turns_as_newer_requests_take(
         for _, writer in visitors:
             writer.close()
 
-    on_stage(tmp_path, play)
+    on_stage(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("one_request_at_a_time")
-def test_held_requests_go_on_a_few_at_a_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """One that takes long is no reason for the next one to wait."""
+def test_held_requests_are_released_a_few_at_a_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A slow request does not delay the next one indefinitely."""
     monkeypatch.setattr(hold, "TURN_SECONDS", 1.0)
 
-    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+    async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         proxy.switch = "MAINT"
         visitors = [await asyncio.open_connection("127.0.0.1", held.port) for _ in range(3)]
         proxy.switch = "no check"
@@ -228,13 +226,13 @@ def test_held_requests_go_on_a_few_at_a_time(tmp_path: Path, monkeypatch: pytest
         for _, writer in visitors[1:]:
             writer.close()
 
-    on_stage(tmp_path, play)
+    on_stage(tmp_path, scenario)
 
 
-def test_more_than_the_limit_are_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_rejects_connections_above_the_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(hold, "HELD_LIMIT", 1)
 
-    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+    async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         proxy.switch = "MAINT"
         _, first = await asyncio.open_connection("127.0.0.1", held.port)
         await asyncio.sleep(0.05)
@@ -244,16 +242,14 @@ def test_more_than_the_limit_are_refused(tmp_path: Path, monkeypatch: pytest.Mon
         first.close()
         second.close()
 
-    on_stage(tmp_path, play)
+    on_stage(tmp_path, scenario)
 
 
 @pytest.mark.usefixtures("one_request_at_a_time")
-def test_a_request_of_an_overload_may_wait_for_its_turn_for_longer(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_overload_limit_excludes_the_wait_for_a_slot(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(hold, "OVERLOAD_SECONDS", 0.2)
 
-    async def play(proxy: FakeProxy, held: HoldPort) -> None:
+    async def scenario(proxy: FakeProxy, held: HoldPort) -> None:
         reader, first = await asyncio.open_connection("127.0.0.1", held.port)
         first.write(b"first")
         assert await reader.read(100) == b"got first"
@@ -266,4 +262,4 @@ def test_a_request_of_an_overload_may_wait_for_its_turn_for_longer(
         assert await reader.read(100) == b"got second"
         second.close()
 
-    on_stage(tmp_path, play)
+    on_stage(tmp_path, scenario)

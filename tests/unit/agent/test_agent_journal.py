@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node's copy of the journals, on this machine's disk."""
+"""A node's copy of the journals."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ def kept() -> list[dict[str, Any]]:
     return found
 
 
-def test_a_line_that_is_there_is_appended_once() -> None:
+def test_append_is_idempotent() -> None:
     assert append(FIRST)["appended"] == 1
     assert append(FIRST, SECOND)["appended"] == 1
     assert kept() == [FIRST, SECOND]
 
 
-def test_half_a_line_is_none_and_spoils_no_other(directory: Path) -> None:
+def test_skips_only_an_incomplete_line(directory: Path) -> None:
     append(FIRST)
     with (directory / "one.jsonl").open("a", encoding="utf-8") as stream:
         stream.write('{"seq": 2, "at"')
@@ -46,14 +46,14 @@ def test_half_a_line_is_none_and_spoils_no_other(directory: Path) -> None:
     assert kept() == [FIRST, SECOND]
 
 
-def test_another_runners_line_is_not_taken_for_ones_own() -> None:
+def test_rejects_a_line_that_another_runner_wrote() -> None:
     append(FIRST, SECOND)
-    with pytest.raises(AgentError, match="line 2 of one is there already"):
+    with pytest.raises(AgentError, match="line 2 of one was already written"):
         append({"seq": 3, "at": 2.0, "kind": "end"}, {**SECOND, "node": "n2"})
     assert kept() == [FIRST, SECOND]
 
 
-def test_a_killed_runners_line_does_not_keep_the_next_ones_lines_away() -> None:
+def test_line_of_a_killed_runner_does_not_block_later_lines() -> None:
     append(FIRST, SECOND)
     third = {"seq": 3, "at": 3.0, "kind": "end"}
     assert append({**SECOND, "node": "n2"}, third)["appended"] == 1
@@ -61,6 +61,6 @@ def test_a_killed_runners_line_does_not_keep_the_next_ones_lines_away() -> None:
 
 
 def test_a_line_without_a_number_is_refused() -> None:
-    with pytest.raises(AgentError, match="number seq"):
+    with pytest.raises(AgentError, match="integer seq"):
         append({"kind": "plan"})
     assert kept() == []

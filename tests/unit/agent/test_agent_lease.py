@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node's vote: which leases go together, for whatever order they are asked, renewed, given back and expire in."""
+"""A node's lease vote: which modes may coexist, in any order of acquiring, renewing, releasing and expiry."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ OWNERS = {**RUNNERS, **HEALERS}
 
 
 def together(one: str, other: str) -> bool:
-    """What the modes promise: a healer beside who only wants no change, and nobody else beside anybody."""
+    """Return whether two modes may coexist: only ``repair`` and ``no-change`` do."""
     return {OWNERS[one], OWNERS[other]} == {NO_CHANGE, REPAIR}
 
 
@@ -33,7 +33,7 @@ def together(one: str, other: str) -> bool:
         max_size=25,
     )
 )
-def test_no_two_have_a_vote_whose_leases_exclude_each_other(acts: list[tuple[str, str]]) -> None:
+def test_conflicting_modes_never_share_the_vote(acts: list[tuple[str, str]]) -> None:
     now = 1_000_000.0
     holders: dict[str, float] = {}
     with tempfile.TemporaryDirectory() as folder, pytest.MonkeyPatch.context() as patch:
@@ -56,12 +56,12 @@ def test_no_two_have_a_vote_whose_leases_exclude_each_other(acts: list[tuple[str
                     holders[owner] = now + 90.0
             holders = {name: until for name, until in holders.items() if until > now}
             shown = vote.vote()
-            # A runner's vote is what others are told of, whoever repairs beside it.
+            # The runner's vote is the one reported, even during a concurrent repair.
             expected = [name for name in holders if name in RUNNERS] or list(holders)
             assert (shown["owner"] if shown else None) == (expected[0] if expected else None)
 
 
-def test_a_vote_without_a_mode_keeps_everybody_off(tmp_path: Path) -> None:
+def test_vote_without_a_mode_excludes_all_others(tmp_path: Path) -> None:
     file = tmp_path / "lease.json"
     file.write_text(
         json.dumps(
@@ -75,7 +75,7 @@ def test_a_vote_without_a_mode_keeps_everybody_off(tmp_path: Path) -> None:
     assert seen is not None and seen.mode == HANDS_OFF
 
 
-def test_the_collector_tells_the_mode_of_the_runner_beside_whom_a_healer_works(tmp_path: Path) -> None:
+def test_collector_reports_the_runner_mode_during_a_concurrent_repair(tmp_path: Path) -> None:
     file = tmp_path / "lease.json"
     VoteFile(file).acquire("agent@n1", "repair", 60.0, REPAIR)
     VoteFile(file).acquire("backup", "dump", 60.0, NO_CHANGE)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three members that crash, stop, start and are looked after by three agents, in every order: no order is ever lost.
+"""Three members and their agents under any sequence of crashes, stops and starts: no shop order is ever lost.
 
-The model knows the truth (who has which transactions, who is in a primary component); the agents know what is reported
-to them, which may be old by the time they act.
+The model has the true state: each member's transactions, and the primary component. The agents have only reports, which
+may be stale by the time they act.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ names = st.sampled_from(NAMES)
 
 @dataclass
 class Member:
-    """One node's MariaDB as it really is."""
+    """The true state of one node's MariaDB."""
 
     seqno: int = 0
     machine: bool = True
     server: str = "primary"
-    """``primary``, ``stranded`` (answers, in no primary component), ``waiting`` (does not answer yet) or ``down``."""
+    """``primary``, ``stranded`` (responds, but is non-primary), ``waiting`` (does not respond yet) or ``down``."""
     recovered: bool = False
     view_saved: bool = False
     left_last: bool = False
@@ -78,7 +78,7 @@ class Member:
 
 
 class Outages(RuleBasedStateMachine):
-    """Whatever happens, who bootstraps has every order that was acknowledged, and nobody else serves meanwhile."""
+    """The member that bootstraps always has every acknowledged order, and no other component serves meanwhile."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -92,11 +92,11 @@ class Outages(RuleBasedStateMachine):
     def primary(self) -> set[str]:
         return {name for name, member in self.members.items() if member.server == "primary"}
 
-    # ---------------------------------------------------------------- what happens
+    # ---------------------------------------------------------------- events
 
     @rule()
     def order(self) -> None:
-        """An order is taken by whoever can, and acknowledged."""
+        """Commit and acknowledge an order, if a primary component exists."""
         if not self.primary():
             return
         self.acknowledged += 1
@@ -130,7 +130,7 @@ class Outages(RuleBasedStateMachine):
             member.machine, member.server = False, "down"
 
     def _lost(self, name: str) -> None:
-        """The others count who is left; a component keeps going with more than half of what it was."""
+        """Remove a crashed member. The component stays primary if more than half of it is left."""
         left = self.view - {name}
         if len(left) * 2 > len(self.view):
             self.view = left
@@ -141,7 +141,7 @@ class Outages(RuleBasedStateMachine):
 
     @rule(name=names)
     def stop(self, name: str) -> None:
-        """A clean stop: the others know that it left."""
+        """Stop a member cleanly, so that the others know that it left."""
         self._stop(name)
 
     def _stop(self, name: str) -> None:
@@ -151,7 +151,7 @@ class Outages(RuleBasedStateMachine):
         member.left_last = member.server == "primary" and self.view == {name}
         if member.server == "primary":
             self.view = self.view - {name} or {name}
-        # A server that never got its state knows no better than its disk.
+        # A server that never received a state transfer has only the position on its disk.
         member.recovered = member.server in ("primary", "stranded")
         member.server, member.view_saved = "down", False
 
@@ -180,7 +180,7 @@ class Outages(RuleBasedStateMachine):
 
     @rule()
     def pc_recovery(self) -> None:
-        """All members of the last view are there and waiting: Galera restores the component, with the newest state."""
+        """Restore the component with the newest state if all members of the last view are waiting, as Galera does."""
         able = all(
             member.machine and member.server in ("waiting", "stranded") and member.view_saved
             for member in self.members.values()
@@ -222,7 +222,7 @@ class Outages(RuleBasedStateMachine):
 
     @rule(rounds=st.integers(1, 3), deaf=st.sets(names, max_size=1))
     def agents_work(self, rounds: int, deaf: set[str]) -> None:
-        """Time passes: everybody looks for long enough, and acts."""
+        """Let every agent run enough checks to act."""
         for _ in range(rounds):
             for name in NAMES:
                 self.agent_looks(name, set(NAMES) - deaf, True)
@@ -231,7 +231,7 @@ class Outages(RuleBasedStateMachine):
 
     @rule(absent=names, how=st.sampled_from(["stop", "crash", "late"]), returning=st.sets(names, min_size=2))
     def outage(self, absent: str, how: str, returning: set[str]) -> None:
-        """One member is away while orders are taken; then all go down, and some come back and are looked after."""
+        """Take orders while one member is down, then stop all members, restart some, and run their agents."""
         self.stop(absent) if how == "stop" else self.crash(absent, how == "late")
         self.order()
         self.power_cut()
@@ -241,7 +241,7 @@ class Outages(RuleBasedStateMachine):
 
     @rule(name=names)
     def agent_acts(self, name: str) -> None:
-        """The act follows the look, but much may happen in between."""
+        """Run a pending repair. Other events may have happened since its check."""
         action = self.pending.pop(name, None)
         member = self.members[name]
         if action is None or action.symptom.remedy is None or not member.machine:
@@ -256,10 +256,10 @@ class Outages(RuleBasedStateMachine):
             member.server = "waiting"
             self._join(name)
         elif kind == KILL:
-            assert self.primary() - {name}, "the last one was taken away"
+            assert self.primary() - {name}, "the last primary member was stopped"
 
     def _bootstrap(self, name: str, position: str) -> None:
-        """As the healer does it: all members are asked again, now that nobody else may act."""
+        """Repeat the election under the lease before bootstrapping, as the healer does."""
         reports = {other: member.report(other) for other, member in self.members.items() if member.machine}
         election = elect(MEMBERS, reports)
         if not election.acts(name) or election.position != position:
@@ -281,7 +281,7 @@ Outages.TestCase.settings = settings(max_examples=100, stateful_step_count=20, d
 TestOutages = Outages.TestCase
 
 
-def test_an_outage_is_overcome_without_anybody() -> None:
+def test_recovers_from_an_outage_automatically() -> None:
     """All members crash, come back without a saved view, and the agents alone bring the cluster up."""
     world = Outages()
     for _ in range(3):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Work at a low priority, after which the same thread is as urgent as before."""
+"""Lowering and restoring a thread's priority."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Kernel:
 
 
 @pytest.mark.parametrize(("root", "after"), [(True, 0), (False, NICENESS)])
-def test_what_is_done_meanwhile_has_a_low_priority(root: bool, after: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_priority_is_low_inside_the_block(root: bool, after: int, monkeypatch: pytest.MonkeyPatch) -> None:
     kernel = Kernel(root)
     monkeypatch.setattr(priority, "os", kernel)
     with pytest.raises(KeyError), unhurried():

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Releases of held backends, and the state that a reload keeps."""
+"""Releasing held backends, and saving the server state for a reload."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class FakeRuntime(Runtime):
         return "\n"
 
 
-def test_the_writer_leaves_a_server_that_is_taken_out() -> None:
+def test_writer_leaves_a_server_in_maintenance() -> None:
     runtime = FakeRuntime("one")
     release(runtime, "db_writer", ["two", "three"], ["one"])
     assert runtime.orders == [
@@ -52,7 +52,7 @@ def test_the_writer_leaves_a_server_that_is_taken_out() -> None:
     ]
 
 
-def test_the_writer_stays_where_it_can() -> None:
+def test_writer_stays_on_a_ready_server() -> None:
     runtime = FakeRuntime("three")
     answer = release(runtime, "db_writer", ["one", "two", "three"], [])
     assert not any("table" in order for order in runtime.orders)
@@ -65,7 +65,7 @@ def test_the_writer_moves_to_the_first_that_is_up() -> None:
     assert "set table db_writer key 1 data.server_id 3" in runtime.orders
 
 
-def test_haproxy_is_told_the_new_primary_and_the_others_lose_it_first() -> None:
+def test_marks_the_others_down_before_setting_the_new_primary() -> None:
     runtime = FakeRuntime("", up=("two",))
     answer = release(runtime, "redis_session_primary", ["two"], [])
     assert answer["settled"]
@@ -85,14 +85,14 @@ def test_without_a_new_primary_the_checks_decide() -> None:
 
 
 @pytest.mark.parametrize(("ready", "maint"), [(["four"], []), (["one"], ["five"]), ([], ["one"]), (["one"], ["one"])])
-def test_a_release_that_makes_no_sense_changes_nothing(ready: list[str], maint: list[str]) -> None:
+def test_invalid_release_changes_nothing(ready: list[str], maint: list[str]) -> None:
     runtime = FakeRuntime("one")
     with pytest.raises(AgentError):
         release(runtime, "db_writer", ready, maint)
     assert runtime.orders == []
 
 
-def test_a_redis_backend_settles_when_one_server_alone_is_the_primary() -> None:
+def test_redis_backend_settles_with_exactly_one_primary() -> None:
     def seen(*up: str) -> list[Server]:
         return [
             Server("redis_cache_primary", name, 1, "UP" if name in up else "DOWN", False, 1, 0, "10.0.0.1:1", "")
@@ -121,7 +121,7 @@ STATE = """1
 """
 
 
-def test_only_servers_that_stay_where_they_are_keep_their_state() -> None:
+def test_saves_state_only_for_servers_with_an_unchanged_address() -> None:
     places = configured_places(CONFIGURATION)
     assert places == {("web", "one"): "10.0.0.1:8080", ("web", "two"): "10.0.0.2:8081"}
     kept = still_true(STATE, places).splitlines()
@@ -131,14 +131,14 @@ def test_only_servers_that_stay_where_they_are_keep_their_state() -> None:
 
 @pytest.fixture(autouse=True)
 def former(monkeypatch: pytest.MonkeyPatch) -> list[Runtime]:
-    """The processes that reloads have replaced: none, unless a test has some."""
+    """HAProxy's old workers. Empty unless a test adds some."""
     found: list[Runtime] = []
     monkeypatch.setattr(proxy, "former_workers", lambda: found)
     return found
 
 
 class Former(Runtime):
-    """A process that a reload has replaced, with some sessions of server ``one``."""
+    """An old worker with sessions on the server ``one``."""
 
     def __init__(self, sessions: int) -> None:
         super().__init__()
@@ -146,11 +146,11 @@ class Former(Runtime):
 
     def ask(self, command: str) -> str:
         backend = command.split()[2].replace("-1", "web")
-        # What it last knew of the server: that it was used.
+        # The old worker still sees the server as up.
         return HEADER + f"{backend},one,{self.sessions},UP,1,0,1,,10.0.0.1:1\n"
 
 
-def test_clients_of_a_process_before_the_last_reload_are_in_flight(
+def test_counts_sessions_of_old_workers_as_active(
     former: list[Runtime], monkeypatch: pytest.MonkeyPatch, runtime: FakeRuntime
 ) -> None:
     monkeypatch.setattr(proxy, "ask_agent", lambda _question: None)
@@ -167,29 +167,29 @@ def server(backend: str, *, weight: int = 100, sessions: int = 0, status: str = 
     return Server(backend, "one", 1, status, False, weight, sessions, "10.0.0.1:1", "")
 
 
-def test_a_server_is_used_when_it_gets_work_in_every_backend_asked_for() -> None:
+def test_server_is_used_when_up_in_all_requested_backends() -> None:
     servers = [server("web"), server("db_reader"), server("redis_cache_primary", status="DOWN")]
     assert proxy.not_used(servers, ["web", "db_reader"]) == ""
     assert proxy.not_used(servers, ["web", "search"]) == "search missing"
     assert proxy.not_used([server("web", weight=0)], ["web"]) == "web DRAIN"
 
 
-def test_a_server_is_idle_when_it_gets_no_work_and_has_none() -> None:
+def test_server_is_idle_when_drained_and_without_sessions() -> None:
     drained = [server("web", weight=0), server("redis_cache_primary", weight=0, sessions=3)]
     assert proxy.not_idle(drained, ["web"]) == ""
     assert proxy.not_idle([server("web", weight=0, sessions=1)], ["web"]) == "web: 1 sessions"
     assert proxy.not_idle([server("web", weight=0), server("search")], ["web"]) == "search UP"
 
 
-def test_a_wait_ends_with_the_reason_when_its_time_is_over(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_wait_returns_the_reason_on_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(proxy, "Runtime", lambda: FakeRuntime("", up=("one",)))
     arguments = {"server": "two", "used_in": ("web",), "idle_in": None, "timeout": 0.0}
     assert proxy.run_wait(argparse.Namespace(**arguments), {}) == {"done": False, "why": "web DOWN"}
     assert proxy.run_wait(argparse.Namespace(**{**arguments, "server": "one"}), {}) == {"done": True, "why": ""}
 
 
-def test_a_proxy_waits_for_no_backend_that_it_lacks(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A rotation asks the proxies of web nodes the same as the others."""
+def test_wait_skips_backends_that_the_proxy_lacks(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A rollout sends the same request to the proxies of web nodes and service nodes."""
     monkeypatch.setattr(proxy, "Runtime", lambda: FakeRuntime("", up=("one",)))
     arguments = {"used_in": ("web", "of_other_proxies"), "idle_in": None, "timeout": 0.0}
     assert proxy.run_wait(argparse.Namespace(server="one", **arguments), {}) == {"done": True, "why": ""}
@@ -209,9 +209,7 @@ def wait_idle(server: str) -> dict[str, object]:
     return proxy.run_wait(argparse.Namespace(**arguments), {})
 
 
-def test_a_server_that_is_to_be_idle_gets_nothing_new_at_once(
-    monkeypatch: pytest.MonkeyPatch, runtime: FakeRuntime
-) -> None:
+def test_idle_wait_applies_the_drain_immediately(monkeypatch: pytest.MonkeyPatch, runtime: FakeRuntime) -> None:
     asked: list[tuple[str, str]] = []
 
     def drained(question: str, address: str) -> str:
@@ -220,7 +218,7 @@ def test_a_server_that_is_to_be_idle_gets_nothing_new_at_once(
 
     monkeypatch.setattr(proxy, "agent_answer", drained)
     assert wait_idle("two") == {"done": False, "why": "web UP"}
-    # Once, however long it waits: an undrain meanwhile would be overruled.
+    # Set only once, so that a later undrain is not overridden.
     assert runtime.orders == ["set server web/two weight 0%"]
     assert asked == [("web", "10.0.0.2")]
     runtime.weights["two"] = 0
@@ -239,7 +237,7 @@ def test_a_server_whose_agent_does_not_confirm_the_drain_is_left_in_use(
     assert runtime.orders == []
 
 
-def test_an_agent_that_does_not_run_gives_no_answer(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_query_returns_none_when_the_agent_is_down(monkeypatch: pytest.MonkeyPatch) -> None:
     with socket.create_server(("127.0.0.1", 0)) as free:
         monkeypatch.setattr(proxy, "CHECK_PORT", free.getsockname()[1])
     assert proxy.agent_answer("web", "127.0.0.1") is None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The hand-over of a primary of Redis, against instances and Sentinels that are only told about."""
+"""Switchover of a Redis primary, against fake instances and Sentinels."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ STATES = ("wait_start", "select_slave", "send_slaveof_noone", "wait_promotion")
 
 
 class World:
-    """Three instances and three Sentinels. The first one's takes a step of its failover at each question about it."""
+    """Three instances and three Sentinels. The first Sentinel advances its failover by one step per query."""
 
     def __init__(self) -> None:
         self.following: dict[str, str | None] = {ONE: None, TWO: ONE, THREE: ONE}
@@ -69,7 +69,7 @@ class World:
             if address in self.stubborn:
                 raise RedisRefusal("NOPERM no permissions")
             if address in self.stalled:
-                # It has the order, and carries it out when it runs again.
+                # It has received the command, and executes it when it resumes.
                 raise NoAnswer(f"{address}:{port}: timed out")
             if address in self.slow:
                 self.following[address] = None
@@ -139,7 +139,7 @@ def failover(world: World, noted: FlagFiles) -> Failover:
     return Failover(CONFIG, "cache", 0.2, noted)
 
 
-def test_sentinel_chooses_and_is_kept_from_promoting(world: World, noted: FlagFiles, failover: Failover) -> None:
+def test_sentinel_selects_a_replica_without_promoting_it(world: World, noted: FlagFiles, failover: Failover) -> None:
     answer = failover.nominate("a run")
     assert (answer["to"], answer["usable_seconds"]) == ("two", 10.0)
     withheld = f"Sentinel SLAVEOF is {WITHHELD}"
@@ -151,7 +151,7 @@ def test_sentinel_chooses_and_is_kept_from_promoting(world: World, noted: FlagFi
     assert flag.expires - time.time() == pytest.approx(10.0, abs=1)
 
 
-def test_redis_makes_the_nominated_replica_the_primary(world: World, noted: FlagFiles, failover: Failover) -> None:
+def test_redis_promotes_the_nominated_replica(world: World, noted: FlagFiles, failover: Failover) -> None:
     failover.nominate("a run")
     world.told.clear()
     answer = failover.run("two")
@@ -166,13 +166,13 @@ def test_redis_makes_the_nominated_replica_the_primary(world: World, noted: Flag
     assert noted.names() == []
 
 
-def test_nobody_becomes_the_primary_without_a_nomination(world: World, noted: FlagFiles, failover: Failover) -> None:
-    with pytest.raises(AgentError, match=r"two is not nominated .* first `trivet-agent redis nominate cache`"):
+def test_no_promotion_without_a_nomination(world: World, noted: FlagFiles, failover: Failover) -> None:
+    with pytest.raises(AgentError, match=r"two is not nominated .* `trivet-agent redis nominate cache` first"):
         failover.run("two")
     failover.nominate("a run")
     with pytest.raises(AgentError, match="three is not nominated"):
         failover.run("three")
-    # Sentinel may give it up before it sees that it has become the primary.
+    # Sentinel may abort the failover before it sees the replica as the primary.
     noted.set("cache", "a run", -1.0)
     with pytest.raises(AgentError, match="two is not nominated"):
         failover.run("two")
@@ -182,29 +182,29 @@ def test_nobody_becomes_the_primary_without_a_nomination(world: World, noted: Fl
 def test_a_replica_that_lacks_writes_does_not_become_the_primary(world: World, failover: Failover) -> None:
     failover.nominate("a run")
     world.lagging = 1
-    with pytest.raises(AgentError, match="cache: two does not have all writes within"):
+    with pytest.raises(AgentError, match="cache: two did not catch up within"):
         failover.run("two")
     assert not any("REPLICAOF" in words for words in world.told)
     assert world.told[-1] == f"{ONE} CLIENT UNPAUSE"
 
 
-def test_what_redis_refuses_is_told_in_its_words(world: World, failover: Failover) -> None:
+def test_reports_the_error_from_redis(world: World, failover: Failover) -> None:
     failover.nominate("a run")
     world.stubborn = {TWO}
-    with pytest.raises(AgentError, match="cache: two does not become the primary: NOPERM no permissions"):
+    with pytest.raises(AgentError, match="cache: cannot promote two: NOPERM no permissions"):
         failover.run("two")
     assert world.told[-1] == f"{ONE} CLIENT UNPAUSE"
 
 
-def test_writes_stay_paused_where_the_new_primary_may_yet_become_one(world: World, failover: Failover) -> None:
+def test_writes_stay_paused_while_the_promotion_is_uncertain(world: World, failover: Failover) -> None:
     failover.nominate("a run")
     world.stalled = {TWO}
-    with pytest.raises(RolesUnknown, match="two did not answer when it was made the primary"):
+    with pytest.raises(RolesUnknown, match="two did not respond to the promotion"):
         failover.run("two")
     assert f"{ONE} CLIENT UNPAUSE" not in world.told
 
 
-def test_one_that_became_the_primary_without_a_word_is_followed(world: World, failover: Failover) -> None:
+def test_follows_a_replica_that_was_promoted_without_confirming(world: World, failover: Failover) -> None:
     failover.nominate("a run")
     world.slow = {TWO}
     failover.run("two")
@@ -215,14 +215,14 @@ def test_one_that_became_the_primary_without_a_word_is_followed(world: World, fa
 def test_writes_stay_paused_on_an_old_primary_that_does_not_follow(how: str, world: World, failover: Failover) -> None:
     failover.nominate("a run")
     setattr(world, how, {ONE})
-    with pytest.raises(RolesUnknown, match="the old primary does not follow within"):
+    with pytest.raises(RolesUnknown, match="the old primary was not demoted within"):
         failover.run("two")
-    # Asked again and again, and never unpaused: what it acknowledged now would be lost.
+    # Retried, and never unpaused: any write that it acknowledged now would be lost.
     assert world.told.count(f"{ONE} REPLICAOF {TWO} 6380") > 1
     assert f"{ONE} CLIENT UNPAUSE" not in world.told
 
 
-def test_a_nomination_that_sentinel_gave_up_meanwhile_is_not_used(
+def test_ignores_a_nomination_that_sentinel_aborted(
     world: World, failover: Failover, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     failover.nominate("a run")
@@ -239,16 +239,16 @@ def test_a_nomination_that_sentinel_gave_up_meanwhile_is_not_used(
     assert world.told[-1] == f"{ONE} CLIENT UNPAUSE"
 
 
-def test_a_sentinel_that_has_not_chosen_in_time_is_kept_from_promoting(
+def test_sentinel_cannot_promote_after_a_selection_timeout(
     world: World, noted: FlagFiles, failover: Failover, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(redis, "CHOICE_SECONDS", 0.02)
     monkeypatch.setattr(redis_flags, "NOMINATION_DIRECTORY", noted.directory)
     world.stands_still = True
-    with pytest.raises(AgentError, match="promotes no replica of cache until its wait_start is over"):
+    with pytest.raises(AgentError, match=r"cannot re-enable promotions for cache: .* in state wait_start"):
         failover.nominate("a run")
     assert world.slaveof == WITHHELD
-    # The timer does not give it back either, until the choice is over.
+    # The expiry timer does not lift the block either until the selection has ended.
     cleared, failed = flags.undo(redis_flags.look_nominations(NODE), NODE)
     assert (cleared, len(failed), world.slaveof) == ([], 1, WITHHELD)
     world.stands_still = False
@@ -259,14 +259,14 @@ def test_a_sentinel_that_has_not_chosen_in_time_is_kept_from_promoting(
     assert (world.slaveof, noted.names()) == ("SLAVEOF", [])
 
 
-def test_a_sentinel_in_tilt_is_not_asked(world: World, noted: FlagFiles, failover: Failover) -> None:
+def test_refuses_while_sentinel_is_in_tilt_mode(world: World, noted: FlagFiles, failover: Failover) -> None:
     world.tilt = True
     with pytest.raises(AgentError, match="in TILT"):
         failover.nominate("a run")
     assert (world.told, noted.names()) == ([], [])
 
 
-def test_a_primary_that_moved_while_a_failover_was_waited_for_is_not_moved_again(
+def test_skips_a_primary_that_moved_during_the_wait(
     world: World, failover: Failover, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def moved() -> bool:
@@ -274,12 +274,12 @@ def test_a_primary_that_moved_while_a_failover_was_waited_for_is_not_moved_again
         return False
 
     monkeypatch.setattr(failover, "_in_progress", moved)
-    with pytest.raises(AgentError, match="has changed meanwhile"):
+    with pytest.raises(AgentError, match="changed during the nomination"):
         failover.nominate("a run")
     assert world.told == []
 
 
-def test_by_itself_a_failover_nominates_first(world: World, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_standalone_failover_nominates_first(world: World, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(redis, "NOMINATION_DIRECTORY", noted.directory)
     args = argparse.Namespace(instance="cache", to=None, owner="by hand", timeout=0.2)
     assert redis.run_failover(args, NODE)["to"] == "two"
@@ -288,32 +288,32 @@ def test_by_itself_a_failover_nominates_first(world: World, noted: FlagFiles, mo
 
 def test_sentinel_may_promote_again_when_it_finds_no_replica(world: World, failover: Failover) -> None:
     world.candidate = None
-    with pytest.raises(AgentError, match="Sentinel found no replica of cache"):
+    with pytest.raises(AgentError, match="cache: Sentinel found no replica"):
         failover.nominate("a run")
     assert world.slaveof == "SLAVEOF"
 
 
-def test_a_failover_that_is_under_way_is_waited_for(world: World, failover: Failover) -> None:
+def test_waits_for_a_running_failover(world: World, failover: Failover) -> None:
     world.step, world.candidate = 0, None
     with pytest.raises(AgentError, match="Sentinel found no replica"):
         failover.nominate("a run")
-    # It was ordered only after the one before had ended.
+    # It was requested only after the previous one had ended.
     assert world.told.count("Sentinel FAILOVER") == 1
     world.step, world.candidate = 3, TWO
-    with pytest.raises(AgentError, match="a failover is still under way"):
+    with pytest.raises(AgentError, match="the running failover did not finish"):
         failover.nominate("a run")
     assert world.told.count("Sentinel FAILOVER") == 1
 
 
 def test_nothing_is_done_while_the_sentinels_disagree(world: World, noted: FlagFiles, failover: Failover) -> None:
     world.sentinels[THREE] = TWO
-    with pytest.raises(AgentError, match="do not agree"):
+    with pytest.raises(AgentError, match="Sentinels disagree"):
         failover.nominate("a run")
     assert world.told == []
     assert noted.names() == []
 
 
-def test_nothing_is_done_where_the_own_sentinel_does_not_answer(world: World, failover: Failover) -> None:
+def test_refuses_when_the_local_sentinel_is_not_responding(world: World, failover: Failover) -> None:
     world.silent.add((ONE, contract.SENTINEL_PORT.default))
     with pytest.raises(AgentError, match=r"INFO sentinel: 10\.0\.0\.1:26379: timed out"):
         failover.nominate("a run")
@@ -323,19 +323,19 @@ def test_nothing_is_done_where_the_own_sentinel_does_not_answer(world: World, fa
 def test_the_sentinels_and_replicas_are_waited_for_after_the_release(world: World, failover: Failover) -> None:
     failover.nominate("a run")
     failover.run("two")
-    with pytest.raises(AgentError, match="Sentinels do not agree"):
+    with pytest.raises(AgentError, match="Sentinels did not agree"):
         failover.settle("two")
     world.sentinels = dict.fromkeys(ADDRESSES, TWO)
-    with pytest.raises(AgentError, match="not every replica follows two"):
+    with pytest.raises(AgentError, match="not all replicas followed two"):
         failover.settle("two")
     world.following[THREE] = TWO
     world.told.clear()
     assert failover.settle("two")["primary"] == "two"
-    # In it they start when no Sentinel answers.
+    # Instances start with this configuration when no Sentinel responds.
     assert world.told == [f"{address} CONFIG REWRITE" for address in ADDRESSES]
 
 
-def test_an_instance_that_is_away_is_not_waited_for(world: World, failover: Failover) -> None:
+def test_does_not_wait_for_an_unreachable_instance(world: World, failover: Failover) -> None:
     world.following = {ONE: TWO, TWO: None, THREE: TWO}
     world.sentinels = dict.fromkeys(ADDRESSES, TWO)
     world.silent.add((THREE, 6380))
@@ -343,12 +343,12 @@ def test_an_instance_that_is_away_is_not_waited_for(world: World, failover: Fail
     assert world.told == [f"{address} CONFIG REWRITE" for address in (ONE, TWO)]
 
 
-def test_nobody_settles_on_a_node_that_there_is_not(failover: Failover) -> None:
-    with pytest.raises(AgentError, match="four is no node"):
+def test_settle_rejects_an_unknown_node(failover: Failover) -> None:
+    with pytest.raises(AgentError, match="four is not a node"):
         failover.settle("four")
 
 
-def test_a_nomination_that_was_left_behind_is_listed_and_undone(
+def test_stale_nomination_is_listed_and_cleared(
     world: World, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(redis_flags, "NOMINATION_DIRECTORY", noted.directory)
@@ -362,7 +362,7 @@ def test_a_nomination_that_was_left_behind_is_listed_and_undone(
     assert noted.names() == []
 
 
-def test_a_nomination_stays_listed_until_sentinel_answers(
+def test_nomination_stays_listed_until_sentinel_responds(
     world: World, noted: FlagFiles, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(redis_flags, "NOMINATION_DIRECTORY", noted.directory)
@@ -370,5 +370,5 @@ def test_a_nomination_stays_listed_until_sentinel_answers(
     world.silent.add((ONE, contract.SENTINEL_PORT.default))
     cleared, failed = flags.undo(redis_flags.look_nominations(NODE), NODE)
     assert cleared == []
-    assert "promotes no replica of cache until it answers" in failed[0]
+    assert "cannot re-enable promotions for cache: the local Sentinel is not responding" in failed[0]
     assert noted.names() == ["cache"]

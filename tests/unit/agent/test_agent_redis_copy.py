@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Redis replica with damaged files: who may set them aside, when, and what is kept."""
+"""Resynchronizing a Redis replica with corrupt files: the preconditions, and which files are kept."""
 
 from __future__ import annotations
 
@@ -27,23 +27,23 @@ def flapping(cluster: views.Cluster, name: str, unit: str = "redis-session") -> 
     return found
 
 
-def test_a_replica_that_falls_over_and_over_takes_a_whole_copy_one_node_at_a_time() -> None:
+def test_crashing_replica_is_resynchronized_one_node_at_a_time() -> None:
     found = flapping(views.healthy(), "n2")
     assert found.remedy == Remedy(FRESH_COPY, ("session", "10.0.0.1"))
     assert found.alone
 
 
 @pytest.mark.parametrize("unit", ["redis-sentinel", "nginx", "mariadb"])
-def test_nothing_else_that_falls_is_helped(unit: str) -> None:
+def test_other_crashing_units_have_no_repair(unit: str) -> None:
     assert flapping(views.healthy(), "n2", unit).remedy is None
 
 
-def test_a_primary_is_never_set_aside() -> None:
+def test_never_resynchronizes_a_primary() -> None:
     assert flapping(views.healthy(), "n1").remedy is None
     assert flapping(views.healthy(count=1), "n1").remedy is None
 
 
-def test_without_a_primary_that_serves_nothing_is_set_aside() -> None:
+def test_no_resync_without_a_working_primary() -> None:
     cluster = views.healthy()
     redis = cluster["n1"].of(RedisFacts)
     loading = {**redis.instances, "session": RedisInstance(role="master", loading=True)}
@@ -52,18 +52,18 @@ def test_without_a_primary_that_serves_nothing_is_set_aside() -> None:
     assert flapping(views.change(cluster, "n1", "redis", instances=silent), "n2").remedy is None
 
 
-def test_during_a_failover_nothing_is_set_aside() -> None:
+def test_no_resync_during_a_failover() -> None:
     cluster = views.healthy()
     busy = SentinelView(address="10.0.0.1", flags=("master", "failover_in_progress"), other_sentinels=2, quorum="OK")
     sentinels = {**cluster["n3"].of(RedisFacts).sentinels, "session": busy}
     assert flapping(views.change(cluster, "n3", "redis", sentinels=sentinels), "n2").remedy is None
 
 
-# ---- the act
+# ---- the repair action
 
 
 class Node:
-    """A node whose Redis instances answer, and whose programs are noted."""
+    """A fake node with responding Redis instances, which records its commands."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -90,7 +90,7 @@ class Node:
 
     @property
     def untouched(self) -> bool:
-        """Whether its files are where they were, and it was started again if it was stopped."""
+        """Return whether the files are unchanged, and the instance was started again if it was stopped."""
         stopped, started = self.ran.count("systemctl stop"), self.ran.count("systemctl start")
         return (self.home / "appendonlydir").is_dir() and not (self.home / "damaged").exists() and stopped == started
 
@@ -118,21 +118,21 @@ def test_damaged_files_are_kept_and_the_instance_starts_without_them(node: Node)
     assert (place / "dump.rdb").read_text() == "old"
     assert not (node.home / "appendonlydir").exists()
     assert said.startswith(
-        f"appendonly.aof.manifest is damaged; set aside in {place}; session has a whole copy of 10.0.0.1"
+        f"appendonly.aof.manifest is corrupt; moved the files to {place}; session resynced from 10.0.0.1"
     )
 
 
 @pytest.mark.parametrize("engine", ["redis", "valkey"])
-def test_the_engine_s_own_program_checks_what_is_there(node: Node, engine: str) -> None:
+def test_checks_the_files_with_the_engine_specific_tool(node: Node, engine: str) -> None:
     manifest = node.home / "appendonlydir" / "appendonly.aof.manifest"
     assert list(redis_copy.checks(node.home, engine)) == [[f"{engine}-check-aof", str(manifest)]]
     manifest.unlink()
     assert list(redis_copy.checks(node.home, engine)) == [[f"{engine}-check-rdb", str(node.home / "dump.rdb")]]
 
 
-def test_files_in_order_are_left_and_the_instance_is_started(node: Node) -> None:
+def test_intact_files_stay_and_the_instance_is_started(node: Node) -> None:
     node.fails = set()
-    with pytest.raises(AgentError, match="are in order"):
+    with pytest.raises(AgentError, match="are not corrupt"):
         node.take_anew()
     assert node.untouched
 
@@ -147,7 +147,7 @@ def test_files_in_order_are_left_and_the_instance_is_started(node: Node) -> None
     ],
     ids=["does not end", "is killed", "cannot be started", "is not there"],
 )
-def test_a_check_that_says_nothing_is_no_proof_of_damage(
+def test_inconclusive_check_does_not_count_as_corruption(
     node: Node, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, program: str | None, said: str
 ) -> None:
     check = tmp_path / "valkey-check-aof"
@@ -169,41 +169,41 @@ def test_a_check_that_says_nothing_is_no_proof_of_damage(
 @pytest.mark.parametrize(
     "role", ["", "replicaof 10.0.0.3 6390\n", "replicaof 10.0.0.1 6390\nreplicaof 10.0.0.3 6390\n"]
 )
-def test_what_would_not_start_as_a_replica_of_the_primary_is_left(node: Node, role: str) -> None:
+def test_skips_an_instance_that_would_not_start_as_a_replica(node: Node, role: str) -> None:
     (node.home / "redis.conf").write_text(f"# Owned by Redis\n{role}")
-    with pytest.raises(AgentError, match="it may be a primary"):
+    with pytest.raises(AgentError, match="this may be a primary"):
         node.take_anew()
     assert node.untouched
 
 
 @pytest.mark.parametrize("instance", [None, REPLICA, RedisInstance(role="master", loading=True)])
-def test_a_primary_that_is_none_any_more_leaves_everything(node: Node, instance: RedisInstance | None) -> None:
+def test_changes_nothing_if_the_primary_was_demoted(node: Node, instance: RedisInstance | None) -> None:
     if instance is None:
         del node.instances["10.0.0.1"]
     else:
         node.instances["10.0.0.1"] = instance
-    with pytest.raises(AgentError, match="nothing was set aside"):
+    with pytest.raises(AgentError, match="no files were moved"):
         node.take_anew()
     assert node.untouched
 
 
 @pytest.mark.parametrize("primary", ["10.0.0.2", "192.0.2.1"])
 def test_only_another_member_can_be_the_primary(node: Node, primary: str) -> None:
-    with pytest.raises(AgentError, match="is no other member"):
+    with pytest.raises(AgentError, match="is not another cluster member"):
         node.take_anew(primary)
     assert node.ran == []
 
 
-def test_a_copy_that_has_no_room_leaves_everything(node: Node) -> None:
+def test_changes_nothing_without_enough_disk_space(node: Node) -> None:
     node.instances["10.0.0.1"] = RedisInstance(role="master", used_memory=2**60)
     with pytest.raises(AgentError, match="MiB free"):
         node.take_anew()
     assert node.untouched
 
 
-def test_a_copy_that_does_not_come_is_told(node: Node) -> None:
+def test_reports_a_resync_that_does_not_complete(node: Node) -> None:
     node.instances["10.0.0.2"] = RedisInstance(role="slave", primary_address="10.0.0.1", primary_link_up=False)
-    with pytest.raises(AgentError, match="has no whole copy"):
+    with pytest.raises(AgentError, match="did not resync"):
         node.take_anew()
     assert node.ran[-1] == "systemctl start"
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the agents do about failures, and above all what they leave alone."""
+"""Which failures the healer repairs, and which it must not touch."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ NODE = views.node(1)
 
 
 def watch(view: View, looks: int, memory: Memory | None = None, start: float = 1000.0) -> list[Decision]:
-    """The decisions of several looks that find the same."""
+    """Return the decisions of several checks with the same facts."""
     decisions = []
     for number in range(looks):
         decisions.append(decide(view, memory or {}, start + number * LOOK_SECONDS, POLICY))
@@ -64,7 +64,7 @@ def remedies(view: View, looks: int = 15) -> set[tuple[str, tuple[str, ...]]]:
     }
 
 
-# ---------------------------------------------------------------- anything that may be found
+# ---------------------------------------------------------------- arbitrary facts
 
 DATABASES = [
     NODE.of(DatabaseFacts),
@@ -105,7 +105,7 @@ STATES = ["active"] * 8 + ["inactive", "failed", "activating", "deactivating", "
 
 @st.composite
 def clusters(draw: st.DrawFn) -> Cluster:
-    """Three nodes in any state at all."""
+    """Generate three nodes in arbitrary states."""
     cluster = views.healthy()
     for name in NAMES:
         found = draw(st.sampled_from(DATABASES))
@@ -131,11 +131,11 @@ def everybody(cluster: Cluster) -> dict[str, list[Action]]:
     return {name: acts(views.view(cluster, name)) for name in NAMES}
 
 
-# ---------------------------------------------------------------- what is left alone
+# ---------------------------------------------------------------- no repair
 
 
-def test_the_healer_does_nothing_about_a_healer() -> None:
-    """The verdict misses one that does not run; who could start it here is the one that is missing."""
+def test_healer_does_not_repair_itself() -> None:
+    """The health report shows a stopped healer, but only that healer could start itself."""
     cluster = views.healthy()
     for state in ("inactive", "failed", "masked"):
         assert symptoms(views.view(views.unit(cluster, "n1", "trivet-heal", state), "n1")) == []
@@ -150,13 +150,13 @@ def test_a_healthy_cluster_is_left_alone() -> None:
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(NAMES))
-def test_nothing_is_repaired_during_a_rotation(cluster: Cluster, voter: str, name: str) -> None:
+def test_nothing_is_repaired_during_a_rollout(cluster: Cluster, voter: str, name: str) -> None:
     assert acts(views.view(views.leased(cluster, voter), name)) == []
 
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(NAMES))
-def test_a_backup_keeps_no_repair_from_being_made(cluster: Cluster, voter: str, name: str) -> None:
+def test_backup_does_not_block_repairs(cluster: Cluster, voter: str, name: str) -> None:
     beside = views.leased(cluster, voter, by="backup", mode=LeaseMode.NO_CHANGE)
     assert acts(views.view(beside, name)) == acts(views.view(cluster, name))
 
@@ -169,14 +169,14 @@ def test_nothing_is_repaired_during_a_pause(cluster: Cluster, name: str) -> None
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(NAMES))
-def test_nothing_of_the_cluster_is_repaired_while_a_member_is_paused(cluster: Cluster, idle: str, name: str) -> None:
+def test_paused_member_blocks_cluster_repairs(cluster: Cluster, idle: str, name: str) -> None:
     for action in acts(views.view(views.paused(cluster, idle), name)):
         assert not action.symptom.cluster_wide
 
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(["web", "database", "redis", "search"]))
-def test_nothing_that_is_drained_is_repaired(cluster: Cluster, name: str, service: str) -> None:
+def test_drained_service_is_not_repaired(cluster: Cluster, name: str, service: str) -> None:
     drained = views.drained(cluster, name, service)
     assert all(action.symptom.service != service for action in acts(views.view(drained, name)))
     for other in set(NAMES) - {name}:
@@ -186,23 +186,23 @@ def test_nothing_that_is_drained_is_repaired(cluster: Cluster, name: str, servic
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
-def test_a_node_that_is_drained_altogether_is_left_alone(cluster: Cluster, name: str) -> None:
+def test_fully_drained_node_is_not_repaired(cluster: Cluster, name: str) -> None:
     assert acts(views.view(views.drained(cluster, name, "web", "database", "redis", "search"), name)) == []
 
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
-def test_nothing_is_repaired_while_packages_are_worked_on(cluster: Cluster, name: str) -> None:
+def test_package_lock_blocks_repairs(cluster: Cluster, name: str) -> None:
     assert acts(views.view(views.change(cluster, name, "host", package_lock=True), name)) == []
 
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
-def test_nothing_is_repaired_where_the_flags_are_not_known(cluster: Cluster, name: str) -> None:
+def test_unknown_flags_block_repairs(cluster: Cluster, name: str) -> None:
     assert acts(views.view(views.change(cluster, name, "host", error="systemctl did not end in 3.0 s"), name)) == []
 
 
-def test_a_huge_transaction_is_told_once_however_it_grows() -> None:
+def test_growing_transaction_is_reported_once() -> None:
     keys = set()
     for rows in (HUGE_ROWS, 2 * HUGE_ROWS):
         client = Client(number=7, user="shop", host="10.0.0.2:4711", transaction_seconds=60, rows=rows)
@@ -215,7 +215,7 @@ def test_a_huge_transaction_is_told_once_however_it_grows() -> None:
     assert len(keys) == 1
 
 
-def test_a_member_that_falls_over_and_over_is_told_with_the_way_to_a_whole_copy_while_others_serve() -> None:
+def test_crashing_member_is_reported_with_resync_advice_while_others_serve() -> None:
     moments = (views.CLOCK - 30.0, views.CLOCK - 15.0)
     fallen = views.change(
         views.unit(views.healthy(), "n1", "mariadb", "activating"), "n1", "host", falls={"mariadb": moments}
@@ -223,8 +223,8 @@ def test_a_member_that_falls_over_and_over_is_told_with_the_way_to_a_whole_copy_
     [found] = [item for item in symptoms(views.view(fallen, "n1")) if item.problem == "flapping"]
     assert found.remedy is None
     assert found.next_command == (
-        "ssh 10.0.0.1 journalctl -u mariadb -n 50 --no-pager; if its data is damaged, have it take a whole copy of the "
-        "others: ssh 10.0.0.1 'systemctl stop mariadb && mv /var/lib/mysql /var/lib/mysql.damaged && "
+        "ssh 10.0.0.1 journalctl -u mariadb -n 50 --no-pager; if its data is corrupt, resync it from the other "
+        "members: ssh 10.0.0.1 'systemctl stop mariadb && mv /var/lib/mysql /var/lib/mysql.damaged && "
         "install -d -o mysql -g mysql /var/lib/mysql && systemctl start mariadb'"
     )
     alone = views.change(
@@ -235,7 +235,7 @@ def test_a_member_that_falls_over_and_over_is_told_with_the_way_to_a_whole_copy_
 
 
 @pytest.mark.parametrize("unit", ["mariadb", "trivet-shared"])
-def test_what_tries_until_the_others_are_there_flaps_only_when_they_are(unit: str) -> None:
+def test_unit_waiting_for_peers_flaps_only_when_they_are_up(unit: str) -> None:
     moments = (views.CLOCK - 30.0, views.CLOCK - 15.0)
     cluster = views.change(views.unit(views.healthy(), "n1", unit, "activating"), "n1", "host", falls={unit: moments})
     flaps = [item.subject for item in symptoms(views.view(cluster, "n1")) if item.problem == "flapping"]
@@ -255,7 +255,7 @@ def test_a_masked_unit_is_not_started(name: str, unit: str) -> None:
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES), st.sampled_from(UNITS))
-def test_a_unit_that_was_disabled_for_a_time_is_not_started(cluster: Cluster, name: str, unit: str) -> None:
+def test_temporarily_disabled_unit_is_not_started(cluster: Cluster, name: str, unit: str) -> None:
     disabled = views.change(cluster, name, "host", disabled_units={unit: Flag(owner="rotation-1")})
     for action in acts(views.view(disabled, name)):
         assert action.symptom.subject != unit
@@ -273,7 +273,7 @@ def test_a_state_transfer_is_never_disturbed(cluster: Cluster, name: str) -> Non
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
-def test_a_unit_on_its_way_is_left_alone_unless_the_whole_cluster_is_down(cluster: Cluster, name: str) -> None:
+def test_transitioning_unit_is_not_repaired_unless_the_cluster_is_down(cluster: Cluster, name: str) -> None:
     for action in acts(views.view(cluster, name)):
         remedy = action.symptom.remedy
         assert remedy is not None
@@ -285,22 +285,35 @@ def test_a_unit_on_its_way_is_left_alone_unless_the_whole_cluster_is_down(cluste
     "error",
     [
         "mariadb: ERROR 1040 (HY000): Too many connections",
-        "no time left to ask",
-        "facts not understood: int expected",
+        "no time left for the query",
+        "invalid facts: expected int, got str",
         "KeyError: 'name'",
     ],
 )
-def test_a_server_that_refuses_or_was_not_asked_does_not_hang(error: str) -> None:
+def test_rejected_or_skipped_query_is_not_a_hang(error: str) -> None:
     cluster = views.change(views.healthy(), "n2", "database", error=error)
     assert acts(views.view(cluster, "n2")) == []
 
 
-def test_a_mount_that_refuses_writes_is_not_mounted_anew() -> None:
+@pytest.mark.parametrize(
+    "error",
+    [
+        "no response from rabbit@n2 within 3.0 s",
+        "nothing is listening on 10.0.0.2:53",
+        "10.0.0.2:6380: connection closed by the server",
+    ],
+)
+def test_unresponsive_server_is_a_hang(error: str) -> None:
+    cluster = views.change(views.healthy(), "n2", "database", error=error)
+    assert [symptom.problem for symptom in symptoms(views.view(cluster, "n2"))] == ["hangs"]
+
+
+def test_mount_that_rejects_writes_is_not_remounted() -> None:
     cluster = views.change(views.healthy(), "n2", "files", writable=False, mount_error="[Errno 5] Input/output error")
     assert acts(views.view(cluster, "n2")) == []
 
 
-def test_a_node_that_does_not_answer_for_many_services_is_overloaded() -> None:
+def test_many_hung_services_mean_overload() -> None:
     cluster = views.healthy()
     for service in ("database", "cache", "search"):
         cluster = views.silent(cluster, "n2", service)
@@ -311,7 +324,7 @@ def test_a_node_that_does_not_answer_for_many_services_is_overloaded() -> None:
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
-def test_what_is_taken_away_is_served_by_somebody_else(cluster: Cluster, name: str) -> None:
+def test_disruptive_repair_requires_a_serving_peer(cluster: Cluster, name: str) -> None:
     view = views.view(cluster, name)
     for action in acts(view):
         remedy = action.symptom.remedy
@@ -324,7 +337,7 @@ def test_what_is_taken_away_is_served_by_somebody_else(cluster: Cluster, name: s
                 )
 
 
-# ---------------------------------------------------------------- what is done
+# ---------------------------------------------------------------- repairs
 
 
 @pytest.mark.parametrize("unit", UNITS)
@@ -350,7 +363,7 @@ def test_a_service_that_stays_down_is_started(unit: str) -> None:
         ("files", ("glusterd",)),
     ],
 )
-def test_a_service_that_hangs_is_restarted_after_so_many_looks_in_a_row(service: str, units: tuple[str, ...]) -> None:
+def test_hung_service_is_restarted_after_consecutive_checks(service: str, units: tuple[str, ...]) -> None:
     hung, healthy = views.view(views.silent(views.healthy(), "n2", service), "n2"), views.view(views.healthy(), "n2")
     memory: Memory = {}
     for number, view in enumerate([hung, hung, hung, healthy, hung, hung, hung]):
@@ -362,7 +375,7 @@ def test_a_service_that_hangs_is_restarted_after_so_many_looks_in_a_row(service:
     assert actions[0].symptom.remedy and actions[0].symptom.remedy.arguments == units
 
 
-def test_a_proxy_that_hangs_is_restarted_sooner_since_nobody_takes_its_address() -> None:
+def test_hung_proxy_is_restarted_sooner() -> None:
     cluster = views.silent(views.healthy(), "n2", "proxies")
     first, second = watch(views.view(cluster, "n2"), 2)
     assert first.actions == ()
@@ -371,7 +384,7 @@ def test_a_proxy_that_hangs_is_restarted_sooner_since_nobody_takes_its_address()
     assert acts(views.view(cluster, "n1")) == []
 
 
-def test_a_keepalived_that_does_not_turn_is_killed_while_another_takes_the_addresses() -> None:
+def test_hung_keepalived_is_killed_if_a_peer_can_take_the_addresses() -> None:
     cluster = views.change(views.healthy(), "n2", "gateway", keepalived_silent=30.0)
     assert remedies(views.view(cluster, "n2")) == {(KILL, ("keepalived",))}
     assert acts(views.view(cluster, "n1")) == []
@@ -380,7 +393,7 @@ def test_a_keepalived_that_does_not_turn_is_killed_while_another_takes_the_addre
     assert acts(views.view(cluster, "n2")) == []
 
 
-def test_nobody_kills_the_last_one() -> None:
+def test_last_serving_node_is_not_killed() -> None:
     cluster = views.silent(views.silent(views.healthy(), "n1", "search"), "n2", "search")
     assert remedies(views.view(cluster, "n1")) == {(KILL, ("opensearch",))}
     cluster = views.silent(cluster, "n3", "search")
@@ -391,18 +404,18 @@ def test_nobody_kills_the_last_one() -> None:
     assert [notice.symptom.next_command for notice in told] == ["ssh 10.0.0.1 systemctl restart opensearch"]
 
 
-def test_a_single_node_has_nobody_to_ask() -> None:
+def test_single_node_needs_no_serving_peer() -> None:
     cluster = views.silent(views.healthy(1), "n1", "search")
     assert remedies(views.view(cluster, "n1")) == {(KILL, ("opensearch",))}
     assert remedies(views.view(views.database_down(views.healthy(1), "n1"), "n1")) == {(START, ("mariadb",))}
 
 
-def test_brick_self_heal_and_mount_come_back() -> None:
+def test_restarts_brick_self_heal_daemon_and_mount() -> None:
     cluster = views.healthy()
     for facts in ({"brick_online": False}, {"self_heal_online": False}):
         broken = views.change(cluster, "n2", "files", **facts)
         assert remedies(views.view(broken, "n2")) == {(START_BRICK, ())}
-    # Seen of a frozen brick: the report of what is to heal does not end either.
+    # With a frozen brick, the heal report hangs too.
     unheard = {"bricks_unheard": ("10.0.0.2",), "heal": (), "heal_error": "gluster did not end in 3.0 s"}
     assert remedies(views.view(views.change(cluster, "n2", "files", **unheard), "n2")) == {(RESTART_BRICK, ())}
     assert remedies(views.view(views.change(cluster, "n1", "files", **unheard), "n1")) == set()
@@ -412,7 +425,7 @@ def test_brick_self_heal_and_mount_come_back() -> None:
     assert remedies(views.view(lost, "n2")) == {(KILL, ("trivet-shared",))}
 
 
-def test_a_limit_of_the_allocation_that_nobody_owns_is_lifted_by_one_node() -> None:
+def test_one_node_lifts_an_allocation_limit_without_an_owner() -> None:
     cluster = views.healthy()
     for name in NAMES:
         cluster = views.change(cluster, name, "search", allocation="primaries")
@@ -424,7 +437,7 @@ def test_a_limit_of_the_allocation_that_nobody_owns_is_lifted_by_one_node() -> N
     assert acts(views.view(cluster, "n1")) == []
 
 
-def test_exhausted_retries_are_tried_again_when_nothing_moves() -> None:
+def test_retries_failed_allocations_when_no_shard_moves() -> None:
     cluster = views.healthy()
     for name in NAMES:
         cluster = views.change(cluster, name, "search", unassigned_shards=2, status="yellow")
@@ -445,7 +458,7 @@ def test_a_second_redis_primary_follows_the_one_that_most_sentinels_name() -> No
     assert acts(views.view(cluster, "n1")) == [] == acts(views.view(cluster, "n3"))
 
 
-def test_a_primary_is_not_demoted_on_the_word_of_a_few() -> None:
+def test_primary_is_not_demoted_by_a_minority_of_sentinels() -> None:
     cluster = second_primary()
     assert acts(views.view(cluster, "n2", heard=set())) == []
     doubtful = views.change(
@@ -462,7 +475,7 @@ def test_a_primary_is_not_demoted_on_the_word_of_a_few() -> None:
 @pytest.mark.slow
 @given(clusters())
 def test_at_most_one_primary_is_left_without_being_demoted(cluster: Cluster) -> None:
-    """Whatever the Sentinels say, the primary that one node is made to follow is not demoted itself."""
+    """Regardless of what the Sentinels report, the primary that a node is told to follow is not demoted."""
     acting = everybody(cluster)
     for instance in ("cache", "session"):
         demoted, followed = set(), set()
@@ -481,7 +494,7 @@ def test_at_most_one_primary_is_left_without_being_demoted(cluster: Cluster) -> 
 
 @pytest.mark.slow
 @given(clusters(), st.sets(st.sampled_from(NAMES)))
-def test_two_agents_never_act_on_one_incident_of_the_cluster(cluster: Cluster, heard: set[str]) -> None:
+def test_only_one_agent_repairs_a_cluster_incident(cluster: Cluster, heard: set[str]) -> None:
     acting: dict[str, set[str]] = {}
     for name in heard:
         for action in acts(views.view(cluster, name, heard)):
@@ -493,12 +506,12 @@ def test_two_agents_never_act_on_one_incident_of_the_cluster(cluster: Cluster, h
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
-def test_an_agent_alone_does_nothing_for_the_cluster(cluster: Cluster, name: str) -> None:
+def test_isolated_agent_makes_no_cluster_repair(cluster: Cluster, name: str) -> None:
     for action in acts(views.view(cluster, name, heard=set())):
         assert not action.symptom.cluster_wide
 
 
-def test_the_lowest_of_those_that_may_act_owns_an_incident() -> None:
+def test_repair_leader_is_the_lowest_eligible_node() -> None:
     cluster = views.healthy()
     assert owner(views.view(cluster, "n3")) == "n1"
     assert owner(views.view(cluster, "n3", heard={"n2"})) == "n2"
@@ -511,7 +524,7 @@ def test_the_lowest_of_those_that_may_act_owns_an_incident() -> None:
 
 @pytest.mark.slow
 @given(clusters())
-def test_only_the_elected_bootstraps_and_only_after_an_outage(cluster: Cluster) -> None:
+def test_only_the_elected_member_bootstraps_and_only_after_an_outage(cluster: Cluster) -> None:
     reports = views.reports(cluster)
     winners = []
     for name, actions in everybody(cluster).items():
@@ -535,7 +548,7 @@ def test_after_a_clean_stop_of_all_the_most_advanced_bootstraps() -> None:
 
 
 @pytest.mark.parametrize("missing", NAMES)
-def test_with_a_missing_member_nobody_bootstraps_and_the_evidence_is_told(missing: str) -> None:
+def test_missing_member_blocks_the_bootstrap_and_is_reported(missing: str) -> None:
     cluster = views.outage(7, 9, 8)
     others = set(NAMES) - {missing}
     for name in others:
@@ -543,12 +556,12 @@ def test_with_a_missing_member_nobody_bootstraps_and_the_evidence_is_told(missin
         assert acts(view) == []
         told = [notice for decision in watch(view, 5) for notice in decision.notices]
         assert len(told) == 1
-        assert f"no report of {missing}" in told[0].symptom.reason and "seqno" in told[0].symptom.reason
+        assert f"no report from {missing}" in told[0].symptom.reason and "seqno" in told[0].symptom.reason
         assert told[0].symptom.next_command and "database bootstrap" in told[0].symptom.next_command
         assert told[0].alert == (name == min(others))
 
 
-def test_who_waits_for_its_cluster_settles_and_then_the_winner_acts() -> None:
+def test_waiting_members_are_stopped_before_the_winner_bootstraps() -> None:
     cluster = views.outage(-1, 9, 8)
     waiting = views.database_down(cluster, "n3", 8, state="activating")
     assert remedies(views.view(waiting, "n3")) == {(SETTLE, ())}
@@ -572,13 +585,13 @@ def test_pc_recovery_comes_first() -> None:
 
 
 def test_a_cluster_whose_agents_are_dead_is_not_down() -> None:
-    """The own HAProxy finds the databases of the others ready: a stopped one joins them as always."""
+    """The local HAProxy sees the other databases as ready, so a stopped member joins them normally."""
     cluster = views.database_down(views.healthy(), "n2")
     assert remedies(views.view(cluster, "n2", heard=set())) == {(START, ("mariadb",))}
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_drained_or_disabled_member_is_somebodys_work(name: str) -> None:
+def test_drained_or_disabled_member_blocks_the_recovery(name: str) -> None:
     for withheld in (
         views.drained(views.outage(7, 9, 8), name, "database"),
         views.change(views.outage(7, 9, 8), name, "host", disabled_units={"mariadb": Flag(owner="rotation-1")}),
@@ -593,10 +606,10 @@ def test_servers_that_hang_are_not_stopped_for_an_election() -> None:
     assert all(acts(views.view(hung, name)) == [] for name in NAMES)
 
 
-# ---------------------------------------------------------------- how often, and what is told
+# ---------------------------------------------------------------- retries and notifications
 
 
-def test_a_repair_that_does_not_help_is_tried_with_growing_pauses_and_ends() -> None:
+def test_failing_repair_backs_off_and_gives_up() -> None:
     view = views.view(views.stopped(views.healthy(), "n2", "nginx"), "n2")
     decisions = watch(view, 1000)
     moments = [number * LOOK_SECONDS for number, decision in enumerate(decisions) if decision.actions]
@@ -606,7 +619,7 @@ def test_a_repair_that_does_not_help_is_tried_with_growing_pauses_and_ends() -> 
     assert news == [(News.NOTICED, 0), (News.GAVE_UP, 5)]
 
 
-def test_an_incident_is_told_once_and_its_end_once() -> None:
+def test_incident_and_resolution_are_each_reported_once() -> None:
     broken, healthy = views.view(views.stopped(views.healthy(), "n2", "nginx"), "n2"), views.view(views.healthy(), "n2")
     news, memory = [], {}
     for number, view in enumerate([broken] * 4 + [healthy] * 4):
@@ -616,7 +629,7 @@ def test_an_incident_is_told_once_and_its_end_once() -> None:
     assert news == [News.NOTICED, News.RESOLVED]
 
 
-def test_a_service_that_crashes_again_and_again_does_not_get_new_attempts() -> None:
+def test_repeated_crashes_do_not_reset_the_attempts() -> None:
     broken, healthy = views.view(views.stopped(views.healthy(), "n2", "nginx"), "n2"), views.view(views.healthy(), "n2")
     memory: Memory = {}
     attempts = 0
@@ -629,7 +642,7 @@ def test_a_service_that_crashes_again_and_again_does_not_get_new_attempts() -> N
     assert decide(healthy, quiet.memory, 9000.0 + POLICY.attempts * POLICY.earn_back, POLICY).memory == {}
 
 
-def test_a_repair_that_held_gives_its_attempt_back() -> None:
+def test_stable_period_restores_an_attempt() -> None:
     broken, healthy = views.view(views.stopped(views.healthy(), "n2", "nginx"), "n2"), views.view(views.healthy(), "n2")
     memory: Memory = {}
     attempts = []
@@ -645,7 +658,7 @@ def test_a_repair_that_held_gives_its_attempt_back() -> None:
     assert attempts == [1] * 10
 
 
-def test_one_that_was_given_up_is_tried_again_after_a_calm_while() -> None:
+def test_abandoned_repair_is_retried_after_a_stable_period() -> None:
     broken, healthy = views.view(views.stopped(views.healthy(), "n2", "nginx"), "n2"), views.view(views.healthy(), "n2")
     memory = watch(broken, 1000)[-1].memory
     assert [incident.gave_up for incident in memory.values()] == [True]
@@ -654,7 +667,7 @@ def test_one_that_was_given_up_is_tried_again_after_a_calm_while() -> None:
     assert [(incident.attempts, incident.gave_up) for incident in again.values()] == [(4, False)]
 
 
-def test_the_time_of_a_rotation_does_not_count() -> None:
+def test_checks_during_a_rollout_do_not_count() -> None:
     cluster = views.stopped(views.healthy(), "n2", "nginx")
     memory = watch(views.view(cluster, "n2"), 1)[-1].memory
     held = decide(views.view(views.leased(cluster, "n1"), "n2"), memory, 1010.0, POLICY)
@@ -662,25 +675,25 @@ def test_the_time_of_a_rotation_does_not_count() -> None:
     assert decide(views.view(cluster, "n2"), held.memory, 1015.0, POLICY).actions == ()
 
 
-def test_the_lease_of_another_agent_does_not_stop_what_needs_none() -> None:
+def test_lease_of_another_agent_does_not_block_local_repairs() -> None:
     cluster = views.leased(views.stopped(views.healthy(), "n2", "nginx"), "n2", by="agent@n1")
     assert remedies(views.view(cluster, "n2")) == {(START, ("nginx",))}
 
 
-def test_one_thing_at_a_time_is_taken_away() -> None:
+def test_only_one_disruptive_repair_at_a_time() -> None:
     cluster = views.silent(views.silent(views.healthy(), "n2", "search"), "n2", "cache")
     decisions = watch(views.view(cluster, "n2"), 6)
     assert [len(decision.actions) for decision in decisions] == [0, 0, 0, 1, 1, 0]
 
 
-def test_a_machine_that_has_just_started_is_given_time() -> None:
+def test_no_repairs_right_after_boot() -> None:
     cluster = views.change(views.stopped(views.healthy(), "n2", "nginx"), "n2", "host", uptime_seconds=20.0)
     assert acts(views.view(cluster, "n2")) == []
 
 
 @pytest.mark.slow
 @given(clusters(), st.sampled_from(NAMES))
-def test_the_memory_outlives_the_agent(cluster: Cluster, name: str) -> None:
+def test_incidents_survive_an_agent_restart(cluster: Cluster, name: str) -> None:
     view = views.view(cluster, name)
     memory = watch(view, 5)[-1].memory
     again = memory_from_dict(memory_to_dict(memory))
@@ -690,32 +703,32 @@ def test_the_memory_outlives_the_agent(cluster: Cluster, name: str) -> None:
     ]
 
 
-def test_a_primary_component_is_taken_on_the_word_of_a_member_too() -> None:
+def test_primary_component_reported_by_a_member_counts() -> None:
     cluster = views.database_down(views.healthy(), "n2")
     cluster = views.change(cluster, "n2", "proxies", error="nobody listens on /run/haproxy/admin.sock", down=True)
     cluster = views.stopped(cluster, "n2", "haproxy")
     assert remedies(views.view(cluster, "n2")) == {(START, ("mariadb",)), (START, ("haproxy",))}
 
 
-def test_pages_that_wait_for_the_shared_files_are_not_php_s_fault() -> None:
+def test_php_is_not_restarted_when_the_shared_files_hang() -> None:
     cluster = views.silent(views.silent(views.healthy(), "n2", "web"), "n2", "mount")
     assert remedies(views.view(cluster, "n2")) == {(KILL, ("trivet-shared",))}
 
 
-def test_pages_that_wait_for_a_proxy_that_hangs_are_not_php_s_fault() -> None:
-    # As seen of a frozen HAProxy: the queue of its socket is full.
+def test_php_is_not_restarted_when_the_proxy_hangs() -> None:
+    # The error of a frozen HAProxy, whose socket queue is full.
     error = "/run/haproxy/admin.sock: [Errno 11] Resource temporarily unavailable"
     cluster = views.change(views.silent(views.healthy(), "n2", "web"), "n2", "proxies", error=error)
     assert remedies(views.view(cluster, "n2")) == {(KILL, ("haproxy",))}
 
 
-def test_pages_that_wait_for_a_database_that_nobody_serves_are_not_php_s_fault() -> None:
+def test_php_is_not_restarted_without_a_database_writer() -> None:
     web = {("web", "php-fpm", "hangs")}
     for seqnos in ((9, 9, 9), None):
         cluster = views.outage(*seqnos) if seqnos else views.database_down(views.healthy(), "n2")
         found = symptoms(views.view(views.silent(cluster, "n2", "web"), "n2"))
         hangs = {(item.service, item.subject, item.problem) for item in found} & web
-        # With one member left there is a writer, and the pages should come.
+        # With one member left there is a writer, so the pages should load.
         assert hangs == (set() if seqnos else web)
 
 
@@ -724,7 +737,7 @@ def told_of(view: View, looks: int = 8) -> list[tuple[str, bool, str | None]]:
     return [(notice.symptom.key, notice.alert, notice.symptom.next_command) for notice in notices]
 
 
-def test_a_member_that_is_not_heard_is_told_by_one_of_the_others() -> None:
+def test_unreachable_member_is_reported_by_one_peer() -> None:
     cluster = views.healthy()
     command = "ssh 10.0.0.3 systemctl status trivet-heal"
     assert told_of(views.view(cluster, "n1", heard={"n2"})) == [("host/n3/not heard", True, command)]
@@ -732,7 +745,7 @@ def test_a_member_that_is_not_heard_is_told_by_one_of_the_others() -> None:
     assert acts(views.view(cluster, "n1", heard={"n2"})) == []
 
 
-def test_a_split_brain_is_left_to_a_human_with_the_command() -> None:
+def test_split_brain_needs_an_operator_and_names_the_command() -> None:
     cluster = views.healthy()
     for name in NAMES:
         heal = tuple(replace(brick, split_brain=2) for brick in cluster[name].of(FilesFacts).heal)
@@ -744,7 +757,7 @@ def test_a_split_brain_is_left_to_a_human_with_the_command() -> None:
 
 
 @pytest.mark.parametrize(("days", "problem"), [(31, None), (3, "ends"), (-3, "over")])
-def test_people_are_told_of_a_certificate_that_ends(days: int, problem: str | None) -> None:
+def test_alerts_on_an_expiring_certificate(days: int, problem: str | None) -> None:
     cluster = views.healthy()
     for name in NAMES:
         certificate = Certificate(ends=CLOCK + days * 86400)
@@ -755,6 +768,6 @@ def test_people_are_told_of_a_certificate_that_ends(days: int, problem: str | No
         for decision in watch(views.view(cluster, name), looks=14)
         for notice in decision.notices
     ]
-    # Each node notes it, one tells.
+    # Every node records it, and one sends the alert.
     assert told == ([] if problem is None else [(name, problem, name == "n1") for name in NAMES])
     assert not acts(views.view(cluster, "n1"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the agent asks of the search cluster, with a server of this machine in its place."""
+"""The agent's requests to the search cluster, against a local fake server."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ CONFIG: dict[str, Any] = {
 
 
 class Engine:
-    """Answers every health and every search with a status, knows its indices, and says what it was asked."""
+    """A fake search engine with fixed statuses and a set of indices, which records its requests."""
 
     def __init__(self) -> None:
         self.health = (200, {"timed_out": False})
@@ -88,7 +88,7 @@ def engine(monkeypatch: pytest.MonkeyPatch) -> Iterator[Engine]:
             pass
 
     server = HTTPServer(("127.0.0.1", 0), Handler)
-    # The bricks' ports are within the range of free ones, and no other service may have one of them.
+    # The brick ports overlap the ephemeral range, and no other service may be configured with one of them.
     while BRICK_PORTS.default <= server.server_port <= (BRICK_PORTS.last or 0):
         server.server_close()
         server = HTTPServer(("127.0.0.1", 0), Handler)
@@ -108,7 +108,7 @@ def run(*words: str) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize(("status", "late"), [(200, False), (408, True), (200, True)])
-def test_copies_that_are_late_are_told_and_no_error(status: int, late: bool, engine: Engine) -> None:
+def test_late_replicas_are_reported_without_an_error(status: int, late: bool, engine: Engine) -> None:
     engine.health = (status, {"timed_out": late})
     assert run("allocation", "all", "--wait", "6")["placed"] is not late
     setting, waiting = engine.asked
@@ -116,24 +116,24 @@ def test_copies_that_are_late_are_told_and_no_error(status: int, late: bool, eng
     assert "wait_for_status=green" in waiting[1] and "timeout=6s" in waiting[1]
 
 
-def test_nobody_waits_who_does_not_ask_for_it(engine: Engine) -> None:
+def test_does_not_wait_by_default(engine: Engine) -> None:
     assert run("allocation", "all")["placed"] is None
     assert [path for _, path in engine.asked] == ["/_cluster/settings"]
 
 
-def test_a_cluster_that_cannot_say_is_left_to_the_verdict(engine: Engine) -> None:
+def test_failed_health_query_is_left_to_the_health_check(engine: Engine) -> None:
     engine.health = (503, {"error": "no master"})
     assert run("allocation", "all", "--wait", "6")["placed"] is False
 
 
-def test_an_engine_that_does_not_answer_is_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unresponsive_engine_is_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
     # The discard port, where nothing listens.
     monkeypatch.setitem(CONFIG, "settings", {"search_http_port": 9})
-    with pytest.raises(AgentError, match="no search node answers"):
+    with pytest.raises(AgentError, match="no search node is responding"):
         run("allocation", "all", "--wait", "6")
 
 
-def test_an_engine_searches_its_own_copy_of_an_index_of_ours_which_goes_again(engine: Engine) -> None:
+def test_searches_the_local_copy_of_a_temporary_index(engine: Engine) -> None:
     said = run("warm")
     searches = [path for method, path in engine.asked if method == "POST"]
     assert searches == ["/trivet-warm/_search?preference=_local"] * said["searches"]
@@ -141,21 +141,21 @@ def test_an_engine_searches_its_own_copy_of_an_index_of_ours_which_goes_again(en
     assert said["first_ms"] > 0 and said["last_ms"] > 0
     assert engine.documents == 3
     settings = engine.made["trivet-warm"]["settings"]["index"]
-    # On every node, also while the copies of other indices stay where they are; and in nobody's list of indices.
+    # The index is hidden, and is allocated on every node even while allocation is limited for the others.
     assert settings["auto_expand_replicas"] == "0-all"
     assert settings["routing.allocation.enable"] == "all"
     assert settings["hidden"] is True
     assert not engine.indices
 
 
-def test_what_a_killed_run_has_left_is_made_anew(engine: Engine) -> None:
+def test_recreates_the_index_of_a_killed_run(engine: Engine) -> None:
     engine.indices["trivet-warm"] = {}
     run("warm")
     assert engine.documents == 3
     assert not engine.indices
 
 
-def test_a_copy_that_is_late_is_told_and_no_reason_not_to_search(engine: Engine) -> None:
+def test_late_replica_is_reported_and_the_search_still_runs(engine: Engine) -> None:
     engine.health = (408, {"timed_out": True})
     said = run("warm")
     assert not said["placed"]
@@ -164,7 +164,7 @@ def test_a_copy_that_is_late_is_told_and_no_reason_not_to_search(engine: Engine)
 
 def test_a_search_that_fails_is_an_error_and_leaves_nothing(engine: Engine) -> None:
     engine.search = 503
-    with pytest.raises(AgentError, match=r"a search on 127\.0\.0\.1: 503"):
+    with pytest.raises(AgentError, match=r"search on 127\.0\.0\.1 failed: 503"):
         run("warm")
     assert not engine.indices
 
@@ -173,7 +173,7 @@ def shard(index: str, state: str, node: str | None) -> dict[str, str | None]:
     return {"index": index, "shard": "0", "state": state, "node": node}
 
 
-def test_an_index_made_while_its_node_goes_gets_a_copy_elsewhere(engine: Engine) -> None:
+def test_index_created_on_a_leaving_node_gets_a_replica_elsewhere(engine: Engine) -> None:
     old = [shard("old", "STARTED", "node-1"), shard("old", "STARTED", "node-2"), shard("old", "UNASSIGNED", None)]
     other = [shard("theirs", "STARTED", "node-2"), shard("theirs", "UNASSIGNED", None)]
     single = [shard("single", "STARTED", "node-1")]
@@ -184,7 +184,7 @@ def test_an_index_made_while_its_node_goes_gets_a_copy_elsewhere(engine: Engine)
     assert engine.settings == [("new", {search.INDEX_ALLOCATION: "all"}), ("new", {search.INDEX_ALLOCATION: None})]
 
 
-def test_an_index_that_gets_no_copy_is_told(engine: Engine) -> None:
+def test_reports_an_index_that_gets_no_replica(engine: Engine) -> None:
     engine.shards = [[shard("new", "STARTED", "node-1"), shard("new", "UNASSIGNED", None)]]
     assert run("spread", "--wait", "1") == {"indices": ["new"], "left": ["new"]}
     engine.shards = [[]]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A file is replaced whole, whatever fails and however many write."""
+"""Atomic file replacement under failures and concurrent writers."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def test_a_full_disk_leaves_the_old_file_and_nothing_else(tmp_path, monkeypatch)
     assert [path.read_text() for path in tmp_path.iterdir()] == ["old"]
 
 
-def test_writers_at_once_do_not_mix(tmp_path):
+def test_concurrent_writers_do_not_interleave(tmp_path):
     path, texts = tmp_path / ("n" * 255), [str(number) * 100_000 for number in range(40)]
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda text: replace_file(path, text, 0o660), texts))
@@ -32,12 +32,12 @@ def test_writers_at_once_do_not_mix(tmp_path):
     assert path.stat().st_mode & 0o777 == 0o660
 
 
-def test_an_error_names_the_file_that_was_meant(tmp_path):
+def test_error_names_the_target_file(tmp_path):
     with pytest.raises(FileNotFoundError, match="missing/file"):
         replace_file(tmp_path / "missing/file", "")
 
 
-def test_a_secret_is_in_no_file_while_it_is_encrypted(tmp_path, monkeypatch):
+def test_secret_is_never_on_disk_during_encryption(tmp_path, monkeypatch):
     run, seen = subprocess.run, []
 
     def watched(*words, **options):

@@ -8,12 +8,12 @@ from trivet.node.common.mounts import is_mounted
 LINE = "36 35 98:0 /mnt1 {place} rw,noatime master:1 - ext3 /dev/root rw,errors=continue\n"
 
 
-def test_the_root_is_mounted_and_a_plain_folder_is_not(tmp_path: Path) -> None:
+def test_root_is_mounted_and_a_plain_directory_is_not(tmp_path: Path) -> None:
     assert is_mounted(Path("/"))
     assert not is_mounted(tmp_path)
 
 
-def test_a_folder_mounted_over_itself_is_known_by_the_kernels_list_alone(tmp_path: Path) -> None:
+def test_detects_a_self_bind_mount_from_mountinfo(tmp_path: Path) -> None:
     mounts = tmp_path / "mountinfo"
     mounts.write_text(LINE.format(place=tmp_path), encoding="utf-8")
     assert is_mounted(tmp_path, mounts)
@@ -21,7 +21,7 @@ def test_a_folder_mounted_over_itself_is_known_by_the_kernels_list_alone(tmp_pat
     assert not is_mounted(tmp_path, mounts)
 
 
-def test_what_does_not_answer_is_not_mounted(tmp_path: Path) -> None:
+def test_inaccessible_path_is_not_mounted(tmp_path: Path) -> None:
     mounts = tmp_path / "mountinfo"
     gone = tmp_path / "gone"
     mounts.write_text(LINE.format(place=gone), encoding="utf-8")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Moving gateway addresses: the commands with the kernel, nftables and keepalived replaced by a small model."""
+"""The commands that move gateway addresses, with a fake kernel, nftables and keepalived."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ CONFIG: dict[str, Any] = {
 
 
 class Node:
-    """Addresses, rules and nftables transactions of a pretended node."""
+    """The addresses, routing rules and nftables transactions of a fake node."""
 
     def __init__(self, releases: Path) -> None:
         self.releases = releases
@@ -86,7 +86,7 @@ def run(*words: str) -> dict[str, Any]:
     return answer
 
 
-def test_forward_puts_the_rule_of_local_behind_its_own(node: Node) -> None:
+def test_forward_moves_the_local_rule_after_its_own(node: Node) -> None:
     answer = run("forward", FIRST, "10.0.0.2", "--owner", "rotation", "--expires", "60")
     assert (answer["next"], answer["owner"], answer["retained"]) == ("10.0.0.2", "rotation", False)
     assert answer["expires"] - answer["since"] == pytest.approx(60)
@@ -94,7 +94,7 @@ def test_forward_puts_the_rule_of_local_behind_its_own(node: Node) -> None:
     assert 0 not in node.rules and node.rules[100] == ["lookup", "local"]
 
 
-def test_forward_twice_is_the_same_as_once(node: Node) -> None:
+def test_forward_is_idempotent(node: Node) -> None:
     run("forward", FIRST, "10.0.0.2")
     rules = dict(node.rules)
     run("forward", FIRST, "10.0.0.2")
@@ -110,15 +110,13 @@ def test_forward_twice_is_the_same_as_once(node: Node) -> None:
         (FIRST, "10.0.0.9", "not the address of another node"),
     ],
 )
-def test_forward_refuses_what_is_not_of_the_environment(
-    node: Node, address: str, next_address: str, message: str
-) -> None:
+def test_forward_rejects_unknown_addresses(node: Node, address: str, next_address: str, message: str) -> None:
     with pytest.raises(gateway.GatewayError, match=message):
         run("forward", address, next_address)
     assert not node.transactions and 100 not in node.rules
 
 
-def test_forward_does_not_change_the_next_holder_of_flows_on_their_way(node: Node) -> None:
+def test_forward_rejects_a_different_next_holder(node: Node) -> None:
     run("forward", FIRST, "10.0.0.2")
     with pytest.raises(gateway.GatewayError, match="already"):
         run("forward", FIRST, "10.0.0.3")
@@ -145,14 +143,14 @@ def test_clear_all_works_without_any_record(node: Node) -> None:
     assert set(node.rules) == {0, 32766, 32767}
 
 
-def test_retained_forward_lets_new_connections_stay(node: Node) -> None:
+def test_retain_stops_forwarding_new_connections(node: Node) -> None:
     run("forward", FIRST, "10.0.0.2")
     assert run("retain", FIRST)["retained"]
     assert "== syn delete @flows_1" in node.transactions[-1]
     assert "meta mark set 0x7e1 notrack" in node.transactions[-1]
 
 
-def test_release_leaves_and_allow_makes_eligible(node: Node) -> None:
+def test_release_drops_the_address_and_allow_restores_eligibility(node: Node) -> None:
     assert run("release", FIRST)["was_held"]
     assert run("held")["held"] == []
     assert not run("release", SECOND)["was_held"]
@@ -162,11 +160,11 @@ def test_release_leaves_and_allow_makes_eligible(node: Node) -> None:
 
 def test_take_waits_for_the_address(node: Node) -> None:
     assert run("take", FIRST)["address"] == FIRST
-    with pytest.raises(gateway.GatewayError, match="did not come here"):
+    with pytest.raises(gateway.GatewayError, match="did not move to this node"):
         run("take", SECOND, "--timeout", "0")
 
 
-def test_release_says_when_the_address_stays(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_release_fails_if_the_address_stays(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(node, "released", lambda _address: False)
     with pytest.raises(gateway.GatewayError, match="still on eth0"):
         run("release", FIRST, "--timeout", "0")
@@ -179,9 +177,9 @@ def test_connections_are_counted(node: Node) -> None:
     assert run("connections", FIRST, "--wait", "5")["connections"] == 0
 
 
-def test_a_forward_left_behind_is_retained_then_cleared(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_stale_forward_is_retained_then_cleared(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     run("forward", FIRST, "10.0.0.2", "--expires", "-1")
-    assert "new connections stay here" in gateway.end_forward(FIRST, CONFIG)
+    assert "stopped forwarding new connections" in gateway.end_forward(FIRST, CONFIG)
     first = gateway.read_state()["forwards"][FIRST]
     assert first["retained"] and first["expires"] > time.time() + 60
     gateway.end_forward(FIRST, CONFIG)
@@ -190,7 +188,7 @@ def test_a_forward_left_behind_is_retained_then_cleared(node: Node, monkeypatch:
     state["forwards"][FIRST]["expires"] = 0
     gateway.write_state(state)
     assert gateway.end_forward(FIRST, CONFIG) == "forward removed"
-    assert gateway.end_forward(FIRST, CONFIG) == "was gone already"
+    assert gateway.end_forward(FIRST, CONFIG) == "already cleared"
     assert not (gateway.DIRECTORY / "handover.json").exists()
 
 
@@ -200,12 +198,12 @@ def test_a_forward_of_an_address_that_has_moved_is_cleared_at_once(node: Node) -
     assert gateway.end_forward(FIRST, CONFIG) == "forward removed"
 
 
-def test_all_forwards_are_ended_each_in_its_way(node: Node) -> None:
+def test_end_all_retains_or_clears_each_forward(node: Node) -> None:
     run("forward", FIRST, "10.0.0.2")
     run("forward", SECOND, "10.0.0.2")
     ended = run("end", "all")["ended"]
     assert ended[SECOND] == "forward removed"
-    assert ended[FIRST].startswith("new connections stay here")
+    assert ended[FIRST].startswith("stopped forwarding new connections")
     assert run("end", SECOND)["ended"] == {}
 
 

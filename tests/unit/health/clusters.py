@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Facts of healthy clusters, and a way to change one thing in them."""
+"""Facts of healthy clusters, and a helper that changes one value in them."""
 
 from __future__ import annotations
 
@@ -150,7 +150,7 @@ def _sentinel(count: int, port: int) -> SentinelView:
 
 
 def change(value: Any, path: str, new: Any) -> Any:
-    """``value`` with what ``path`` leads to replaced; the steps are fields, keys and positions, and ``*`` for all."""
+    """Return ``value`` with the item at ``path`` replaced. Steps are fields, keys, indexes, or ``*`` for all."""
     step, _, rest = path.partition(".")
     if isinstance(value, tuple):
         return tuple(
@@ -162,7 +162,7 @@ def change(value: Any, path: str, new: Any) -> Any:
         return value | (hit or {step: new})
     assert is_dataclass(value)
     if isinstance(value, NodeFacts) and step in KINDS:
-        # A web node has nothing of some services; a change of them is as if it had.
+        # Web nodes have no facts for some services. Changing such facts creates them.
         services = {step: value.of(KINDS[step]), **value.services}
         return replace(value, services=change(services, path, new))
     old = getattr(value, step)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The collectors against what Debian 12's daemons really print, and against services that misbehave."""
+"""The collectors, against real output of Debian 12's daemons and against misbehaving services."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ PEERS = """<cliOutput><opRet>0</opRet><opErrno>0</opErrno><opErrstr/><peerStatus
 <connected>1</connected><state>3</state><stateStr>Peer in Cluster</stateStr></peer>
 <peer><uuid>706b</uuid><hostname>health-3</hostname><hostnames><hostname>health-3</hostname></hostnames>
 <connected>0</connected><state>3</state><stateStr>Peer in Cluster</stateStr></peer></peerStatus></cliOutput>"""
-# The second brick is as gluster 10.3 really writes it, its counts lost in the status.
+# The second brick is real output of gluster 10.3, which puts its counts into the status.
 HEAL = """<cliOutput><healInfo><bricks><brick hostUuid="68bc"><name>health-1:/srv/glusterfs/shared/brick</name>
 <status>Connected</status><totalNumberOfEntries>7</totalNumberOfEntries>
 <numberOfEntriesInHealPending>5</numberOfEntriesInHealPending>
@@ -109,7 +109,7 @@ def deadline() -> Deadline:
 
 @pytest.fixture
 def service() -> Iterator[Callable[[Callable[[socket.socket], None]], int]]:
-    """Start services on local ports; each serves one connection after the other with the given function."""
+    """Start fake services on local ports. Each handles its connections in order with the given function."""
     listeners: list[socket.socket] = []
 
     def start(serve: Callable[[socket.socket], None]) -> int:
@@ -185,19 +185,19 @@ Issuer: /CN={issuer}
 
 
 @pytest.mark.parametrize(("issuer", "self_signed"), [("shop.example", True), ("Authority", False)])
-def test_the_certificate_that_haproxy_shows_is_read(issuer: str, self_signed: bool) -> None:
+def test_parses_the_haproxy_certificate(issuer: str, self_signed: bool) -> None:
     found = proxies.parse_certificate(CERTIFICATE.format(issuer=issuer))
     assert found == Certificate(ends=1_799_136_000.0, self_signed=self_signed)
 
 
-def test_a_web_node_shows_no_certificate() -> None:
+def test_web_node_has_no_certificate() -> None:
     assert proxies.parse_certificate("Can't display the certificate: Not found or the certificate is a bundle!") is None
 
 
 # --- units
 
 
-def test_a_masked_unit_is_told_apart_from_one_that_is_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_distinguishes_masked_from_stopped_units(monkeypatch: pytest.MonkeyPatch) -> None:
     listed = (
         "nginx.service loaded inactive dead A web server\n"
         "redis-cache.service masked inactive dead redis-cache.service\n"
@@ -212,8 +212,8 @@ def test_a_masked_unit_is_told_apart_from_one_that_is_stopped(monkeypatch: pytes
 
 
 @pytest.mark.parametrize(("said", "heals"), [({}, False), ({"heals": False}, False), ({"heals": True}, True)])
-def test_the_healer_is_expected_where_the_node_is_told_to_heal(said: dict[str, bool], heals: bool) -> None:
-    """A ``node.json`` of an earlier release says nothing of it."""
+def test_healer_unit_is_expected_only_if_healing_is_enabled(said: dict[str, bool], heals: bool) -> None:
+    """An older ``node.json`` does not have the key."""
     config = NodeConfig.from_mapping({**NODE_JSON, **said})
     assert ("trivet-heal" in config.units) is heals
     assert "trivet-agent" in config.units
@@ -236,7 +236,7 @@ def test_addresses_on_an_interface_are_read() -> None:
         ("", False, False),
     ],
 )
-def test_the_tables_of_nftables_are_told_apart(
+def test_detects_each_nftables_table(
     listed: str, firewall: bool, handover: bool, deadline: Deadline, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(gateway, "run", lambda *_unused: Output(0, listed, ""))
@@ -244,13 +244,13 @@ def test_the_tables_of_nftables_are_told_apart(
     assert (FIREWALL_TABLE in tables, HANDOVER_TABLE in tables) == (firewall, handover)
 
 
-def test_the_running_php_fpm_counts() -> None:
+def test_running_php_fpm_unit_takes_precedence() -> None:
     units = {"php8.2-fpm.service": "inactive", "php8.3-fpm.service": "active", "phpsessionclean.service": "failed"}
     assert web.php_fpm_state(units) == "active"
     assert web.php_fpm_state({}) == "inactive"
 
 
-def test_a_page_that_does_not_come_is_a_fact(
+def test_failed_page_request_is_recorded_in_the_facts(
     service: Callable[[Callable[[socket.socket], None]], int],
 ) -> None:
     port = service(lambda connection: connection.sendall(b"HTTP/1.1 503 Sorry\r\nContent-Length: 0\r\n\r\n"))
@@ -262,7 +262,7 @@ def test_a_page_that_does_not_come_is_a_fact(
     assert web.measured(lambda: http_get("127.0.0.1", busy, "/", Deadline(0.1))).late
 
 
-def test_a_front_page_that_takes_all_the_time_costs_no_other_fact(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_slow_front_page_does_not_lose_other_facts(monkeypatch: pytest.MonkeyPatch) -> None:
     def slow(_config: object, deadline: Deadline) -> Response:
         time.sleep(deadline.left() + 0.01)
         raise Late("timed out")
@@ -275,7 +275,7 @@ def test_a_front_page_that_takes_all_the_time_costs_no_other_fact(monkeypatch: p
     assert (facts["error"], facts["direct"]["status"], facts["proxied"]["late"]) == (None, 200, True)
 
 
-def test_a_web_server_that_hangs_costs_no_more_than_the_deadline(
+def test_hung_web_server_does_not_exceed_the_deadline(
     service: Callable[[Callable[[socket.socket], None]], int],
 ) -> None:
     port = service(lambda _connection: time.sleep(2))
@@ -342,7 +342,7 @@ def test_the_memory_of_an_instance_is_counted_as_redis_counts_it() -> None:
 
 
 def speaking_redis(answers: dict[str, bytes]) -> Callable[[socket.socket], None]:
-    """A Redis with ready answers by the command's first word, sent in small pieces."""
+    """Return a fake Redis that sends a fixed response per command name, in small chunks."""
 
     def serve(connection: socket.socket) -> None:
         while data := connection.recv(4096):
@@ -357,7 +357,7 @@ def bulk(text: str) -> bytes:
     return b"$%d\r\n%s\r\n" % (len(text.encode()), text.encode())
 
 
-def test_redis_is_asked_in_its_own_protocol(
+def test_queries_redis_with_its_protocol(
     service: Callable[[Callable[[socket.socket], None]], int], deadline: Deadline
 ) -> None:
     info = PRIMARY_INFO + "note:" + "ü" * 5000 + "\r\n"
@@ -369,7 +369,7 @@ def test_redis_is_asked_in_its_own_protocol(
         assert client.ask("GET", "x") is None
 
 
-def test_a_sentinel_without_a_password_is_asked_all_the_same(
+def test_queries_a_sentinel_without_a_password(
     service: Callable[[Callable[[socket.socket], None]], int], deadline: Deadline
 ) -> None:
     refusal = b"-ERR AUTH <password> called without any password configured for the default user.\r\n"
@@ -378,7 +378,7 @@ def test_a_sentinel_without_a_password_is_asked_all_the_same(
         assert redis.quorum_answer(client, "cache") == "NOQUORUM 1 usable Sentinels."
 
 
-def test_a_wrong_password_is_no_answer(
+def test_wrong_password_raises_no_answer(
     service: Callable[[Callable[[socket.socket], None]], int], deadline: Deadline
 ) -> None:
     port = service(speaking_redis({"AUTH": b"-WRONGPASS invalid username-password pair\r\n"}))
@@ -386,7 +386,7 @@ def test_a_wrong_password_is_no_answer(
         redis.RedisClient("127.0.0.1", port, "secret", deadline)
 
 
-def test_what_does_not_run_is_told_from_what_does_not_answer(
+def test_distinguishes_stopped_from_unresponsive_redis(
     service: Callable[[Callable[[socket.socket], None]], int],
 ) -> None:
     refused = redis.instance_facts(CONFIG, free_port(), Deadline(1))
@@ -398,7 +398,7 @@ def test_what_does_not_run_is_told_from_what_does_not_answer(
 # --- search
 
 
-def test_answers_of_the_search_engine_become_facts() -> None:
+def test_search_responses_become_facts() -> None:
     root = {"name": "node-1", "cluster_uuid": "abc", "version": {"number": "2.19.0"}}
     health = {"status": "yellow", "number_of_nodes": 2, "delayed_unassigned_shards": 3, "unassigned_shards": 3}
     settings = {"persistent": {}, "transient": {"cluster.routing.allocation.enable": "primaries"}}
@@ -427,7 +427,7 @@ def test_the_volume_is_read_from_the_store_of_glusterd(tmp_path: Path) -> None:
     assert files.volume_store(tmp_path / "none") == ("", 0)
 
 
-def test_gluster_is_asked_again_while_it_is_locked(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_retries_gluster_while_it_is_locked(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     busy = "<cliOutput><opRet>-1</opRet><opErrstr>Another transaction is in progress.</opErrstr></cliOutput>"
     command = tmp_path / "gluster"
     command.write_text(
@@ -438,7 +438,7 @@ def test_gluster_is_asked_again_while_it_is_locked(monkeypatch: pytest.MonkeyPat
     assert len(files.parse_peers(files.gluster(("peer", "status"), Deadline(3)))) == 2
 
 
-def test_a_refusal_of_gluster_is_no_answer(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_gluster_error_raises_no_answer(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     command = tmp_path / "gluster"
     command.write_text(
         "#!/bin/sh\necho 'Connection failed. Please check if gluster daemon is operational.' >&2\nexit 1\n"
@@ -449,7 +449,7 @@ def test_a_refusal_of_gluster_is_no_answer(monkeypatch: pytest.MonkeyPatch, tmp_
         files.gluster(("peer", "status"), Deadline(3))
 
 
-def test_a_brick_that_the_mount_does_not_hear_is_named_by_its_address(tmp_path: Path) -> None:
+def test_reports_a_disconnected_brick_by_address(tmp_path: Path) -> None:
     for number, connected in ((0, 1), (1, 0), (2, 1)):
         part = tmp_path / files.CONNECTIONS / f"shared-client-{number}"
         (part / "options").mkdir(parents=True)
@@ -460,12 +460,12 @@ def test_a_brick_that_the_mount_does_not_hear_is_named_by_its_address(tmp_path: 
     assert files.bricks_unheard(tmp_path, "shared") == ("10.0.0.2",)
 
 
-def test_a_mark_is_written_in_its_time_and_seen(tmp_path: Path) -> None:
+def test_marker_is_written_periodically_and_read(tmp_path: Path) -> None:
     mark = tmp_path / "node-1"
     assert files.leave_mark(mark, 1000.0) == (1000.0, None)
     assert files.leave_mark(mark, 1005.0) == (None, None)
     assert files.read_mark(mark) == 1000.0
-    # The mark before may be kept unread by others; the one before that may not.
+    # Other nodes may not have read the previous marker yet, but must have read the one before it.
     assert files.leave_mark(mark, 1030.5) == (1030.5, None)
     assert files.read_mark(mark) == 1030.5
     assert files.leave_mark(mark, 1036.0) == (None, None)
@@ -474,14 +474,14 @@ def test_a_mark_is_written_in_its_time_and_seen(tmp_path: Path) -> None:
     assert files.read_mark(mark) == 1060.0
 
 
-def test_the_mark_of_an_earlier_release_is_read(tmp_path: Path) -> None:
+def test_reads_the_marker_of_an_older_release(tmp_path: Path) -> None:
     mark = tmp_path / "node-1"
     mark.write_text("1000.000\n")
     assert files.read_mark(mark) == 1000.0
     assert files.leave_mark(mark, 1030.5) == (1030.5, None)
 
 
-def test_what_hangs_in_files_does_not_hide_the_rest() -> None:
+def test_hung_files_query_does_not_hide_other_facts() -> None:
     answers: dict[str, FilesFacts | NoAnswer] = {
         "files: peers": FilesFacts(peers=(Peer(name="node-2", connected=True),)),
         "files: heal": NoAnswer("gluster did not end in 3.0 s"),
@@ -512,7 +512,7 @@ def test_a_dead_process_and_a_reused_pid_are_not_alive(tmp_path: Path) -> None:
 # --- host
 
 
-def test_a_lock_is_seen_without_being_touched(tmp_path: Path) -> None:
+def test_detects_a_lock_without_taking_it(tmp_path: Path) -> None:
     lock = tmp_path / "lock"
     lock.touch()
     assert not host.locked(lock)
@@ -530,7 +530,7 @@ def test_a_lock_is_seen_without_being_touched(tmp_path: Path) -> None:
         fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
 
-def test_flags_are_read_whatever_is_in_them(tmp_path: Path) -> None:
+def test_reads_flags_with_any_content(tmp_path: Path) -> None:
     (tmp_path / "web").write_text(json.dumps({"owner": "rotation", "since": 5, "expires": 65.5}))
     (tmp_path / "redis").write_text("by hand\n")
     (tmp_path / "search").touch()
@@ -542,7 +542,7 @@ def test_flags_are_read_whatever_is_in_them(tmp_path: Path) -> None:
     assert host.flags(tmp_path / "none") == {}
 
 
-def test_marks_of_what_waits_are_read_whoever_wrote_them(tmp_path: Path) -> None:
+def test_reads_pending_markers_in_any_format(tmp_path: Path) -> None:
     directories = {"reload": tmp_path / "reload", "restart": tmp_path / "restart"}
     directories["reload"].mkdir()
     mark = {"service": "haproxy", "since": 12.5, "reason": "changed: /etc/haproxy/haproxy.cfg", "files": []}
@@ -556,13 +556,13 @@ def test_marks_of_what_waits_are_read_whoever_wrote_them(tmp_path: Path) -> None
     assert host.pending(directories)[1:] == (Pending(service="redis-cache", kind="restart"),)
 
 
-def test_a_process_is_older_than_its_file_when_it_certainly_is(tmp_path: Path) -> None:
+def test_process_is_outdated_only_beyond_the_tolerance(tmp_path: Path) -> None:
     path = tmp_path / "haproxy.cfg"
     assert proxies.older(path, 1000.0) == 0.0
     path.touch()
     os.utime(path, (1060.0, 1060.0))
     assert proxies.older(path, 1000.0) == 60.0
-    assert proxies.older(path, 1058.5) == 0.0, "an uptime is told in whole seconds"
+    assert proxies.older(path, 1058.5) == 0.0, "the uptime has whole seconds"
     assert proxies.older(path, 2000.0) == 0.0
 
 
@@ -583,12 +583,12 @@ def test_forwards_and_releases_are_read_with_their_owners(tmp_path: Path) -> Non
     flags = gateway.handover_flags(path)
     assert flags["forwards"]["192.0.2.21"].owner == "one" and flags["releases"] == {}
     path.write_text("{")
-    with pytest.raises(NoAnswer, match="cannot be read"):
+    with pytest.raises(NoAnswer, match="cannot parse"):
         gateway.handover_flags(path)
 
 
 @pytest.mark.parametrize("text", [None, "{", "[]", '{"owner": 1, "expires": "soon"}'])
-def test_a_limit_of_the_allocation_is_told_whatever_its_flag_says(text: str | None) -> None:
+def test_reports_an_allocation_limit_regardless_of_its_flag(text: str | None) -> None:
     settings = {"persistent": {SEARCH_ALLOCATION: "primaries", SEARCH_ALLOCATION_FLAG: text}}
     allocation, flag = search.allocation_of(settings)
     assert allocation == "primaries"
@@ -603,12 +603,12 @@ def test_tracking_of_chrony_is_read() -> None:
     assert host.parse_tracking("506 Cannot talk to daemon\n") == (None, None)
 
 
-def test_room_on_a_file_system_is_measured(tmp_path: Path) -> None:
+def test_measures_free_disk_space(tmp_path: Path) -> None:
     room = host.disk(tmp_path)
     assert 0 <= room.free_percent <= 100 and 0 <= room.free_inodes_percent <= 100
 
 
-def test_each_file_system_is_looked_at_once_and_what_is_not_there_is_skipped(tmp_path: Path) -> None:
+def test_measures_each_file_system_once_and_skips_missing_paths(tmp_path: Path) -> None:
     inner = tmp_path / "mysql"
     inner.mkdir()
     elsewhere = Path("/proc")  # Always a file system of its own.
@@ -630,7 +630,7 @@ def test_a_disk_that_fails_hides_no_other(tmp_path: Path, monkeypatch: pytest.Mo
 
 
 @pytest.mark.parametrize("engine", ["opensearch", "elasticsearch"])
-def test_every_directory_with_data_is_looked_at(engine: str) -> None:
+def test_measures_every_data_directory(engine: str) -> None:
     told = {"search_engine": engine, "application": {"health_page": "/up", "log_directory": "/var/log/blog"}}
     config = NodeConfig.from_mapping({**NODE_JSON, **told})
     assert config.health_page == "/up"
@@ -638,27 +638,27 @@ def test_every_directory_with_data_is_looked_at(engine: str) -> None:
     assert {str(path) for path in config.written_directories} == {"/", "/var"} | data
 
 
-def test_an_application_without_a_log_of_its_own_has_no_directory_for_it() -> None:
+def test_log_directory_is_optional() -> None:
     config = NodeConfig.from_mapping({**NODE_JSON, "application": {"health_page": "/up", "log_directory": ""}})
     assert config.log_directory is None and Path() not in config.written_directories
 
 
-# --- the whole
+# --- the whole collection
 
 
-def test_a_command_that_hangs_ends_with_its_whole_group() -> None:
+def test_timeout_kills_the_process_group() -> None:
     started = time.monotonic()
     with pytest.raises(NoAnswer, match="did not end"):
         run(["sh", "-c", "sleep 30 & sleep 30"], Deadline(0.3))
-    assert time.monotonic() - started < 30, "a process of the group ran to its end"
+    assert time.monotonic() - started < 30, "a process of the group was not killed"
 
 
-def test_a_command_that_is_not_there_is_no_answer(deadline: Deadline) -> None:
+def test_missing_command_raises_no_answer(deadline: Deadline) -> None:
     with pytest.raises(NoAnswer, match="no-such-command"):
         run(["no-such-command"], deadline)
 
 
-def test_one_question_that_hangs_or_raises_leaves_the_others_alone() -> None:
+def test_hung_or_failing_call_does_not_affect_the_others() -> None:
     release = threading.Event()
 
     def surprise() -> str:
@@ -688,12 +688,12 @@ def test_a_node_without_any_service_still_gives_facts() -> None:
     assert facts.of(RedisFacts).error is not None or facts.of(RedisFacts).instances["cache"].error is not None
 
 
-def test_a_configuration_that_does_not_fit_is_refused() -> None:
+def test_rejects_an_invalid_configuration() -> None:
     with pytest.raises(ValueError, match="address"):
         collect.collect_node({key: value for key, value in NODE_JSON.items() if key != "address"})
 
 
-def test_the_engine_says_whose_disk_is_too_full_for_a_copy() -> None:
+def test_reports_nodes_whose_disk_blocks_a_replica() -> None:
     no, yes = {"decider": "disk_threshold", "decision": "NO"}, {"decider": "same_shard", "decision": "NO"}
     decisions = [{"node_name": "node-2", "deciders": [yes, no]}, {"node_name": "node-1", "deciders": [yes]}]
     assert search.full_nodes_in({"node_allocation_decisions": decisions}) == ("node-2",)
@@ -711,7 +711,7 @@ def test_the_engine_says_whose_disk_is_too_full_for_a_copy() -> None:
     ],
     ids=["only older nodes", "one takes it", "one is full", "as many copies as nodes", "no word"],
 )
-def test_the_engine_says_that_a_copy_waits_for_an_upgrade(deciders: dict[str, list[str]], older: tuple[str]) -> None:
+def test_reports_a_replica_that_waits_for_an_upgrade(deciders: dict[str, list[str]], older: tuple[str]) -> None:
     decisions = [
         {"node_name": name, "deciders": [{"decider": rule, "decision": "NO"} for rule in rules]}
         for name, rules in deciders.items()
@@ -720,7 +720,7 @@ def test_the_engine_says_that_a_copy_waits_for_an_upgrade(deciders: dict[str, li
     assert search.older_nodes_in({"primary": True, "node_allocation_decisions": decisions}) == ()
 
 
-def test_messages_that_wait_are_counted(tmp_path: Path) -> None:
+def test_counts_deferred_messages(tmp_path: Path) -> None:
     assert mail_queue.count_deferred(tmp_path / "none") == 0
     for name in ("3/3A1", "3/3B2", "F/F01"):
         (tmp_path / name).parent.mkdir(exist_ok=True)

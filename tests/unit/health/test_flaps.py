@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A unit that falls over and over: what systemd and its journal say of it, the rule, and the verdict."""
+"""Restart loops: collecting them from systemd and the journal, detecting them, and reporting them."""
 
 from __future__ import annotations
 
@@ -47,11 +47,11 @@ def host(state: str, *ages: float) -> HostFacts:
     return HostFacts(clock=NOW, units={"redis-cache": state}, falls={"redis-cache": moments} if ages else {})
 
 
-def test_only_what_systemd_has_started_again_lately_is_looked_up_in_the_journal() -> None:
+def test_selects_only_recently_restarted_units() -> None:
     assert restarts.fallen_lately(SHOWN, 1000.0) == ["redis-cache.service"]
 
 
-def test_the_moments_of_the_journal_are_those_of_the_units() -> None:
+def test_parses_restart_times_by_unit() -> None:
     names = restarts.full_names(["redis-cache", "php-fpm"], {"php8.2-fpm.service": "active", "cron.service": "active"})
     assert names == {"redis-cache.service": "redis-cache", "php8.2-fpm.service": "php-fpm"}
     lines = "\n".join(
@@ -60,7 +60,7 @@ def test_the_moments_of_the_journal_are_those_of_the_units() -> None:
     assert restarts.starts(names, lines) == {"redis-cache": (12.0, 20.5), "php-fpm": (3.0,)}
 
 
-def test_the_journal_is_asked_only_when_something_fell(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reads_the_journal_only_after_restarts(monkeypatch: pytest.MonkeyPatch) -> None:
     asked: list[str] = []
 
     def run(arguments: list[str], _deadline: Deadline) -> Output:
@@ -75,7 +75,7 @@ def test_the_journal_is_asked_only_when_something_fell(monkeypatch: pytest.Monke
     assert asked == ["systemctl", "systemctl", "journalctl"]
 
 
-def test_a_systemd_that_does_not_say_spoils_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_systemd_failure_returns_no_restarts(monkeypatch: pytest.MonkeyPatch) -> None:
     def run(_arguments: list[str], _deadline: Deadline) -> Output:
         raise NoAnswer("systemctl did not end in 3.0 s")
 
@@ -83,22 +83,22 @@ def test_a_systemd_that_does_not_say_spoils_nothing(monkeypatch: pytest.MonkeyPa
     assert restarts.collect(["nginx"], {}, 4.0) == {}
 
 
-def test_nobody_is_asked_when_no_time_is_left() -> None:
+def test_runs_no_command_when_no_time_is_left() -> None:
     assert restarts.collect(["nginx"], {}, 0.2) == {}
 
 
 @pytest.mark.parametrize(
     ("state", "ages", "words"),
     [
-        ("activating", (23, 15, 7), "falls over and over: 3 starts in 23 s"),
+        ("activating", (23, 15, 7), "keeps crashing: 3 starts in 23 s"),
         # A service that needs most of a minute to fail.
-        ("activating", (52, 1), "falls over and over: 2 starts in 52 s"),
-        # The moment in which it is up.
-        ("active", (23, 15, 7), "falls over and over: 3 starts in 23 s"),
-        ("active", (90, 60, 30), "falls over and over: 3 starts in 90 s"),
+        ("activating", (52, 1), "keeps crashing: 2 starts in 52 s"),
+        # Briefly active between two crashes.
+        ("active", (23, 15, 7), "keeps crashing: 3 starts in 23 s"),
+        ("active", (90, 60, 30), "keeps crashing: 3 starts in 90 s"),
     ],
 )
-def test_what_is_started_again_and_again_flaps(state: str, ages: tuple[float, ...], words: str) -> None:
+def test_repeated_restarts_are_flapping(state: str, ages: tuple[float, ...], words: str) -> None:
     assert {unit: str(flap) for unit, flap in flapping(host(state, *ages)).items()} == {"redis-cache": words}
 
 
@@ -109,30 +109,30 @@ def test_what_is_started_again_and_again_flaps(state: str, ages: tuple[float, ..
         ("active", (5,)),
         ("active", (5, 3)),
         ("activating", (5,)),
-        # It has run for longer than between its falls.
+        # It has run for longer than its time between crashes.
         ("active", (60, 50, 40, 30)),
         ("active", (175, 120, 65)),
-        # Told as down.
+        # Reported as down instead.
         ("failed", (15, 10, 5)),
         ("inactive", (15, 10, 5)),
         # Long ago.
         ("activating", (1000, 900, 800)),
     ],
 )
-def test_what_has_got_over_its_falls_does_not_flap(state: str, ages: tuple[float, ...]) -> None:
+def test_recovered_unit_is_not_flapping(state: str, ages: tuple[float, ...]) -> None:
     assert flapping(host(state, *ages)) == {}
 
 
 @pytest.mark.parametrize(("service", "unit"), UNITS)
-def test_the_verdict_names_every_unit_that_flaps(service: str, unit: str) -> None:
+def test_health_report_names_every_flapping_unit(service: str, unit: str) -> None:
     fallen = change(healthy(), "node-2.host.falls", {unit: (NOW - 40.0, NOW - 20.0, NOW - 2.0)})
     fallen = change(fallen, f"node-2.host.units.{unit}", "activating")
     verdict = assess(expectation(terms=SettingValues({f"{service}_enabled": True})), fallen)
-    [finding] = [item for item in verdict.problems if "over and over" in item.reason]
+    [finding] = [item for item in verdict.problems if "keeps crashing" in item.reason]
     assert (finding.service, finding.node, finding.state) == (service, "node-2", State.BROKEN)
-    assert finding.reason == f"{unit} falls over and over: 3 starts in 41 s"
+    assert finding.reason == f"{unit} keeps crashing: 3 starts in 41 s"
     assert (finding.next_command or "").startswith("ssh 10.0.0.12 journalctl -u ")
 
 
-def test_facts_of_an_earlier_agent_say_nothing_of_falls() -> None:
-    assert flapping(replace(HostFacts(error="facts not understood"), clock=NOW)) == {}
+def test_facts_of_an_older_agent_have_no_restarts() -> None:
+    assert flapping(replace(HostFacts(error="invalid facts"), clock=NOW)) == {}

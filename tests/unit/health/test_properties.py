@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What holds for every cluster: one broken thing is never healthy, and neither is one that nobody knows."""
+"""Properties of the health report: a cluster with any fault or unknown state is never healthy."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from trivet.node.status.facts import KINDS, facts_from_dict
 
 NODES = ("node-1", "node-2", "node-3")
 OPTIONAL = {contract.service for contract in CONTRACTS if contract.enabled is not None}
-"""What the environment of these tests does without: nobody judges it."""
+"""The services that the test environment lacks, which are not assessed."""
 COLLECTED = (*(name for name in KINDS if name not in OPTIONAL), "host", "identity")
 FAULTS: dict[str, st.SearchStrategy[Any]] = {
     "gateway.keepalived": st.sampled_from(["inactive", "failed", "activating", "unknown"]),
@@ -89,9 +89,9 @@ def test_breaking_any_one_thing_is_never_healthy(node: str, data: st.DataObject)
     facts = healthy()
     broken = change(facts, f"{node}.{path}", value)
     if broken != facts:
-        verdict = assess(expectation(), broken)
-        assert verdict.state is not State.HEALTHY
-        assert verdict.problems[0].state is verdict.state
+        report = assess(expectation(), broken)
+        assert report.state is not State.HEALTHY
+        assert report.problems[0].state is report.state
 
 
 @given(node=st.sampled_from(NODES), service=st.sampled_from(COLLECTED), text=st.text(max_size=20))
@@ -114,9 +114,9 @@ def test_one_unknown_part_of_redis_is_never_healthy(node: str, path: str) -> Non
 def test_a_missing_node_is_always_broken(gone: set[str], count: int) -> None:
     facts: Facts = healthy(count)
     lost = {node: Unreachable("gone") for node in gone & facts.keys()}
-    verdict = assess(expectation(count), {**facts, **lost})
-    assert (verdict.state is State.BROKEN) == bool(lost)
-    assert set(verdict.unreachable) == set(lost)
+    report = assess(expectation(count), {**facts, **lost})
+    assert (report.state is State.BROKEN) == bool(lost)
+    assert set(report.unreachable) == set(lost)
 
 
 @given(node=st.sampled_from(NODES), data=st.data())
@@ -151,7 +151,7 @@ def test_facts_survive_json(count: int, data: st.DataObject) -> None:
     ),
     service=st.sampled_from(COLLECTED),
 )
-def test_junk_in_one_service_spoils_no_other_and_is_never_healthy(junk: Any, service: str) -> None:
+def test_invalid_facts_affect_only_their_service_and_are_never_healthy(junk: Any, service: str) -> None:
     facts = healthy()
     node = facts["node-2"]
     assert isinstance(node, NodeFacts)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every row of the table of what healthy is: healthy, busy, broken, unknown."""
+"""The health rules of every service: healthy, busy, broken and unknown."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ FULL = Disk(free_percent=3.0, free_mib=200, free_inodes_percent=90.0)
 
 
 def judged(facts: Facts, changes: dict[str, Any], count: int = 3) -> HealthReport:
-    """The verdict after some changes, each ``node-1.database.state`` style."""
+    """Return the health report after applying changes with paths such as ``node-1.database.state``."""
     for path, value in changes.items():
         facts = change(facts, path, value)
     return assess(expectation(count), facts)
@@ -40,19 +40,19 @@ def server_path(backend: str, node: str) -> str:
 
 
 def memory(node: str, used_mib: int, instance: str = "session", **more: int) -> dict[str, Any]:
-    """An instance of Redis that may take 128 MiB, and has so many."""
+    """Return the changes for a Redis instance with a limit of 128 MiB and the given usage."""
     values = {"used_memory": used_mib * 2**20, "max_memory": 128 * 2**20, **more}
     return {f"{node}.redis.instances.{instance}.{name}": value for name, value in values.items()}
 
 
 def test_three_healthy_nodes_are_healthy() -> None:
-    verdict = assess(expectation(), healthy())
-    assert verdict.state is HEALTHY
-    assert verdict.exit_code == 0
-    assert verdict.problems == ()
+    report = assess(expectation(), healthy())
+    assert report.state is HEALTHY
+    assert report.exit_code == 0
+    assert report.problems == ()
 
 
-def test_one_healthy_node_is_an_environment_of_its_own() -> None:
+def test_single_healthy_node_is_healthy() -> None:
     assert assess(expectation(1), healthy(1)).problems == ()
 
 
@@ -69,13 +69,13 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
     ("service", "node", "state", "words", "changes"),
     [
         # Gateway
-        ("gateway", None, BROKEN, "held by no node", {"node-2.gateway.held": ()}),
+        ("gateway", None, BROKEN, "not held by any reachable node", {"node-2.gateway.held": ()}),
         ("gateway", None, BROKEN, "2 nodes at once", {"node-2.gateway.held": (gateway(1), gateway(2))}),
         (
             "gateway",
             None,
             UNKNOWN,
-            "held by no node",
+            "not held by any reachable node",
             {"node-2.gateway.held": (), "node-2.gateway.error": "ip did not end in 3.0 s"},
         ),
         (
@@ -85,23 +85,23 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
             "2 nodes at once",
             {"node-2.gateway.held": (gateway(1), gateway(2)), "node-1.gateway.handover": True},
         ),
-        ("gateway", "node-1", BUSY, "being handed", {"node-1.gateway.handover": True}),
+        ("gateway", "node-1", BUSY, "being forwarded", {"node-1.gateway.handover": True}),
         ("gateway", "node-1", BUSY, "reloading", {"node-1.gateway.haproxy": "reloading"}),
         ("gateway", "node-1", BROKEN, "haproxy is failed", {"node-1.gateway.haproxy": "failed"}),
         ("gateway", "node-1", BROKEN, "keepalived is inactive", {"node-1.gateway.keepalived": "inactive"}),
-        ("gateway", "node-1", UNKNOWN, "does not say", {"node-1.proxies.error": "no answer"}),
+        ("gateway", "node-1", UNKNOWN, "state cannot be read", {"node-1.proxies.error": "no answer"}),
         (
             "gateway",
             "node-1",
             BROKEN,
-            "keepalived is alive and does not turn: no answer in 11 s",
+            "keepalived is running but hung: no answer in 11 s",
             {"node-1.gateway.keepalived_silent": 11.0},
         ),
         # Web
         ("web", "node-1", BROKEN, "nginx is failed", {"node-1.web.nginx": "failed"}),
         ("web", "node-1", BROKEN, "php*-fpm is missing", {"node-1.web.php_fpm": "missing"}),
-        ("web", "node-1", BROKEN, "answers 500", {"node-1.web.direct": Page(status=500)}),
-        ("web", "node-1", BROKEN, "answers 503", {"node-1.web.proxied": Page(status=503)}),
+        ("web", "node-1", BROKEN, "returns 500", {"node-1.web.direct": Page(status=500)}),
+        ("web", "node-1", BROKEN, "returns 503", {"node-1.web.proxied": Page(status=503)}),
         ("web", "node-1", BROKEN, "refuses", {"node-1.web.direct": Page(error="refuses")}),
         (
             "web",
@@ -110,11 +110,23 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
             "php*-fpm is reloading",
             {"node-1.web.php_fpm": "reloading", "node-1.web.direct": Page(status=502)},
         ),
-        ("web", "node-1", UNKNOWN, "no answer", {"node-1.web.error": "no time left"}),
-        ("web", "node-2", BROKEN, "node-1 sees it down", {f"node-1.{server_path('web', 'node-2')}": "DOWN"}),
-        ("web", "node-2", BUSY, "sees it come up", {f"node-1.{server_path('web', 'node-2')}": "DOWN 1/2"}),
+        ("web", "node-1", UNKNOWN, "not responding", {"node-1.web.error": "no time left"}),
+        (
+            "web",
+            "node-2",
+            BROKEN,
+            "node-1 reports this node as down",
+            {f"node-1.{server_path('web', 'node-2')}": "DOWN"},
+        ),
+        (
+            "web",
+            "node-2",
+            BUSY,
+            "reports this node as coming up",
+            {f"node-1.{server_path('web', 'node-2')}": "DOWN 1/2"},
+        ),
         ("web", "node-2", BROKEN, "in maintenance", {f"node-1.{server_path('web', 'node-2')}": "MAINT"}),
-        ("web", "node-2", BUSY, "drains it", {f"node-1.{server_path('web', 'node-2')}": "DRAIN (agent)"}),
+        ("web", "node-2", BUSY, "is draining this node", {f"node-1.{server_path('web', 'node-2')}": "DRAIN (agent)"}),
         # Database
         ("database", "node-2", BUSY, "Donor/Desynced", {"node-2.database.state": "Donor/Desynced"}),
         ("database", "node-2", BUSY, "Joined", {"node-2.database.state": "Joined"}),
@@ -139,25 +151,25 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
         ("database", "node-2", BROKEN, "Initialized", {"node-2.database.state": "Initialized"}),
         ("database", "node-2", BROKEN, "not connected", {"node-2.database.connected": False}),
         ("database", "node-2", BROKEN, "not ready", {"node-2.database.ready": False}),
-        ("database", "node-2", BROKEN, "does not replicate", {"node-2.database.wsrep": False}),
+        ("database", "node-2", BROKEN, "replication is disabled", {"node-2.database.wsrep": False}),
         (
             "database",
             "node-2",
             BROKEN,
-            "does not run",
+            "is not running",
             {"node-2.database.error": "refused", "node-2.database.down": True, "node-2.database.unit": "failed"},
         ),
-        ("database", "node-2", UNKNOWN, "no answer", {"node-2.database.error": "did not end in 3.0 s"}),
+        ("database", "node-2", UNKNOWN, "not responding", {"node-2.database.error": "did not end in 3.0 s"}),
         ("database", None, BROKEN, "more than one cluster", {"node-2.database.cluster_uuid": "other"}),
         ("database", None, BROKEN, "should have 3 members", {"node-1.database.size": 2}),
-        ("database", None, BUSY, "do not agree", {"node-3.proxies.sticky_writer": "node-2"}),
+        ("database", None, BUSY, "disagree", {"node-3.proxies.sticky_writer": "node-2"}),
         # Redis
-        ("redis", "node-2", BUSY, "cache: loads", {"node-2.redis.instances.cache.loading": True}),
+        ("redis", "node-2", BUSY, "cache: is loading", {"node-2.redis.instances.cache.loading": True}),
         (
             "redis",
             "node-2",
             BUSY,
-            "copies all data",
+            "full resync",
             {
                 "node-2.redis.instances.session.primary_sync_in_progress": True,
                 "node-2.redis.instances.session.primary_link_up": False,
@@ -165,7 +177,13 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
         ),
         ("redis", "node-2", BUSY, "wait_bgsave", {"node-1.redis.instances.cache.replicas.0.state": "wait_bgsave"}),
         ("redis", "node-2", BUSY, "behind", {"node-1.redis.instances.cache.offset": 100_000_000}),
-        ("redis", "node-3", BUSY, "list yet", {"node-1.redis.instances.cache.replicas.1.address": "10.9.9.9"}),
+        (
+            "redis",
+            "node-3",
+            BUSY,
+            "not listed by its primary yet",
+            {"node-1.redis.instances.cache.replicas.1.address": "10.9.9.9"},
+        ),
         ("redis", "node-2", BROKEN, "no link", {"node-2.redis.instances.cache.primary_link_up": False}),
         ("redis", "node-2", BROKEN, "replicates from", {"node-2.redis.instances.cache.primary_address": address(3)}),
         ("redis", "node-2", BROKEN, "neither", {"node-2.redis.instances.cache.role": "sentinel"}),
@@ -173,19 +191,19 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
             "redis",
             "node-2",
             BROKEN,
-            "cache: redis-cache does not run",
+            "cache: redis-cache is not running",
             {"node-2.redis.instances.cache": RedisInstance(error="refuses", down=True)},
         ),
         (
             "redis",
             "node-2",
             UNKNOWN,
-            "session: no answer",
+            "session: not responding",
             {"node-2.redis.instances.session": RedisInstance(error="timed out")},
         ),
-        ("redis", "node-1", BROKEN, "session: 97.7 % of its 128 MiB", memory("node-1", 125)),
-        ("redis", "node-2", BROKEN, "session: 100.0 % of its 128 MiB", memory("node-2", 128)),
-        ("redis", None, BROKEN, "2 nodes call themselves", {"node-2.redis.instances.cache.role": "master"}),
+        ("redis", "node-1", BROKEN, "session: uses 97.7 % of its 128 MiB and does not evict", memory("node-1", 125)),
+        ("redis", "node-2", BROKEN, "session: uses 100.0 % of its 128 MiB and does not evict", memory("node-2", 128)),
+        ("redis", None, BROKEN, "2 nodes have the primary role", {"node-2.redis.instances.cache.role": "master"}),
         ("redis", None, BROKEN, "no node is primary", {"node-1.redis.instances.cache.role": "slave"}),
         (
             "redis",
@@ -195,23 +213,29 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
             {"node-1.redis.instances.cache": RedisInstance(error="timed out")},
         ),
         ("redis", None, BUSY, "failover", {"node-1.redis.instances.cache.failover_state": "failover-in-progress"}),
-        ("redis", None, BROKEN, "do not agree", {"node-2.redis.sentinels.cache.address": address(2)}),
+        ("redis", None, BROKEN, "disagree", {"node-2.redis.sentinels.cache.address": address(2)}),
         ("redis", "node-2", BROKEN, "no quorum", {"node-2.redis.sentinels.cache.quorum": "NOQUORUM 1 usable"}),
-        ("redis", "node-2", BROKEN, "1 of 2 others", {"node-2.redis.sentinels.cache.other_sentinels": 1}),
-        ("redis", "node-2", BROKEN, "for down", {"node-2.redis.sentinels.cache.flags": ("master", "s_down")}),
+        ("redis", "node-2", BROKEN, "1 of 2 other Sentinels", {"node-2.redis.sentinels.cache.other_sentinels": 1}),
+        (
+            "redis",
+            "node-2",
+            BROKEN,
+            "considers the primary down",
+            {"node-2.redis.sentinels.cache.flags": ("master", "s_down")},
+        ),
         ("redis", "node-2", BUSY, "TILT", {"node-2.redis.sentinels.cache.tilt": True}),
         (
             "redis",
             "node-3",
             BROKEN,
-            "sends to nobody",
+            "routes to no node",
             {f"node-3.{server_path('redis_cache_primary', 'node-1')}": "DOWN"},
         ),
         (
             "redis",
             "node-3",
             BROKEN,
-            "sends to nobody",
+            "routes to no node",
             {
                 f"node-3.{server_path('redis_cache_primary', 'node-1')}": "DRAIN (agent)",
                 "node-1.host.drains": {"redis": DRAIN},
@@ -221,7 +245,7 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
             "redis",
             "node-3",
             BROKEN,
-            "sends to node-1, node-2",
+            "routes to node-1, node-2",
             {f"node-3.{server_path('redis_cache_primary', 'node-2')}": "UP"},
         ),
         # Search
@@ -237,7 +261,7 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
             "search",
             None,
             BUSY,
-            "wait to be assigned",
+            "waiting to be assigned",
             {"node-1.search.status": "yellow", "node-1.search.delayed_shards": 1},
         ),
         ("search", None, BROKEN, "is yellow", {"node-1.search.status": "yellow"}),
@@ -245,7 +269,7 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
         ("search", None, BROKEN, "limited to primaries", {"node-1.search.allocation": "primaries"}),
         ("search", None, BROKEN, "should have 3 nodes", {"node-1.search.nodes": 2}),
         ("search", None, BROKEN, "more than one cluster", {"node-1.search.cluster_uuid": "other"}),
-        ("search", "node-1", BROKEN, "found no cluster", {"node-1.search.cluster_uuid": "_na_"}),
+        ("search", "node-1", BROKEN, "has not joined a cluster", {"node-1.search.cluster_uuid": "_na_"}),
         (
             "search",
             "node-1",
@@ -257,43 +281,55 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
             "search",
             "node-1",
             BROKEN,
-            "does not run",
+            "is not running",
             {"node-1.search.error": "refused", "node-1.search.down": True, "node-1.search.unit": "inactive"},
         ),
-        ("search", "node-1", UNKNOWN, "no answer", {"node-1.search.error": "/ answered 503"}),
+        ("search", "node-1", UNKNOWN, "not responding", {"node-1.search.error": "/ answered 503"}),
         # Files
         ("files", "node-1", BROKEN, "1 of 2 peers", {"node-1.files.peers": (Peer(name="node-2", connected=True),)}),
         ("files", "node-1", BROKEN, "not connected to node-2", {"node-1.files.peers.0.connected": False}),
-        ("files", "node-1", BROKEN, "not agreed", {"node-1.files.peers.0.state": "Peer Rejected"}),
+        ("files", "node-1", BROKEN, "not in state 'Peer in Cluster'", {"node-1.files.peers.0.state": "Peer Rejected"}),
         ("files", "node-1", BROKEN, "brick is offline", {"node-1.files.brick_online": False}),
         ("files", "node-1", BROKEN, "self-heal daemon", {"node-1.files.self_heal_online": False}),
         ("files", "node-1", BROKEN, "Stopped", {"node-1.files.volume_status": "Stopped"}),
-        ("files", "node-1", BROKEN, "keeps 2 copies", {"node-1.files.replicas": 2}),
-        ("files", "node-1", BROKEN, "does not reach", {"node-1.files.heal.1.connected": False}),
-        ("files", "node-1", BROKEN, "hear the brick of node-2", {"node-1.files.bricks_unheard": (address(2),)}),
+        ("files", "node-1", BROKEN, "has 2 replicas", {"node-1.files.replicas": 2}),
+        ("files", "node-1", BROKEN, "cannot reach the brick", {"node-1.files.heal.1.connected": False}),
+        (
+            "files",
+            "node-1",
+            BROKEN,
+            "disconnected from the brick on node-2",
+            {"node-1.files.bricks_unheard": (address(2),)},
+        ),
         ("files", "node-1", BROKEN, "sees 0 of 3 bricks", {"node-1.files.heal": ()}),
-        ("files", None, BUSY, "4 files to heal (noted by node-2)", {"node-1.files.heal.1.pending": 4}),
+        ("files", None, BUSY, "4 files to heal (reported by node-2)", {"node-1.files.heal.1.pending": 4}),
         ("files", None, BROKEN, "1 file in split-brain", {"node-3.files.heal.*.split_brain": 1}),
         (
             "files",
             None,
             UNKNOWN,
-            "no node was asked",
+            "no node was queried",
             {f"node-{number}.files.heal_asked": False for number in (1, 2, 3)},
         ),
-        ("files", "node-1", UNKNOWN, "not known", {"node-1.files.heal_error": "Another transaction is in progress"}),
+        (
+            "files",
+            "node-1",
+            UNKNOWN,
+            "cannot read the heal status",
+            {"node-1.files.heal_error": "Another transaction is in progress"},
+        ),
         ("files", "node-1", BROKEN, "not mounted", {"node-1.files.mounted": False, "node-1.files.writable": False}),
-        ("files", "node-1", BROKEN, "takes no write", {"node-1.files.writable": False}),
-        ("files", None, BROKEN, "of node-1 is not seen on node-2", {"node-2.files.seen": {"node-3": NOW}}),
+        ("files", "node-1", BROKEN, "is not writable", {"node-1.files.writable": False}),
+        ("files", None, BROKEN, "from node-1 is not visible on node-2", {"node-2.files.seen": {"node-3": NOW}}),
         ("files", "node-1", BUSY, "glusterd is activating", {"node-1.files.glusterd": "activating"}),
         (
             "files",
             "node-1",
             BROKEN,
-            "does not run",
+            "is not running",
             {"node-1.files.error": "refused", "node-1.files.down": True, "node-1.files.glusterd": "inactive"},
         ),
-        ("files", "node-1", UNKNOWN, "no answer", {"node-1.files.error": "gluster did not end in 3.0 s"}),
+        ("files", "node-1", UNKNOWN, "not responding", {"node-1.files.error": "gluster did not end in 3.0 s"}),
         # Host
         ("host", "node-1", BROKEN, "3.0 % free", {"node-1.host.disks./.free_percent": 3.0}),
         ("host", "node-1", BROKEN, "inodes", {"node-1.host.disks./.free_inodes_percent": 1.0}),
@@ -305,24 +341,24 @@ def test_one_node_needs_neither_sentinel_nor_green() -> None:
             {"node-1.host.disks./var/lib/mysql": FULL},
         ),
         ("host", "node-1", BROKEN, "MiB of memory are available", {"node-1.host.memory_available_mib": 20}),
-        ("host", "node-1", BUSY, "packages", {"node-1.host.package_lock": True}),
+        ("host", "node-1", BUSY, "package manager", {"node-1.host.package_lock": True}),
         ("host", "node-1", BROKEN, "+1.00 s off", {"node-1.host.clock_offset_seconds": 1.0}),
         ("host", "node-1", BROKEN, "firewall is not loaded", {"node-1.gateway.firewall": False}),
         ("host", "node-1", BROKEN, "trivet-agent is inactive", {"node-1.host.units.trivet-agent": "inactive"}),
         ("host", "node-1", BROKEN, "trivet-heal is failed", {"node-1.host.units.trivet-heal": "failed"}),
         ("host", "node-1", BUSY, "trivet-heal is activating", {"node-1.host.units.trivet-heal": "activating"}),
-        ("host", "node-1", UNKNOWN, "no answer", {"node-1.host.error": "no /proc"}),
-        ("host", "node-1", BROKEN, "answers as node-2", {"node-1.node": "node-2"}),
-        ("host", None, BROKEN, "one hostname", {"node-1.host.hostname": "node-2"}),
+        ("host", "node-1", UNKNOWN, "not responding", {"node-1.host.error": "no /proc"}),
+        ("host", "node-1", BROKEN, "identifies itself as node-2", {"node-1.node": "node-2"}),
+        ("host", None, BROKEN, "the same hostname", {"node-1.host.hostname": "node-2"}),
         ("host", None, BROKEN, "apart", {"node-1.host.clock": NOW + 30}),
-        ("host", "node-2", BROKEN, "cannot be reached", {"node-2": Unreachable("SSH: timed out")}),
+        ("host", "node-2", BROKEN, "is unreachable", {"node-2": Unreachable("SSH: timed out")}),
     ],
 )
 def test_each_fault_is_found(service: str, node: str | None, state: State, words: str, changes: dict[str, Any]) -> None:
-    verdict = judged(healthy(), changes)
-    found = [item for item in verdict.problems if (item.service, item.node) == (service, node)]
-    assert any(item.state is state and words in item.reason for item in found), verdict.problems
-    assert verdict.of(service).severity >= state.severity
+    report = judged(healthy(), changes)
+    found = [item for item in report.problems if (item.service, item.node) == (service, node)]
+    assert any(item.state is state and words in item.reason for item in found), report.problems
+    assert report.of(service).severity >= state.severity
 
 
 def test_a_joining_member_makes_the_environment_busy_and_no_worse() -> None:
@@ -339,12 +375,12 @@ def test_a_joining_member_makes_the_environment_busy_and_no_worse() -> None:
     assert judged(healthy(), changes).state is BUSY
 
 
-def test_when_the_database_is_down_everywhere_the_command_that_recovers_it_is_named() -> None:
+def test_database_outage_names_the_recovery_command() -> None:
     down = {"unit": "inactive", "error": "refused", "down": True, "cluster_status": ""}
     changes = {f"node-{n}.database.{name}": value for n in (1, 2, 3) for name, value in down.items()}
     command = "trivet recover test database --plan"
     assert command in [finding.next_command for finding in judged(healthy(), changes).problems]
-    # One that starts may be about to find the others, one that is left can be joined, one that is slow may be in it.
+    # A starting member may find the others, a remaining one can be joined, and a slow one may be in the cluster.
     for better in (
         {"node-3.database.unit": "activating"},
         {"node-3.database.error": None, "node-3.database.cluster_status": "Primary"},
@@ -366,9 +402,9 @@ def test_a_failover_in_progress_makes_redis_busy_and_no_worse() -> None:
 
 def test_a_gateway_on_a_foreign_node_is_healthy_with_a_note() -> None:
     changes = {"node-1.gateway.held": (), "node-2.gateway.held": (gateway(1), gateway(2))}
-    verdict = judged(healthy(), changes)
-    assert verdict.state is HEALTHY
-    assert any("10.0.0.101 of node-1 is held by node-2" in item.reason for item in verdict.findings)
+    report = judged(healthy(), changes)
+    assert report.state is HEALTHY
+    assert any("10.0.0.101 of node-1 is held by node-2" in item.reason for item in report.findings)
 
 
 def test_notes_do_not_make_a_host_unhealthy() -> None:
@@ -378,58 +414,58 @@ def test_notes_do_not_make_a_host_unhealthy() -> None:
         "node-1.host.pause": Flag(owner="alice", expires=NOW + 600),
         "node-1.host.mail_waiting": 12,
     }
-    verdict = judged(healthy(), changes)
-    assert verdict.state is HEALTHY
-    notes = [item for item in verdict.findings if item.node == "node-1" and item.service == "host"]
+    report = judged(healthy(), changes)
+    assert report.state is HEALTHY
+    notes = [item for item in report.findings if item.node == "node-1" and item.service == "host"]
     assert len(notes) == 4
-    assert any(note.reason.endswith("wait for the mail relay: 12") for note in notes)
+    assert any(note.reason.endswith("queued for the mail relay: 12") for note in notes)
     assert any("paused by alice" in note.reason for note in notes)
 
 
 @pytest.mark.parametrize(("days", "expected"), [(31, []), (29, ["expires"]), (-1, ["expired"])])
 def test_an_expiring_signing_key_is_reported_once(days: int, expected: list[str]) -> None:
     expiries = {"php_source": NOW + days * 86400}
-    verdict = judged(healthy(), {f"node-{number}.host.key_expiries": expiries for number in (1, 2, 3)})
-    assert verdict.state is HEALTHY
-    assert [note.reason.removeprefix("the signing key of php_source ").split()[0] for note in verdict.notes] == expected
+    report = judged(healthy(), {f"node-{number}.host.key_expiries": expiries for number in (1, 2, 3)})
+    assert report.state is HEALTHY
+    assert [note.reason.removeprefix("the signing key of php_source ").split()[0] for note in report.notes] == expected
 
 
-def test_what_waits_for_a_reload_is_told_with_since_when_and_the_command() -> None:
+def test_pending_reload_is_reported_with_its_time_and_command() -> None:
     reload = Pending(service="haproxy", kind="reload", reason="changed: /etc/haproxy/haproxy.cfg", since=NOW)
     restart = Pending(service="mariadb", kind="restart", since=NOW)
-    verdict = judged(healthy(), {"node-1.host.pending": (reload, restart), "node-1.proxies.older_seconds": 60.0})
-    assert verdict.state is HEALTHY
-    assert [(note.node, note.reason, note.next_command) for note in verdict.notes] == [
+    report = judged(healthy(), {"node-1.host.pending": (reload, restart), "node-1.proxies.older_seconds": 60.0})
+    assert report.state is HEALTHY
+    assert [(note.node, note.reason, note.next_command) for note in report.notes] == [
         (
             "node-1",
-            "haproxy waits for a reload since 2027-01-15 08:00:00 UTC: changed: /etc/haproxy/haproxy.cfg",
+            "haproxy is waiting for a reload since 2027-01-15 08:00:00 UTC: changed: /etc/haproxy/haproxy.cfg",
             "trivet converge test",
         ),
         (
             "node-1",
-            "mariadb waits for a restart by the next rotation since 2027-01-15 08:00:00 UTC",
+            "mariadb is waiting for a restart by the next rollout since 2027-01-15 08:00:00 UTC",
             "trivet node restart test",
         ),
     ]
 
 
-def test_one_node_is_advised_to_reboot_because_it_cannot_be_rotated() -> None:
+def test_single_node_is_advised_to_reboot_instead_of_a_rollout() -> None:
     pending = (Pending(service="mariadb", kind="restart"),)
     (note,) = judged(healthy(1), {"node-1.host.pending": pending}, 1).notes
-    assert note.reason == "mariadb waits for a reboot (with downtime)" and note.next_command.endswith(" reboot")
+    assert note.reason == "mariadb is waiting for a reboot (with downtime)" and note.next_command.endswith(" reboot")
 
 
-def test_a_haproxy_that_is_older_than_its_file_is_told_without_a_mark() -> None:
-    verdict = judged(healthy(), {"node-2.proxies.older_seconds": 3723.4})
-    assert verdict.state is HEALTHY
-    (note,) = verdict.notes
+def test_outdated_haproxy_is_reported_without_a_marker() -> None:
+    report = judged(healthy(), {"node-2.proxies.older_seconds": 3723.4})
+    assert report.state is HEALTHY
+    (note,) = report.notes
     assert (note.service, note.node) == ("gateway", "node-2")
-    assert note.reason == "its HAProxy is 3723 s older than /etc/haproxy/haproxy.cfg and has not read it"
+    assert note.reason == "HAProxy has not loaded /etc/haproxy/haproxy.cfg, modified 3723 s after it started"
     assert note.next_command == "trivet converge test"
 
 
 DAY = 86400.0
-BY_HAND = "put a new one into haproxy_certificate, then: trivet converge test"
+BY_HAND = "set haproxy_certificate to a new certificate, then: trivet converge test"
 
 
 @pytest.mark.parametrize(
@@ -442,49 +478,51 @@ BY_HAND = "put a new one into haproxy_certificate, then: trivet converge test"
         (-1, False, BROKEN, BY_HAND),
     ],
 )
-def test_a_certificate_is_told_of_before_its_end_and_broken_after_it(
+def test_certificate_is_a_note_before_expiry_and_broken_after(
     days: int, self_signed: bool, state: State | None, command: str | None
 ) -> None:
     certificate = Certificate(ends=NOW + days * DAY, self_signed=self_signed)
-    verdict = judged(healthy(), {"*.proxies.certificate": certificate})
-    found = [(item.state, item.next_command) for item in verdict.findings if "certificate" in item.reason]
+    report = judged(healthy(), {"*.proxies.certificate": certificate})
+    found = [(item.state, item.next_command) for item in report.findings if "certificate" in item.reason]
     assert found == ([] if state is None else [(state, command)])
 
 
-def test_nodes_with_different_certificates_are_told_apart() -> None:
+def test_different_certificates_are_reported_separately() -> None:
     facts = {f"node-{n}.proxies.certificate": Certificate(ends=NOW + n // 3 * DAY) for n in (1, 2, 3)}
     reasons = [item.reason for item in judged(healthy(), facts).findings if "certificate" in item.reason]
     assert reasons == [
-        "the certificate for HTTPS ended on 2027-01-15 08:00:00 UTC (node-1, node-2)",
-        "the certificate for HTTPS ends on 2027-01-16 08:00:00 UTC (node-3)",
+        "the HTTPS certificate expired on 2027-01-15 08:00:00 UTC (node-1, node-2)",
+        "the HTTPS certificate expires on 2027-01-16 08:00:00 UTC (node-3)",
     ]
 
 
-def test_a_limit_of_transactions_is_told_and_harms_nobody() -> None:
-    verdict = judged(healthy(), {"node-2.database.transaction_limit_bytes": 512 * 2**20})
-    assert verdict.state is HEALTHY
-    (note,) = verdict.notes
-    assert note.reason.startswith("limits a transaction to 512 MiB: with any limit MariaDB refuses")
+def test_transaction_limit_is_only_a_note() -> None:
+    report = judged(healthy(), {"node-2.database.transaction_limit_bytes": 512 * 2**20})
+    assert report.state is HEALTHY
+    (note,) = report.notes
+    assert note.reason.startswith("transaction size is limited to 512 MiB; with any limit, MariaDB rejects")
 
 
-def test_a_huge_transaction_is_told_by_its_connection() -> None:
+def test_huge_transaction_is_reported_with_its_connection() -> None:
     client = Client(number=7, user="shop", host=f"{address(3)}:4711", idle=True, transaction_seconds=90, rows=2_000_000)
-    verdict = judged(healthy(), {"node-1.database.huge": (client,)})
-    assert verdict.state is HEALTHY
-    (note,) = verdict.notes
-    assert note.reason.startswith("a huge transaction: shop from node-3 (connection 7): in a transaction with 2000000")
+    report = judged(healthy(), {"node-1.database.huge": (client,)})
+    assert report.state is HEALTHY
+    (note,) = report.notes
+    assert note.reason.startswith(
+        "very large transaction: shop from node-3 (connection 7): in a transaction with 2000000"
+    )
     assert note.next_command == f"ssh {address(1)} mariadb-admin kill 7"
 
 
 @pytest.mark.parametrize(("count", "told"), [(3, 1), (1, 0)])
-def test_an_index_without_a_replica_is_told_where_there_are_other_nodes(count: int, told: int) -> None:
-    verdict = judged(healthy(count), {"node-1.search.single_copies": ("old_product_1",)}, count)
-    assert verdict.state is HEALTHY
-    assert len([note for note in verdict.notes if "old_product_1" in note.reason]) == told
+def test_index_without_a_replica_is_reported_only_with_several_nodes(count: int, told: int) -> None:
+    report = judged(healthy(count), {"node-1.search.single_copies": ("old_product_1",)}, count)
+    assert report.state is HEALTHY
+    assert len([note for note in report.notes if "old_product_1" in note.reason]) == told
 
 
-def test_a_disk_that_keeps_copies_away_is_told_and_not_waited_for() -> None:
-    """A node that is expected back would make it busy, and a gate waits an hour for that."""
+def test_disk_that_blocks_replicas_is_reported_instead_of_awaited() -> None:
+    """A node that is expected back would make it busy, and a readiness check would wait for an hour."""
     stuck: dict[str, Any] = {"status": "yellow", "unassigned_shards": 2, "full_nodes": ("node-2",)}
     told = {f"node-1.search.{name}": value for name, value in {**stuck, "pending_tasks": 1}.items()}
     (problem,) = judged(healthy(), told).problems
@@ -492,19 +530,19 @@ def test_a_disk_that_keeps_copies_away_is_told_and_not_waited_for() -> None:
     assert str(problem.next_command).endswith("df -h /var/lib")
 
 
-def test_a_copy_that_waits_for_the_upgrade_of_a_node_does_not_halt_it() -> None:
+def test_replica_waiting_for_an_upgrade_does_not_halt_the_rollout() -> None:
     told = {"status": "yellow", "unassigned_shards": 1, "older_nodes": ("node-2", "node-3")}
-    verdict = judged(healthy(), {f"node-1.search.{name}": value for name, value in told.items()})
-    assert verdict.state is HEALTHY
-    (note,) = verdict.notes
-    assert note.reason == "is yellow: 1 replica unplaced until the upgrade of node-2, node-3"
+    report = judged(healthy(), {f"node-1.search.{name}": value for name, value in told.items()})
+    assert report.state is HEALTHY
+    (note,) = report.notes
+    assert note.reason == "is yellow: 1 replica unassigned until the upgrade of node-2, node-3"
 
 
-def test_sessions_that_fill_their_redis_are_noted_in_time() -> None:
-    verdict = judged(healthy(), memory("node-1", 120))
-    assert verdict.state is HEALTHY
-    (note,) = [item for item in verdict.findings if item.service == "redis" and item.node == "node-1"]
-    assert note.reason == "session: 93.8 % of its 128 MiB are used"
+def test_filling_session_store_is_noted_early() -> None:
+    report = judged(healthy(), memory("node-1", 120))
+    assert report.state is HEALTHY
+    (note,) = [item for item in report.findings if item.service == "redis" and item.node == "node-1"]
+    assert note.reason == "session: uses 93.8 % of its 128 MiB"
     assert note.next_command == "raise redis_session_maxmemory_mib, then: trivet converge test"
 
 
@@ -518,25 +556,25 @@ def test_sessions_that_fill_their_redis_are_noted_in_time() -> None:
     ],
     ids=["room", "a cache evicts", "unlimited", "buffers of replicas do not count"],
 )
-def test_redis_with_room_or_that_makes_room_says_nothing_of_it(changes: dict[str, Any]) -> None:
+def test_redis_with_free_memory_or_eviction_has_no_finding(changes: dict[str, Any]) -> None:
     found = judged(healthy(), changes).findings
-    assert not [item for item in found if "MiB are used" in item.reason or "it evicts" in item.reason]
+    assert not [item for item in found if "% of its" in item.reason]
 
 
 @pytest.mark.parametrize("units", [{}, {"trivet-agent": "active"}])
-def test_a_node_that_does_not_say_that_it_heals_is_missed_no_healer(units: dict[str, str]) -> None:
-    """Healing is switched off there, or the agent is of a release that does not ask for it."""
+def test_healer_is_not_required_if_the_node_does_not_list_it(units: dict[str, str]) -> None:
+    """Healing is disabled on the node, or its agent is too old to report it."""
     assert judged(healthy(), {"node-1.host.units": units}).problems == ()
 
 
-def test_an_agent_that_says_nothing_of_the_firewall_is_of_an_earlier_release() -> None:
+def test_firewall_is_not_required_from_an_older_agent() -> None:
     assert judged(healthy(), {"*.gateway.firewall": None}).problems == ()
 
 
-def test_a_firewall_that_nobody_could_look_for_is_not_called_missing() -> None:
-    verdict = judged(healthy(), {"node-1.gateway.firewall": False, "node-1.gateway.error": "nft did not end in 3.0 s"})
-    assert verdict.of("gateway", "node-1") is UNKNOWN
-    assert verdict.of("host", "node-1") is HEALTHY
+def test_unchecked_firewall_is_not_reported_as_missing() -> None:
+    report = judged(healthy(), {"node-1.gateway.firewall": False, "node-1.gateway.error": "nft did not end in 3.0 s"})
+    assert report.of("gateway", "node-1") is UNKNOWN
+    assert report.of("host", "node-1") is HEALTHY
 
 
 def test_a_missing_firewall_names_the_command_that_loads_it() -> None:
@@ -544,7 +582,7 @@ def test_a_missing_firewall_names_the_command_that_loads_it() -> None:
     assert found.next_command == f"ssh {address(2)} systemctl reload-or-restart nftables"
 
 
-def test_a_dead_healer_is_no_work_in_progress_of_a_drain() -> None:
+def test_drain_does_not_excuse_a_stopped_healer() -> None:
     changes = {**drained_node(), "node-2.host.units.trivet-heal": "inactive"}
     found = [item for item in judged(healthy(), changes).problems if item.service == "host"]
     assert [(item.node, item.state, item.by_drain) for item in found] == [("node-2", BROKEN, False)]
@@ -552,7 +590,7 @@ def test_a_dead_healer_is_no_work_in_progress_of_a_drain() -> None:
 
 
 def drained_node() -> dict[str, Any]:
-    """node-2 drained and its services stopped, as in the middle of a rotation's step."""
+    """Return the changes for node-2 being drained and stopped, as during a rollout step."""
     return {
         "node-2.host.drains": dict.fromkeys(("web", "database", "redis", "search"), DRAIN),
         "node-2.web.nginx": "inactive",
@@ -583,44 +621,44 @@ MAINTENANCE: dict[str, Any] = {
 def test_a_page_that_is_not_200_is_an_outage_unless_a_change_has_announced_it() -> None:
     assert {item.state for item in judged(healthy(), MAINTENANCE).problems} == {BROKEN}
     announced = {"node-2.host.announced": Flag(owner="deploy@desk", since=NOW, expires=NOW + 600)}
-    verdict = judged(healthy(), {**MAINTENANCE, **announced})
-    assert [(item.node, item.state) for item in verdict.problems] == [("node-2", BUSY)] * 2
-    assert "its own nginx answers 503, as deploy@desk has announced" in verdict.problems[0].reason
-    # Another node has announced nothing.
+    report = judged(healthy(), {**MAINTENANCE, **announced})
+    assert [(item.node, item.state) for item in report.problems] == [("node-2", BUSY)] * 2
+    assert "the local nginx returns 503, as announced by deploy@desk" in report.problems[0].reason
+    # The other node has no announcement.
     assert judged(healthy(), {**announced, "node-1.web.direct": Page(status=503)}).state is BROKEN
 
 
-def test_no_answer_at_all_is_an_outage_whatever_was_announced() -> None:
+def test_no_response_is_an_outage_despite_an_announcement() -> None:
     announced = {"node-2.host.announced": Flag(owner="deploy@desk", since=NOW, expires=NOW + 600)}
     silent = {"node-2.web.direct": Page(error="connection refused")}
     assert judged(healthy(), {**silent, **announced}).state is BROKEN
 
 
 def test_a_drained_node_is_busy_with_owner_and_reason() -> None:
-    verdict = judged(healthy(), drained_node())
-    assert verdict.state is BUSY
-    reasons = [item.reason for item in verdict.problems if item.node == "node-2"]
+    report = judged(healthy(), drained_node())
+    assert report.state is BUSY
+    reasons = [item.reason for item in report.problems if item.node == "node-2"]
     told = "drained by rotation: upscale to 12, until 2027-01-15 08:10:00 UTC; no run of that owner holds the lease"
     assert told in reasons
-    softened = [item for item in verdict.problems if item.softened]
-    assert any("mariadb does not run" in item.reason and "(drained by rotation)" in item.reason for item in softened)
+    softened = [item for item in report.problems if item.softened]
+    assert any("mariadb is not running" in item.reason and "(drained by rotation)" in item.reason for item in softened)
     assert not any(item.by_drain for item in softened)
 
 
-def test_what_the_holder_of_the_lease_set_is_its_own_business() -> None:
+def test_flags_of_the_lease_holder_are_not_stale() -> None:
     vote = Vote(owner="rotation", since=NOW, expires=NOW + 180, purpose="upscale to 12")
-    verdict = judged(healthy(), {**drained_node(), "node-1.host.vote": vote})
-    told = [item for item in verdict.problems if item.reason.startswith("drained by")]
+    report = judged(healthy(), {**drained_node(), "node-1.host.vote": vote})
+    told = [item for item in report.problems if item.reason.startswith("drained by")]
     assert {item.reason for item in told} == {
         "drained by rotation: upscale to 12, whose run holds the lease for: upscale to 12"
     }
     assert {item.next_command for item in told} == {None}
 
 
-def test_nobody_is_told_to_clean_under_a_run_that_resumes() -> None:
+def test_no_cleanup_is_advised_during_a_resumed_run() -> None:
     vote = Vote(owner="another", since=NOW, expires=NOW + 180, purpose="resume")
-    verdict = judged(healthy(), {**drained_node(), "node-1.host.vote": vote})
-    told = [item for item in verdict.problems if item.reason.endswith("another holds the lease now, for: resume")]
+    report = judged(healthy(), {**drained_node(), "node-1.host.vote": vote})
+    told = [item for item in report.problems if item.reason.endswith("another holds the lease now, for: resume")]
     assert {item.next_command for item in told} == {None}
 
 
@@ -644,7 +682,7 @@ LEFT = Flag(owner="gone@laptop:1", since=NOW, expires=NOW + 600)
         ("web", "node-2", {"node-2.host.drains": {"web": Drain(**asdict(LEFT))}}),
     ],
 )
-def test_every_flag_left_behind_names_its_owner_its_end_and_the_next_command(
+def test_stale_flag_names_its_owner_expiry_and_next_command(
     service: str, node: str | None, changes: dict[str, Any]
 ) -> None:
     problems = judged(healthy(), changes).problems
@@ -656,7 +694,7 @@ def test_every_flag_left_behind_names_its_owner_its_end_and_the_next_command(
 
 
 def without_drains(verdict: HealthReport) -> State:
-    """How it would stand without what a drain flag alone causes."""
+    """Return the state without the findings that only a drain flag causes."""
     return replace(verdict, findings=tuple(item for item in verdict.findings if not item.by_drain)).state
 
 
@@ -669,9 +707,9 @@ def test_a_disabled_unit_of_a_drained_service_is_part_of_its_drain() -> None:
 
 def test_an_expired_drain_excuses_nothing() -> None:
     flags = {name: replace(DRAIN, expires=NOW) for name in ("web", "database", "redis", "search")}
-    verdict = judged(healthy(), {**drained_node(), "node-2.host.drains": flags})
-    assert verdict.of("database", "node-2") is BROKEN
-    assert verdict.of("database") is BROKEN
+    report = judged(healthy(), {**drained_node(), "node-2.host.drains": flags})
+    assert report.of("database", "node-2") is BROKEN
+    assert report.of("database") is BROKEN
 
 
 def test_a_drain_excuses_no_other_node_and_no_unknown() -> None:
@@ -681,26 +719,26 @@ def test_a_drain_excuses_no_other_node_and_no_unknown() -> None:
     assert judged(healthy(), changes).state is UNKNOWN
 
 
-def test_apart_from_its_drain_a_whole_node_is_healthy() -> None:
+def test_drained_node_is_healthy_apart_from_its_drain() -> None:
     changes: dict[str, Any] = {
         "node-2.host.drains": {"web": DRAIN, "database": DRAIN},
         f"node-1.{server_path('web', 'node-2')}": "DRAIN (agent)",
         f"node-3.{server_path('db_writer', 'node-2')}": "MAINT",
     }
-    verdict = judged(healthy(), changes)
-    assert verdict.state is BUSY
-    assert without_drains(verdict) is HEALTHY
+    report = judged(healthy(), changes)
+    assert report.state is BUSY
+    assert without_drains(report) is HEALTHY
     broken_too = judged(healthy(), {**changes, "node-2.web.direct": Page(status=500)})
     assert without_drains(broken_too) is BUSY
 
 
 def web_drained(*nodes: str) -> dict[str, Any]:
-    """Only the flags: every service runs, and every page comes."""
+    """Return changes that set only the flags: every service runs, and every page loads."""
     return {f"{node}.host.drains": {"web": DRAIN} for node in nodes}
 
 
 @pytest.mark.parametrize(("by_role", "recorded"), [(False, None), (True, None), (False, "shop-1")])
-def test_before_the_first_deploy_a_missing_page_asks_for_one(by_role: bool, recorded: str | None) -> None:
+def test_missing_page_before_the_first_deploy_suggests_a_deploy(by_role: bool, recorded: str | None) -> None:
     facts = healthy(1)
     changes = {"web.direct": Page(status=404), "web.proxied": Page(status=503)}
     changes |= {"application.recorded": recorded, "application.current": recorded}
@@ -712,13 +750,13 @@ def test_before_the_first_deploy_a_missing_page_asks_for_one(by_role: bool, reco
 
 
 def test_a_shop_that_is_drained_everywhere_is_down() -> None:
-    verdict = judged(healthy(), web_drained("node-1", "node-2", "node-3"))
-    assert verdict.state is BROKEN
-    (found,) = [item for item in verdict.problems if item.node is None]
+    report = judged(healthy(), web_drained("node-1", "node-2", "node-3"))
+    assert report.state is BROKEN
+    (found,) = [item for item in report.problems if item.node is None]
     assert found.reason == "no node serves the shop: web is drained everywhere"
     assert found.next_command == "trivet lock clean test"
-    # The flags alone are the cause.
-    assert without_drains(verdict) is HEALTHY
+    # The flags are the only cause.
+    assert without_drains(report) is HEALTHY
 
 
 def test_a_shop_of_one_node_that_is_drained_is_down() -> None:
@@ -733,10 +771,10 @@ def test_a_shop_that_one_node_serves_is_only_busy() -> None:
     assert judged(healthy(), web_drained("node-1", "node-2") | other).state is BUSY
 
 
-def test_a_node_that_does_not_answer_serves_nobody_known() -> None:
+def test_unreachable_node_does_not_count_as_serving() -> None:
     changes = {**web_drained("node-1", "node-2"), "node-3": Unreachable("SSH: timed out")}
     (found,) = [item for item in judged(healthy(), changes).problems if (item.service, item.node) == ("web", None)]
-    assert found.reason == "no node serves the shop: web is drained on node-1, node-2, and no other node answers"
+    assert found.reason == "no node serves the shop: web is drained on node-1, node-2, and no other node is reachable"
     gone = {f"node-{n}": Unreachable("SSH: timed out") for n in (1, 2, 3)}
     assert not [item for item in judged(healthy(), gone).problems if item.service == "web"]
 
@@ -748,49 +786,49 @@ def test_held_connections_are_busy() -> None:
         replace(item, status="MAINT") if (item.backend, item.server) == ("handover", "db_writer") else item
         for item in servers
     )
-    verdict = judged(facts, {"node-1.proxies.servers": held})
-    assert verdict.of("database", "node-1") is BUSY
+    report = judged(facts, {"node-1.proxies.servers": held})
+    assert report.of("database", "node-1") is BUSY
 
 
 def test_an_unreachable_node_is_broken_everywhere_and_named_once() -> None:
-    verdict = judged(healthy(), {"node-3": Unreachable("SSH: timed out")})
-    assert verdict.exit_code == 2
-    assert verdict.unreachable == ("node-3",)
-    assert verdict.of("search", "node-3") is BROKEN
-    about = [item for item in verdict.findings if item.node == "node-3"]
-    assert [item.reason for item in about] == ["node-3 cannot be reached: SSH: timed out"]
+    report = judged(healthy(), {"node-3": Unreachable("SSH: timed out")})
+    assert report.exit_code == 2
+    assert report.unreachable == ("node-3",)
+    assert report.of("search", "node-3") is BROKEN
+    about = [item for item in report.findings if item.node == "node-3"]
+    assert [item.reason for item in about] == ["node-3 is unreachable: SSH: timed out"]
     assert about[0].next_command.endswith("docs/how-to/outages.md")
 
 
-def test_a_node_nobody_asked_is_unreachable() -> None:
+def test_node_without_facts_is_unreachable() -> None:
     facts = healthy()
     del facts["node-2"]
     assert assess(expectation(), facts).unreachable == ("node-2",)
 
 
-def test_clocks_are_compared_only_when_somebody_measured() -> None:
+def test_clocks_are_compared_only_with_request_times() -> None:
     changes: dict[str, Any] = {"*.asked_at": None, "node-1.host.clock": NOW + 30}
     assert judged(healthy(), changes).state is HEALTHY
-    # Within the time the question took nothing is certain.
+    # A difference within the request's duration is inconclusive.
     assert judged(healthy(), {"node-1.host.clock": NOW + 2, "node-2.host.clock": NOW}).state is HEALTHY
 
 
-def test_marks_of_a_clock_that_was_set_back_are_not_compared() -> None:
+def test_markers_are_not_compared_after_a_clock_was_set_back() -> None:
     changes: dict[str, Any] = {"node-1.files.previous": NOW + 90, "node-2.files.seen": {"node-3": NOW}}
     assert judged(healthy(), changes).of("files") is HEALTHY
 
 
 def test_a_server_that_a_proxy_does_not_know_is_broken() -> None:
     web = ProxyServer(backend="web", server="node-1", server_id=1, status="UP")
-    verdict = judged(healthy(), {"node-1.proxies.servers": (web,)})
-    assert verdict.of("web", "node-2") is BROKEN
-    assert any("does not know it in web" in item.reason for item in verdict.problems)
+    report = judged(healthy(), {"node-1.proxies.servers": (web,)})
+    assert report.of("web", "node-2") is BROKEN
+    assert any("has no server for this node in web" in item.reason for item in report.problems)
 
 
-def test_a_verdict_survives_json() -> None:
-    verdict = judged(healthy(), {"node-3": Unreachable("gone"), "node-1.web.direct": Page(status=500)})
-    data = json.loads(json.dumps(verdict.to_dict()))
-    assert HealthReport.from_dict(data) == verdict
+def test_report_round_trips_through_json() -> None:
+    report = judged(healthy(), {"node-3": Unreachable("gone"), "node-1.web.direct": Page(status=500)})
+    data = json.loads(json.dumps(report.to_dict()))
+    assert HealthReport.from_dict(data) == report
     assert data["state"] == "broken"
     assert data["exit_code"] == 2
     assert data["nodes"]["node-2"]["web"] == "healthy"
@@ -798,8 +836,8 @@ def test_a_verdict_survives_json() -> None:
 
 
 def test_every_problem_of_a_node_names_the_next_command() -> None:
-    verdict = judged(healthy(), {"node-1.database.connected": False, "node-2.files.brick_online": False})
-    assert all(item.next_command for item in verdict.problems)
+    report = judged(healthy(), {"node-1.database.connected": False, "node-2.files.brick_online": False})
+    assert all(item.next_command for item in report.problems)
 
 
 def test_states_rank_and_translate_to_exit_codes() -> None:
@@ -807,7 +845,7 @@ def test_states_rank_and_translate_to_exit_codes() -> None:
     assert [state.exit_code for state in (HEALTHY, BUSY, BROKEN, UNKNOWN)] == [0, 1, 2, 3]
 
 
-def test_a_node_that_was_not_asked_what_to_heal_says_nothing_of_it() -> None:
+def test_skipped_heal_report_causes_no_finding() -> None:
     unasked = {
         f"node-{number}.files.{key}": value for number in (2, 3) for key, value in (("heal_asked", False), ("heal", ()))
     }
@@ -826,6 +864,6 @@ def test_behind_a_balancer_a_node_must_be_checked_and_needs_no_keepalived(
         facts = change(change(facts, f"{name}.gateway.keepalived", "inactive"), f"{name}.gateway.held", ())
         facts = change(facts, f"{name}.proxies.checked_seconds", checked if name == "node-2" else 1)
         facts = change(facts, f"{name}.proxies.uptime_seconds", uptime)
-    verdict = assess(expectation(gateways=(), checked_within_seconds=110), facts)
-    assert verdict.state is verdict.of("gateway", "node-2") is state
-    assert all("no balancer has asked /health on port 10081" in item.reason for item in verdict.problems)
+    report = assess(expectation(gateways=(), checked_within_seconds=110), facts)
+    assert report.state is report.of("gateway", "node-2") is state
+    assert all("no balancer has requested /health on port 10081" in item.reason for item in report.problems)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Web nodes in the verdict: judged by what they have, named when they fail, and no member of any cluster."""
+"""Web nodes in the health report: only their own services are assessed, and they are not cluster members."""
 
 from __future__ import annotations
 
@@ -31,11 +31,11 @@ def expected(in_service: bool = True) -> DesiredState:
 
 
 def with_web(known: bool = True) -> clusters.Facts:
-    """A healthy cluster with a web node, which every public HAProxy knows."""
+    """Return a healthy cluster with a web node that is in every public HAProxy."""
     facts = clusters.healthy()
     member = facts["node-2"]
     assert isinstance(member, NodeFacts)
-    # Its HAProxy has no public frontend; of the clusters it has what every other has.
+    # Its HAProxy has no public frontend, but has the same service backends as the others.
     local = replace(
         member.of(ProxiesFacts),
         servers=tuple(item for item in member.of(ProxiesFacts).servers if item.backend != "web"),
@@ -74,20 +74,20 @@ def problems(verdict: HealthReport) -> list[tuple[str, str | None, State]]:
     return [(item.service, item.node, item.state) for item in verdict.problems]
 
 
-def test_a_web_node_without_any_member_of_a_cluster_is_healthy() -> None:
-    verdict = assess(expected(), with_web())
-    assert problems(verdict) == []
-    assert verdict.nodes == ("node-1", "node-2", "node-3", WEB)
+def test_web_node_without_cluster_services_is_healthy() -> None:
+    report = assess(expected(), with_web())
+    assert problems(report) == []
+    assert report.nodes == ("node-1", "node-2", "node-3", WEB)
 
 
-def test_a_web_node_that_is_down_makes_the_verdict_broken_and_is_named() -> None:
+def test_unreachable_web_node_is_reported_as_broken() -> None:
     facts = with_web()
     facts[WEB] = Unreachable("SSH: no route to host")
-    verdict = assess(expected(), facts)
-    assert problems(verdict) == [("host", WEB, State.BROKEN)]
-    assert "web-1 cannot be reached: SSH: no route to host" in verdict.problems[0].reason
-    assert verdict.unreachable == (WEB,)
-    assert verdict.of("web", WEB) is State.BROKEN
+    report = assess(expected(), facts)
+    assert problems(report) == [("host", WEB, State.BROKEN)]
+    assert "web-1 is unreachable: SSH: no route to host" in report.problems[0].reason
+    assert report.unreachable == (WEB,)
+    assert report.of("web", WEB) is State.BROKEN
 
 
 @pytest.mark.parametrize(
@@ -108,12 +108,12 @@ def test_a_web_node_that_is_down_makes_the_verdict_broken_and_is_named() -> None
         ("host.units.trivet-agent", "inactive", "host", State.BROKEN),
     ],
 )
-def test_what_a_web_node_has_is_judged(path: str, new: Any, service: str, state: State) -> None:
+def test_assesses_the_services_of_a_web_node(path: str, new: Any, service: str, state: State) -> None:
     assert (service, state) in [(found, how) for found, _, how in problems(judged(path, new))]
 
 
 @pytest.mark.parametrize("path", ["gateway.keepalived", "files.glusterd", "database.error", "search.error"])
-def test_what_a_web_node_does_not_have_is_not_judged(path: str) -> None:
+def test_ignores_services_that_a_web_node_lacks(path: str) -> None:
     assert problems(judged(path, "failed")) == []
 
 
@@ -128,19 +128,19 @@ def test_a_web_node_whose_haproxy_loses_its_writers_is_named() -> None:
     facts[WEB] = web.having(replace(web.of(ProxiesFacts), servers=down, sticky_writer=None))
     found = assess(expected(), facts).problems
     assert any(item.node == WEB and item.reason == "its HAProxy has no writer" for item in found)
-    assert any("HAProxy on web-1 sees it down in db_writer" in item.reason for item in found)
+    assert any("HAProxy on web-1 reports this node as down in db_writer" in item.reason for item in found)
 
 
 def test_a_public_proxy_that_does_not_have_the_web_node_is_found() -> None:
-    verdict = assess(expected(), with_web(known=False))
-    assert [(item.node, item.state) for item in verdict.problems] == [(WEB, State.BROKEN)]
-    assert "HAProxy on node-1, node-2, node-3 does not know it in web" in verdict.problems[0].reason
+    report = assess(expected(), with_web(known=False))
+    assert [(item.node, item.state) for item in report.problems] == [(WEB, State.BROKEN)]
+    assert "HAProxy on node-1, node-2, node-3 has no server for this node in web" in report.problems[0].reason
 
 
-def test_one_that_is_being_made_is_in_no_proxy_and_busy() -> None:
-    verdict = assess(expected(in_service=False), with_web(known=False))
-    assert problems(verdict) == [("web", WEB, State.BUSY)]
-    assert "is not in service" in verdict.problems[0].reason
+def test_web_node_being_added_is_busy_and_in_no_proxy() -> None:
+    report = assess(expected(in_service=False), with_web(known=False))
+    assert problems(report) == [("web", WEB, State.BUSY)]
+    assert "is not in service" in report.problems[0].reason
 
 
 @pytest.mark.parametrize(
@@ -155,12 +155,12 @@ def test_a_web_node_can_serve_the_shop_alone(in_service: bool, drained: bool, do
     assert ("no node serves the shop: web is drained everywhere" in reasons) is down
 
 
-def test_marks_of_the_members_must_be_seen_on_a_web_node_too() -> None:
-    verdict = judged("files.seen", {"node-1": clusters.NOW - 60, "node-2": clusters.NOW - 60})
-    assert [item.reason for item in verdict.problems] == ["a write of node-3 is not seen on web-1"]
+def test_web_node_must_see_the_markers_of_the_members() -> None:
+    report = judged("files.seen", {"node-1": clusters.NOW - 60, "node-2": clusters.NOW - 60})
+    assert [item.reason for item in report.problems] == ["a write from node-3 is not visible on web-1"]
 
 
-def test_a_web_node_collects_only_what_it_has() -> None:
+def test_web_node_collects_only_its_own_services() -> None:
     members = [{"name": f"node-{n}", "id": n, "address": clusters.address(n)} for n in (1, 2, 3)]
     data = {"environment": "test", "name": WEB, "id": 11, "address": "127.0.0.1", "interface": "lo", "nodes": members}
     assert NodeConfig.from_mapping(data).web_only
@@ -170,7 +170,7 @@ def test_a_web_node_collects_only_what_it_has() -> None:
     assert {"web", "files", "proxies", "gateway", "host"} <= gathered.keys()
 
 
-def test_a_mount_that_hangs_is_no_mount_that_works() -> None:
+def test_hung_mount_is_not_healthy() -> None:
     facts = client_facts({"files: mount": NoAnswer("no answer in 4.5 s")})
     assert (facts.mounted, facts.writable, facts.mount_error) == (True, False, "no answer in 4.5 s")
     assert client_facts({"files: mount": FilesFacts(mounted=True, writable=True)}).writable
