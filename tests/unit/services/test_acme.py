@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When a certificate is due, and who is told that it is not renewed."""
+"""When a certificate is due for renewal, and how a failed renewal is reported."""
 
 from __future__ import annotations
 
@@ -16,24 +16,24 @@ from trivet.node.services.gateway.certificate import DAY_SECONDS, ending
 from trivet.node.services.proxy.facts import Certificate
 
 
-def test_it_is_due_with_a_third_left_and_taken_only_while_it_lasts() -> None:
+def test_certificate_is_due_with_a_third_left_and_used_only_while_valid() -> None:
     record = Record(subject="a", begins=0, ends=90)
-    assert [record.is_due(*asked) for asked in (("a", 59), ("a", 60), ("b", 1))] == [False, True, True]
-    assert [record.is_good(*asked) for asked in (("a", 89), ("a", 90), ("b", 1))] == [True, False, False]
+    assert [record.is_due(*args) for args in (("a", 59), ("a", 60), ("b", 1))] == [False, True, True]
+    assert [record.is_good(*args) for args in (("a", 89), ("a", 90), ("b", 1))] == [True, False, False]
 
 
 @pytest.mark.parametrize(
-    ("facts", "told"),
+    ("facts", "count"),
     [(AcmeFacts(looked=CLOCK), 0), (AcmeFacts(looked=CLOCK, failure="no"), 1), (AcmeFacts(looked=CLOCK - 86400), 1)],
 )
-def test_a_renewal_that_fails_alerts_and_blocks_nothing(facts: AcmeFacts, told: int) -> None:
+def test_failed_renewal_alerts_without_blocking_changes(facts: AcmeFacts, count: int) -> None:
     nodes = {name: node.having(facts) for name, node in healthy().items()}
     expected = DesiredState("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
-    assert [item.is_note for item in findings(Cluster(expected, nodes))] == [True] * told
-    assert [item.remedy for item in symptoms(view(nodes, "n1"))] == [None] * told
+    assert [item.is_note for item in findings(Cluster(expected, nodes))] == [True] * count
+    assert [item.remedy for item in symptoms(view(nodes, "n1"))] == [None] * count
 
 
-def test_a_short_lived_one_is_not_told_of_before_its_renewal() -> None:
+def test_short_lived_certificate_is_not_reported_before_its_renewal() -> None:
     certificate = Certificate(ends=20 * DAY_SECONDS)
     assert ending(certificate, 0, 30) and not ending(certificate, 0, 30, by_acme=True)
     over = ending(certificate, certificate.ends, 30, by_acme=True)

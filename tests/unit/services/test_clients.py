@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who may be sent away when a service leaves its node, and who would be cut."""
+"""Which client connections a switchover can close safely, and which it would interrupt."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ def seen(number: int, *, free: bool = True, singleton: bool = False, age: float 
     return Seen(number=number, free=free, singleton=singleton, words=f"client {number}", age=age)
 
 
-# --- the watch
+# --- watching
 
 
 class Watching(RuleBasedStateMachine):
-    """Connections come, go, are busy and are free, while they are watched."""
+    """Connections open, close and change between busy and idle while they are watched."""
 
     @initialize(first=st.lists(st.booleans(), max_size=5))
     def begin(self, first: list[bool]) -> None:
@@ -54,30 +54,30 @@ class Watching(RuleBasedStateMachine):
         self._see()
 
     @rule(busy=st.booleans())
-    def one_comes(self, busy: bool) -> None:
+    def connection_opens(self, busy: bool) -> None:
         self.busy[max(self.busy, default=max(self.first, default=0)) + 1000] = busy
         self._see()
 
     @rule(data=st.data())
-    def one_goes(self, data: st.DataObject) -> None:
+    def connection_closes(self, data: st.DataObject) -> None:
         if self.busy:
             del self.busy[data.draw(st.sampled_from(sorted(self.busy)))]
             self._see()
 
     @rule(data=st.data(), busy=st.booleans())
-    def one_changes(self, data: st.DataObject, busy: bool) -> None:
+    def connection_changes_state(self, data: st.DataObject, busy: bool) -> None:
         if self.busy:
             self.busy[data.draw(st.sampled_from(sorted(self.busy)))] = busy
             self._see()
 
     @invariant()
-    def only_those_of_the_begin_count(self) -> None:
+    def only_initial_connections_count(self) -> None:
         staying = {item.number for item in self.watch.staying}
         assert staying == self.first & set(self.busy)
         assert {item.number for item in self.watch.kept} == staying - self.ever_free
 
     @invariant()
-    def it_is_over_when_all_that_stay_are_old_and_were_free(self) -> None:
+    def finishes_when_all_remaining_are_old_and_were_idle(self) -> None:
         staying = self.first & set(self.busy)
         assert self.watch.over == (not staying or (staying <= self.ever_free and self.now - 100.0 >= STAYS_SECONDS))
 
@@ -91,13 +91,13 @@ class Watching(RuleBasedStateMachine):
 TestWatching = Watching.TestCase
 
 
-def test_a_server_that_tells_ages_need_not_be_watched() -> None:
+def test_skips_watching_if_the_server_reports_ages() -> None:
     assert Watch([seen(1, age=STAYS_SECONDS)], 0.0).over
     assert not Watch([seen(1, age=STAYS_SECONDS - 1)], 0.0).over
     assert not Watch([seen(1, free=False, age=3600)], 0.0).over
 
 
-def test_a_singleton_is_told_apart_from_who_would_be_cut() -> None:
+def test_distinguishes_singletons_from_interrupted_clients() -> None:
     watch = Watch([seen(1, free=False, singleton=True), seen(2, free=False), seen(3)], 0.0)
     watch.see([seen(1, free=False), seen(2, free=False), seen(3)], STAYS_SECONDS)
     assert not watch.over
@@ -111,7 +111,7 @@ def test_a_singleton_is_told_apart_from_who_would_be_cut() -> None:
 
 @dataclass
 class Server:
-    """Connections, each busy for so many looks, then free, until it is closed."""
+    """A fake server. Each connection is busy for a number of polls, then idle until it is closed."""
 
     busy: dict[int, int]
     closed: list[int] = field(default_factory=list)
@@ -127,7 +127,7 @@ class Server:
 
 
 @given(st.dictionaries(st.integers(1, 20), st.integers(1, 4), max_size=8), st.integers(0, 20))
-def test_each_is_closed_when_it_is_free_and_no_later_one(busy: dict[int, int], newest: int) -> None:
+def test_closes_idle_connections_only_up_to_the_given_id(busy: dict[int, int], newest: int) -> None:
     server = Server(busy)
     older = {number for number in busy if number <= newest}
     answer = clients.close(server.look, server.end, newest, seconds=5.0, poll=0.0)
@@ -135,7 +135,7 @@ def test_each_is_closed_when_it_is_free_and_no_later_one(busy: dict[int, int], n
     assert answer == {"closed": len(older), "left": []}
 
 
-def test_who_is_busy_to_the_end_is_left_and_named() -> None:
+def test_reports_connections_that_stay_busy() -> None:
     server = Server({1: 10**9, 2: 1})
     answer = clients.close(server.look, server.end, 5, seconds=0.0, poll=0.0)
     assert server.closed == [2]
@@ -165,20 +165,20 @@ KEEPING = {
     ),
     "GET_LOCK": (
         [client(), lock("User lock", "cron")],
-        "holds the lock «GET_LOCK cron» for 33 s, idle for 40 s",
+        "holding lock «GET_LOCK cron» for 33 s, idle for 40 s",
         False,
     ),
     "LOCK TABLES": (
         [client(), lock("Table metadata lock", "shop", "a")],
-        "holds the lock «table shop.a» for 33 s, idle for 40 s",
+        "holding lock «table shop.a» for 33 s, idle for 40 s",
         False,
     ),
-    "a statement": ([client(idle=0, statement="SELECT\n  SLEEP(90)")], "runs «SELECT SLEEP(90)» for 40 s", False),
+    "a statement": ([client(idle=0, statement="SELECT\n  SLEEP(90)")], "running «SELECT SLEEP(90)» for 40 s", False),
 }
 
 
 @pytest.mark.parametrize("case", KEEPING)
-def test_only_an_idle_client_that_keeps_nothing_is_free(case: str) -> None:
+def test_only_an_idle_stateless_client_is_safe_to_close(case: str) -> None:
     lines, told, free = KEEPING[case]
     (found,) = database.read(["threads_running\t3", *lines])
     assert database.words(found, {"10.0.0.11": "node-1"}) == f"shop from node-1 (connection 7): {told}"
@@ -186,7 +186,7 @@ def test_only_an_idle_client_that_keeps_nothing_is_free(case: str) -> None:
 
 
 MAGENTO = lock("User lock", "shop|5d41402abc4b2a76b9719d911017c592")
-"""As a queue consumer of Magento holds it while it lives."""
+"""The lock that a Magento queue consumer holds while it runs."""
 
 
 @pytest.mark.parametrize(
@@ -200,7 +200,7 @@ MAGENTO = lock("User lock", "shop|5d41402abc4b2a76b9719d911017c592")
         ([client()], False, False),
     ],
 )
-def test_a_singleton_has_kept_nothing_but_its_lock_for_long(lines: list[str], singleton: bool, resting: bool) -> None:
+def test_singleton_holds_only_a_long_lived_user_lock(lines: list[str], singleton: bool, resting: bool) -> None:
     (found,) = database.read(lines)
     assert (found.is_singleton, database.is_resting_singleton(found)) == (singleton, resting)
 
@@ -208,11 +208,11 @@ def test_a_singleton_has_kept_nothing_but_its_lock_for_long(lines: list[str], si
 @pytest.mark.parametrize(
     ("host", "proxied"), [("10.0.0.11:4711", True), ("127.0.0.1:4711", False), ("localhost", False), ("", False)]
 )
-def test_a_client_of_the_socket_is_no_proxys(host: str, proxied: bool) -> None:
+def test_socket_client_is_not_proxied(host: str, proxied: bool) -> None:
     assert database.comes_by_proxy(Client(number=1, host=host)) == proxied
 
 
-def test_the_facts_tell_of_who_keeps_something_for_long_and_of_huge_transactions() -> None:
+def test_facts_list_long_running_clients_and_huge_transactions() -> None:
     long = Client(number=1, host="10.0.0.11:1", idle=True, transaction_seconds=LONG_SECONDS)
     idle = Client(number=2, host="10.0.0.11:2", idle=True, seconds=3600)
     huge = Client(number=3, host="localhost", transaction_seconds=2, rows=HUGE_ROWS)
@@ -222,7 +222,9 @@ def test_the_facts_tell_of_who_keeps_something_for_long_and_of_huge_transactions
 
 
 @pytest.mark.parametrize("left", [None, b"", b"[1]", b'{"7 a:1": null}', b"\xff"])
-def test_a_connection_is_as_old_as_it_is_known(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, left: bytes) -> None:
+def test_connection_age_counts_from_when_it_was_first_seen(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, left: bytes
+) -> None:
     monkeypatch.setattr(ages, "CLIENTS_FILE", tmp_path / "clients.json")
     if left is not None:
         ages.CLIENTS_FILE.write_bytes(left)
@@ -234,7 +236,7 @@ def test_a_connection_is_as_old_as_it_is_known(tmp_path: Path, monkeypatch: pyte
 
     worker, sleeper = Client(number=7, host="a:1"), Client(number=8, host="a:2", seconds=40)
     assert at(100, worker, sleeper) == [0, 40]
-    # The server has started anew, and given a number again.
+    # The server has restarted and reused a connection ID.
     assert at(160, worker, Client(number=8, host="a:3")) == [60, 0]
     assert at(170) == []
     assert at(180, worker) == [0]
@@ -258,19 +260,19 @@ LINE = "id=7 addr=10.0.0.11:4711 name= age=90 idle=5 flags=N db=0 sub=0 psub=0 m
         ({"qbuf": "12"}, False),
     ],
 )
-def test_only_an_idle_client_of_redis_is_free(change: dict[str, str], free: bool) -> None:
+def test_only_an_idle_redis_client_is_safe_to_close(change: dict[str, str], free: bool) -> None:
     assert redis.is_free({**redis.read(LINE), **change}) == free
 
 
-def test_a_client_of_redis_is_named() -> None:
+def test_describes_a_redis_client() -> None:
     blocked = {**redis.read(LINE), "flags": "b", "cmd": "blpop"}
     assert redis.words(blocked, {"10.0.0.11": "node-1"}) == (
-        "client from node-1 (connection 7): waits for a blocking command for 5 s, last command BLPOP"
+        "client from node-1 (connection 7): blocked in a command for 5 s, last command BLPOP"
     )
     assert not redis.is_customer({**redis.read(LINE), "name": "sentinel-1-cmd"})
 
 
-# --- half-closed sessions, as HAProxy 2.6.12 and the kernel told of them
+# --- half-closed sessions, with output from HAProxy 2.6.12 and the kernel
 
 SOCKETS = """\
   sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
@@ -293,7 +295,7 @@ SESSIONS = """\
 """
 
 
-def test_a_session_that_its_server_has_left_is_found() -> None:
+def test_finds_a_session_closed_by_its_server() -> None:
     ends = left_by(SOCKETS, {("127.0.0.1", 33991)})
     assert ends == {"127.0.0.1:38010"}
     assert sessions_of(SESSIONS, {"db_writer"}, ends) == ["0x55556b8a03c0"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the services promise: every fact once, and the values that hold in one environment."""
+"""Service specs: unique definitions, and the values that apply in one environment."""
 
 from __future__ import annotations
 
@@ -16,42 +16,42 @@ FOLDER = Path(__file__).parents[3] / "src/trivet/node/services"
 ALL_TERMS = [term for contract in CONTRACTS for term in contract.terms]
 
 
-def test_every_folder_is_a_service_and_named_as_it() -> None:
+def test_every_directory_is_named_after_its_service() -> None:
     folders = {path.parent.name for path in FOLDER.glob("*/__init__.py")}
     assert folders == {"proxy", *SERVICES}
     assert len(SERVICES) == len(CONTRACTS)
 
 
-def test_every_term_has_a_name_of_its_own() -> None:
+def test_setting_names_are_unique() -> None:
     names = [term.name for term in ALL_TERMS]
     assert sorted(names) == sorted(set(names))
 
 
-def test_every_backend_has_a_name_of_its_own() -> None:
+def test_backend_names_are_unique() -> None:
     assert len(BACKENDS) == sum(len(contract.backends) for contract in CONTRACTS)
     assert list(HOLDS) == ["web", "db_writer", "redis_cache_primary", "redis_session_primary", "solr"]
 
 
-def test_what_an_agent_check_asks_about_is_a_service_that_can_be_drained_or_a_primary() -> None:
-    # A drained Solr hands over by itself.
+def test_agent_checks_refer_to_a_drainable_service_or_a_primary() -> None:
+    # A drained Solr switches over by itself.
     asked = {backend.asks for name, backend in BACKENDS.items() if name != "solr"}
     assert asked == {*drainable(SettingValues()), redis.PRIMARY_ROLE} - {"solr"}
 
 
 @pytest.mark.parametrize("term", ALL_TERMS, ids=lambda term: term.name)
-def test_every_default_fits_and_is_told(term: Port) -> None:
+def test_every_default_is_valid_and_documented(term: Port) -> None:
     assert term.read(term.default) == term.default
     assert term.what and not term.what.endswith(".")
 
 
-def test_without_settings_the_defaults_hold() -> None:
+def test_defaults_apply_without_settings() -> None:
     terms = terms_of({"trivet_size": "12"})
     assert terms == SettingValues()
     assert terms[redis.CACHE_PORT] == 6380
     assert terms[files.MOUNT] == Path("/srv/shared")
 
 
-def test_a_setting_is_taken_from_the_inventory() -> None:
+def test_reads_a_setting_from_the_inventory() -> None:
     given = {"redis_cache_port": "7380", "files_mount": "/data/shared", "php_fpm_version": 8.4}
     terms = terms_of(given)
     assert terms[redis.CACHE_PORT] == 7380
@@ -60,7 +60,7 @@ def test_a_setting_is_taken_from_the_inventory() -> None:
     assert terms[redis.SESSION_PORT] == redis.SESSION_PORT.default
 
 
-def test_the_version_goes_with_the_engine_and_the_release() -> None:
+def test_version_depends_on_the_engine_and_the_debian_release() -> None:
     assert terms_of({})[search.VERSION] == "3.8.0"
     assert terms_of({"base_debian_release": "bookworm"})[search.VERSION] == "2.19.4"
     assert terms_of({"search_engine": "elasticsearch"})[search.VERSION] == "7.10.2"
@@ -68,7 +68,7 @@ def test_the_version_goes_with_the_engine_and_the_release() -> None:
     assert terms_of(given)[search.VERSION] == "2.19.4"
 
 
-def test_what_is_fixed_cannot_be_set() -> None:
+def test_fixed_values_cannot_be_overridden() -> None:
     assert database.WRITER.local is not None
     assert terms_of({"database_writer_port": 3400})[database.WRITER.local] == 3306
 
@@ -76,20 +76,20 @@ def test_what_is_fixed_cannot_be_set() -> None:
 @pytest.mark.parametrize(
     ("variables", "words"),
     [
-        ({"database_port": 0}, "database_port is 0; it takes a port from 1 to 65535"),
+        ({"database_port": 0}, "database_port is 0; it must be a port from 1 to 65535"),
         ({"database_port": 70000}, "database_port is 70000"),
         ({"database_port": True}, "database_port is True"),
         ({"database_port": "{{ base + 7 }}"}, "database_port is '{{ base"),
-        ({"files_mount": "srv/shared"}, "files_mount is 'srv/shared'; it takes an absolute path"),
+        ({"files_mount": "srv/shared"}, "files_mount is 'srv/shared'; it must be an absolute path"),
         ({"files_mount": "/srv/our files"}, "files_mount is '/srv/our files'"),
-        ({"files_brick": "/srv/../etc"}, "a path may not contain '..'"),
+        ({"files_brick": "/srv/../etc"}, "it must not contain '..'"),
         ({"files_volume": "a/b"}, "files_volume is 'a/b'"),
         ({"files_volume": None}, "files_volume is None"),
-        ({"search_engine": "solr"}, "search_engine is 'solr'; it takes opensearch or elasticsearch"),
+        ({"search_engine": "solr"}, "search_engine is 'solr'; it must be opensearch or elasticsearch"),
         ({"php_fpm_version": "8"}, "php_fpm_version is '8'"),
     ],
 )
-def test_a_value_that_does_not_fit_is_refused_by_its_name(variables: dict[str, object], words: str) -> None:
+def test_invalid_value_error_names_the_variable(variables: dict[str, object], words: str) -> None:
     with pytest.raises(ValueError) as refused:
         terms_of(variables)
     assert words in str(refused.value)
@@ -98,25 +98,25 @@ def test_a_value_that_does_not_fit_is_refused_by_its_name(variables: dict[str, o
 @pytest.mark.parametrize(
     ("variables", "words"),
     [
-        ({"redis_cache_port": 6390}, "redis_cache_port and redis_session_port are both 6390"),
-        ({"database_port": 3306}, "database_port and database_writer_port are both 3306"),
-        ({"nginx_port": 80}, "gateway_http_port and nginx_port are both 80"),
-        ({"search_transport_port": 49200}, "search_transport_port and files_brick_ports are both 49200"),
-        ({"nginx_port": 9700}, "nginx_port and agent_port are both 9700"),
+        ({"redis_cache_port": 6390}, "redis_cache_port and redis_session_port both use port 6390"),
+        ({"database_port": 3306}, "database_port and database_writer_port both use port 3306"),
+        ({"nginx_port": 80}, "gateway_http_port and nginx_port both use port 80"),
+        ({"search_transport_port": 49200}, "search_transport_port and files_brick_ports both use port 49200"),
+        ({"nginx_port": 9700}, "nginx_port and agent_port both use port 9700"),
     ],
 )
-def test_two_services_on_one_port_are_refused(variables: dict[str, object], words: str) -> None:
+def test_rejects_two_services_on_one_port(variables: dict[str, object], words: str) -> None:
     with pytest.raises(ValueError) as refused:
         terms_of(variables)
     assert words in str(refused.value)
 
 
-def test_one_port_on_two_addresses_is_no_conflict() -> None:
+def test_same_port_on_two_addresses_is_allowed() -> None:
     assert search.HTTP_PORT.default == 9200
     assert Listen.LOCAL not in search.HTTP_PORT.listens
 
 
-def test_the_firewall_opens_what_the_contracts_say() -> None:
+def test_firewall_opens_the_ports_in_the_specs() -> None:
     terms = terms_of({"redis_cache_port": 7380, "nginx_port": 8081})
     assert opened(terms, Peer.PUBLIC) == ["80", "443"]
     assert opened(terms, Peer.WEB) == ["10000", "8081", "9700"]
@@ -129,18 +129,18 @@ def test_the_firewall_opens_what_the_contracts_say() -> None:
     assert opened(terms, Peer.ADMIN) == ["22"]
 
 
-def test_a_unit_may_be_named_by_a_setting() -> None:
+def test_unit_name_can_come_from_a_setting() -> None:
     unit = Unit(name=search.ENGINE)
     assert terms_of({"search_engine": "elasticsearch"}).unit_name(unit) == "elasticsearch"
     assert SettingValues().unit_name(Unit(name="nginx", machines=Machines.ALL)) == "nginx"
 
 
-def test_a_service_that_an_environment_does_not_have_takes_no_port() -> None:
+def test_disabled_service_reserves_no_port() -> None:
     switch = Switch(name="queue_enabled", default=False, what="a queue", setting=True)
     port = replace(database.PORT, name="queue_port")
     queue = Contract(service="queue", ports=(port,), enabled=switch)
     assert SettingValues.of({}, [*CONTRACTS, queue]).present([queue]) == ()
-    with pytest.raises(ValueError, match="database_port and queue_port are both 3307"):
+    with pytest.raises(ValueError, match="database_port and queue_port both use port 3307"):
         SettingValues.of({"queue_enabled": True}, [*CONTRACTS, queue])
-    with pytest.raises(ValueError, match="queue_enabled is 'yes'; it takes true or false"):
+    with pytest.raises(ValueError, match="queue_enabled is 'yes'; it must be true or false"):
         SettingValues.of({"queue_enabled": "yes"}, [*CONTRACTS, queue])

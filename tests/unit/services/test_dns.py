@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which addresses the watchers answer, who writes them and how, and what verdict and healer make of it."""
+"""DNS failover: address selection, writer election, publishing, health rules and repair."""
 
 from __future__ import annotations
 
@@ -37,10 +37,10 @@ STEP = 0.25
 
 
 class World:
-    """Three judges that hear one another, and a clock."""
+    """Three address selectors that exchange reports, with a simulated clock."""
 
     def __init__(self) -> None:
-        self.judges = {node: AddressSelector(node, NODES, GATEWAYS, ["far"]) for node in NODES}
+        self.selectors = {node: AddressSelector(node, NODES, GATEWAYS, ["far"]) for node in NODES}
         self.finds = {node: {gateway, "far"} for node, gateway in zip(NODES, GATEWAYS, strict=True)}
         self.cut: list[set[str]] = []
         self.now = 1000.0
@@ -48,17 +48,17 @@ class World:
         self.run(5)
 
     def run(self, seconds: float) -> set[tuple[str, ...]]:
-        """All answers that any node gave meanwhile. Never do two write."""
+        """Advance the clock and return every address set that a node chose. There must never be two writers."""
         given = set()
         for _ in range(round(seconds / STEP)):
             self.now += STEP
-            for node, judge in self.judges.items():
+            for node, selector in self.selectors.items():
                 for address in self.finds[node]:
-                    judge.saw(address, self.now)
+                    selector.record_response(address, self.now)
                 for other, report in self.said.items():
                     if other != node and {node, other} not in self.cut:
-                        judge.heard(other, report, self.now - STEP)
-            self.said = {node: judge.decide(self.now) for node, judge in self.judges.items()}
+                        selector.record_report(other, report, self.now - STEP)
+            self.said = {node: selector.decide(self.now) for node, selector in self.selectors.items()}
             given |= {report.answers for report in self.said.values()}
             assert len(self.writers) <= 1
         return given
@@ -68,19 +68,19 @@ class World:
         return [node for node, report in self.said.items() if report.writes]
 
 
-def test_a_dead_address_leaves_late_enough_and_returns_when_it_lasts() -> None:
+def test_removes_a_dead_address_after_a_delay_and_restores_it_when_stable() -> None:
     world = World()
     world.finds["n2"].remove("g2")
     assert world.run(DEAD_SECONDS - STEP) == {ALL}
-    assert world.run(20) == {("g1", "g3", "far")}, "news that goes round does not keep it alive"
-    world.judges["n2"].saw("g2", world.now)
+    assert world.run(20) == {("g1", "g3", "far")}, "relayed reports must not keep it alive"
+    world.selectors["n2"].record_response("g2", world.now)
     assert world.run(10) == {("g1", "g3", "far")}
     world.finds["n2"].add("g2")
     world.run(3)
     assert world.run(1) == {ALL}
 
 
-def test_the_address_of_a_dead_node_stays_while_it_moves_and_the_next_node_writes() -> None:
+def test_keeps_a_moving_address_and_elects_the_next_writer() -> None:
     world = World()
     assert world.writers == ["n1"]
     world.cut = [{"n1", "n2"}, {"n1", "n3"}]
@@ -100,13 +100,13 @@ def test_the_address_of_a_dead_node_stays_while_it_moves_and_the_next_node_write
         ([{"n1", "n2"}, {"n1", "n3"}, {"n2", "n3"}], []),
     ],
 )
-def test_broken_links_between_nodes_take_no_address_out(cut: list[set[str]], writers: list[str]) -> None:
+def test_partitions_between_nodes_remove_no_address(cut: list[set[str]], writers: list[str]) -> None:
     world = World()
     world.cut = cut
     assert world.run(20) == {ALL} and world.writers == writers
 
 
-def test_one_node_that_reaches_an_address_is_enough_and_none_at_all_empties_nothing() -> None:
+def test_one_observer_keeps_an_address_and_the_set_is_never_empty() -> None:
     world = World()
     world.finds = {"n1": set(), "n2": set(), "n3": {"far"}}
     assert world.run(10) == {ALL, ("far",)}
@@ -115,14 +115,14 @@ def test_one_node_that_reaches_an_address_is_enough_and_none_at_all_empties_noth
     assert {(report.answers, report.dead) for report in world.said.values()} == {(ALL, ALL)}
 
 
-def test_a_watcher_that_begins_or_stood_still_judges_nothing_at_once() -> None:
+def test_started_or_resumed_watcher_waits_before_deciding() -> None:
     assert AddressSelector("n1", ["n1"], GATEWAYS, []).decide(0.0) == DnsFacts(follows="n1")
     world = World()
-    woken = world.judges["n1"].decide(world.now + 60)
+    woken = world.selectors["n1"].decide(world.now + 60)
     assert woken.answers == ALL and not woken.writes
 
 
-def test_doubt_brings_no_dead_address_back() -> None:
+def test_uncertainty_does_not_restore_a_dead_address() -> None:
     world = World()
     world.finds["n2"].remove("g2")
     world.run(5)
@@ -131,7 +131,7 @@ def test_doubt_brings_no_dead_address_back() -> None:
     assert world.said["n1"].answers == ("g1", "g3", "far")
 
 
-def test_what_a_node_believed_alone_is_not_written() -> None:
+def test_does_not_publish_decisions_made_in_isolation() -> None:
     world = World()
     world.cut, world.finds["n1"] = [{"n1", "n2"}, {"n1", "n3"}], {"g1"}
     world.run(10)
@@ -142,14 +142,14 @@ def test_what_a_node_believed_alone_is_not_written() -> None:
     assert world.said["n1"].answers == ALL
 
 
-def test_a_provider_is_asked_ever_less_often_and_at_once_for_news() -> None:
+def test_provider_updates_back_off_but_changes_are_immediate() -> None:
     pace = publish.Pace()
 
     def attempts(failure: str, seconds: range) -> list[int]:
         made = []
         for now in seconds:
             if pace.is_due(("a",), now):
-                pace.note(("a",), failure, now)
+                pace.record_attempt(("a",), failure, now)
                 made.append(now)
         return made
 
@@ -165,7 +165,7 @@ def by_command(script: str) -> None:
     publish.publish(replace(given, command=script, command_environment={"TOKEN": "very secret"}), ["b"])
 
 
-def test_a_command_reads_what_is_wanted(tmp_path: Path) -> None:
+def test_command_receives_the_desired_records(tmp_path: Path) -> None:
     by_command(f"cat > {tmp_path}/wanted")
     wanted = {"zone": "z.example", "names": ["z.example"], "ttl_seconds": 30, "addresses": ["b"], "left_out": ["a"]}
     assert json.loads((tmp_path / "wanted").read_text()) == wanted
@@ -175,19 +175,19 @@ def test_a_command_reads_what_is_wanted(tmp_path: Path) -> None:
     ("script", "told"),
     [
         ('echo first; echo "no $TOKEN here" >&2; exit 3', "dns_command: no … here$"),
-        ("false\ntrue", "gave no reason"),
+        ("false\ntrue", "failed without output"),
         (r"printf '\377'; exit 1", "\ufffd"),
         ("head -c 1000000 /dev/zero | tr '\\0' x; exit 1", ": x{300}$"),
     ],
 )
-def test_a_command_that_fails_is_told_of_without_its_secret(script: str, told: str) -> None:
+def test_command_error_omits_secrets(script: str, told: str) -> None:
     with pytest.raises(AgentError, match=told):
         by_command(script)
 
 
-def test_a_command_that_hangs_writes_nothing_later(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_timed_out_command_cannot_publish_later(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(publish, "COMMAND_SECONDS", 0.1)
-    with pytest.raises(AgentError, match="did not end within"):
+    with pytest.raises(AgentError, match="timed out after"):
         by_command(f"(until test -e {tmp_path}/go; do sleep 0.02; done; touch {tmp_path}/late) & wait")
     (tmp_path / "go").touch()
     time.sleep(0.2)
@@ -208,7 +208,7 @@ def asked(answer: Callable[[bytes], bytes]) -> DnsFacts:
         return wire.ask_watcher("127.0.0.1", "ours", Deadline(10), listener.getsockname()[1])
 
 
-def test_only_a_fresh_report_of_this_environment_is_believed() -> None:
+def test_accepts_only_a_fresh_report_signed_by_this_environment() -> None:
     assert asked(lambda question: wire.signed(REPORT, question, "ours")) == REPORT
     wrong: list[Callable[[bytes], bytes]] = [
         lambda question: wire.signed(REPORT, question, "theirs"),
@@ -217,15 +217,15 @@ def test_only_a_fresh_report_of_this_environment_is_believed() -> None:
         lambda _question: b"",
     ]
     for answer in wrong:
-        with pytest.raises(NoAnswer, match="does not sign"):
+        with pytest.raises(NoAnswer, match="is not signed"):
             asked(answer)
 
 
-def test_the_kernel_says_what_an_interface_has() -> None:
+def test_lists_the_addresses_of_an_interface() -> None:
     assert "127.0.0.1" in on_interface("lo")
 
 
-def test_a_challenge_lies_in_the_zone() -> None:
+def test_challenge_must_be_in_the_zone() -> None:
     assert name_of("_acme-challenge.WWW.z.example.", "-" * 43, "z.example") == "www.z.example"
     for record in (
         "_acme-challenge.xz.example.",
@@ -235,25 +235,28 @@ def test_a_challenge_lies_in_the_zone() -> None:
     ):
         with pytest.raises(AgentError, match="CNAME"):
             name_of(record, "a" * 43, "z.example")
-    with pytest.raises(AgentError, match="no proof"):
+    with pytest.raises(AgentError, match="not a valid ACME challenge token"):
         name_of("_acme-challenge.z.example", "../" + "a" * 40, "z.example")
 
 
 @pytest.mark.parametrize(
     ("facts", "state", "words", "count"),
     [
-        (DnsFacts(error="refuses", down=True), State.BROKEN, "trivet-dns does not run", 3),
-        (DnsFacts(server=ServiceFacts(error="refuses", down=True)), State.BROKEN, "gdnsd does not run", 3),
+        (DnsFacts(error="refuses", down=True), State.BROKEN, "trivet-dns is not running", 3),
+        (DnsFacts(server=ServiceFacts(error="refuses", down=True)), State.BROKEN, "gdnsd is not running", 3),
         (DnsFacts(failure="REFUSED"), State.HEALTHY, "REFUSED", 3),
-        (DnsFacts(has_majority=False, unheard=("n4",), dead=("a",)), State.HEALTHY, "no watcher of n4", 3),
-        (DnsFacts(answers=("b",), dead=("a",)), State.HEALTHY, "nothing answers there: a", 1),
-        (DnsFacts(answers=("a",), dead=("a",)), State.HEALTHY, "no address answers", 1),
+        (
+            DnsFacts(has_majority=False, unheard=("n4",), dead=("a",)),
+            State.HEALTHY,
+            "cannot reach the watcher on n4",
+            3,
+        ),
+        (DnsFacts(answers=("b",), dead=("a",)), State.HEALTHY, "they are not responding: a", 1),
+        (DnsFacts(answers=("a",), dead=("a",)), State.HEALTHY, "no address is responding", 1),
         (DnsFacts(answers=("a",)), State.HEALTHY, "", 0),
     ],
 )
-def test_the_verdict_halts_a_change_for_a_dead_daemon_alone(
-    facts: DnsFacts, state: State, words: str, count: int
-) -> None:
+def test_only_a_stopped_daemon_blocks_changes(facts: DnsFacts, state: State, words: str, count: int) -> None:
     nodes = {name: node.having(facts) for name, node in healthy().items()}
     expected = DesiredState("test", tuple(NodeExpectation(name, node.address) for name, node in nodes.items()))
     found = list(findings(Cluster(expected, nodes)))
@@ -267,7 +270,7 @@ def seen(facts: DnsFacts, units: dict[str, str], **settings: object) -> View:
     return replace(look, own=own, config=replace(look.config, terms=terms_of(settings)))
 
 
-def test_the_healer_mends_only_what_the_environment_has() -> None:
+def test_healer_repairs_only_enabled_units() -> None:
     facts, units = DnsFacts(error="timed out"), {"trivet-dns": "active", "gdnsd": "failed"}
     kill, start = Remedy("kill", ("trivet-dns",)), Remedy("start", ("gdnsd",))
     assert list(symptoms(seen(facts, units))) == []
@@ -275,6 +278,6 @@ def test_the_healer_mends_only_what_the_environment_has() -> None:
     assert [item.remedy for item in symptoms(seen(facts, units, dns_enabled=True, dns_publisher="command"))] == [kill]
 
 
-def test_a_provider_that_refuses_and_a_dead_address_alert() -> None:
+def test_provider_errors_and_dead_addresses_alert() -> None:
     found = symptoms(seen(DnsFacts(failure="REFUSED", answers=("b",), dead=("a",)), {}, dns_enabled=True))
     assert [(item.remedy, item.cluster_wide) for item in found] == [(None, False), (None, True)]

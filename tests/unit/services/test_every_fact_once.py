@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No fact of a contract stands a second time in roles, playbooks, plugins or the package: it is asked for.
+"""Roles, playbooks, plugins and the package must look up a service spec's values instead of repeating them.
 
-Documented defaults (``meta/argument_specs.yml``) are held to the contracts by ``test_argument_specs``.
+``test_argument_specs`` checks the documented defaults (``meta/argument_specs.yml``) against the specs.
 """
 
 from __future__ import annotations
@@ -22,17 +22,17 @@ ROOT = Path(__file__).resolve().parents[3]
 PORTS = [port for contract in CONTRACTS for port in contract.all_ports]
 PLACES = [place for contract in CONTRACTS for place in contract.places]
 VERSIONS = [name for contract in CONTRACTS for name in contract.names if re.fullmatch(r"\d+\.[\d.]+", name.default)]
-"""Those with a dot: a plain number means other things as well."""
+"""Only versions with a dot, because a plain number is ambiguous."""
 SEARCHED = ("roles", "playbooks", "plugins", "src/trivet")
-# Prose: documented defaults and pages.
+# Documentation, including documented defaults.
 NOT_SEARCHED = ("argument_specs.yml", "README.md")
 VERSION_TABLES = ("src/trivet/release/project/shop/versions.py: ", "src/trivet/model/package_sources.py: PHP_VERSIONS")
-"""What Magento supports and what Trivet can run. These lists do not change with a contract's default."""
+"""What Magento supports and what Trivet can run. These lists do not change with a spec's default."""
 COMMON_BELOW = 1024
-"""Numbers below this, and round ones, mean other things as well: they count only where they stand as a port."""
+"""Smaller numbers and round numbers are ambiguous, so they count only where they are used as a port."""
 ROUND = 10000
 NOT_IN_ROLES = tuple(place for place in PLACES if place.setting or place.name.startswith("haproxy_s"))
-"""Places whose fixed value a role may not have either. Of the others roles lay the folders out that the agent uses."""
+"""Fixed paths that even roles must not repeat. Roles may repeat the others, to create the agent's directories."""
 
 
 def files() -> Iterator[tuple[Path, str]]:
@@ -46,7 +46,7 @@ def files() -> Iterator[tuple[Path, str]]:
 
 
 def python_code(text: str) -> str:
-    """The source without comments and docstrings, which explain."""
+    """Return the source without comments and docstrings."""
     lines = text.splitlines()
     tree = ast.parse(text)
     for node in ast.walk(tree):
@@ -56,7 +56,7 @@ def python_code(text: str) -> str:
         if token.type == tokenize.COMMENT:
             row, column = token.start
             lines[row - 1] = lines[row - 1][:column]
-    # The documentation of a plugin is prose too.
+    # Remove a plugin's documentation too.
     return re.sub(r'(DOCUMENTATION|EXAMPLES|RETURN) = r"""', "", "\n".join(lines))
 
 
@@ -88,23 +88,23 @@ def found(expression: re.Pattern[str], folders: tuple[str, ...]) -> list[str]:
 
 
 @pytest.mark.parametrize("port", PORTS, ids=lambda port: port.name)
-def test_a_port_is_nowhere_else(port: Port) -> None:
+def test_port_is_not_repeated(port: Port) -> None:
     assert found(pattern(port), SEARCHED) == []
 
 
 @pytest.mark.parametrize("place", PLACES, ids=lambda place: place.name)
-def test_a_path_is_nowhere_else(place: Place) -> None:
+def test_path_is_not_repeated(place: Place) -> None:
     everywhere = place in NOT_IN_ROLES
     assert found(pattern(place), SEARCHED if everywhere else ("src/trivet",)) == []
 
 
 @pytest.mark.parametrize("name", VERSIONS, ids=lambda name: name.name)
-def test_a_version_is_nowhere_else(name: Name) -> None:
+def test_version_is_not_repeated(name: Name) -> None:
     lines = found(re.compile(rf"(?<![\w.:]){re.escape(name.default)}(?![\w.])"), SEARCHED)
     assert [line for line in lines if not line.startswith(VERSION_TABLES)] == []
 
 
-def test_a_second_literal_would_be_found() -> None:
+def test_detects_a_repeated_literal() -> None:
     port = next(port for contract in CONTRACTS for port in contract.all_ports if port.name == "redis_cache_port")
     assert pattern(port).search("redis-cli -p 6380 INFO")
     assert not pattern(port).search("max_age 16380")

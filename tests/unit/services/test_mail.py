@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A message of a test, and what Postfix's log says of it."""
+"""Sending a test message, and reading its delivery status from the Postfix log."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ TAKEN = """D4500D810A: to=<a@example.com>, relay=relay.test[127.0.0.9]:2600, del
 """  # noqa: E501
 
 
-def test_the_last_word_of_the_log_counts() -> None:
+def test_uses_the_last_status_in_the_log() -> None:
     waits = mail.fate("D4500D810A", LOG)
     assert waits is not None and (waits["state"], waits["relay"]) == ("waits", "")
     assert waits["said"].endswith("Connection refused")
@@ -41,7 +41,7 @@ def asked(to: str = "you@example.com") -> dict[str, Any]:
 
 @pytest.fixture
 def sendmail(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A program in the place of sendmail."""
+    """A fake sendmail program."""
     (tmp_path / "msmtprc").touch()
     monkeypatch.setattr(mail, "SETTINGS", tmp_path / "msmtprc")
     monkeypatch.setattr(mail, "SENDMAIL", str(tmp_path / "sendmail"))
@@ -53,31 +53,31 @@ def written(program: Path, text: str) -> None:
     program.chmod(0o755)
 
 
-def test_a_relay_on_the_machine_answers_itself(sendmail: Path) -> None:
+def test_local_relay_reports_the_result_directly(sendmail: Path) -> None:
     written(sendmail, "cat >$0.said; echo '<-- 250 2.0.0 taken'; echo '<-- 221 bye'")
     assert asked() == {"state": "taken", "relay": "", "said": "250 2.0.0 taken"}
     assert "To: you@example.com\nSubject: Test from shop-1\n" in Path(f"{sendmail}.said").read_text()
 
 
-def test_what_sendmail_complains_of_is_told(sendmail: Path) -> None:
+def test_reports_sendmail_errors(sendmail: Path) -> None:
     written(sendmail, "cat >/dev/null; echo 'sendmail: cannot connect to 127.0.0.1, port 25'; exit 68")
-    with pytest.raises(AgentError, match="not taken: sendmail: cannot connect"):
+    with pytest.raises(AgentError, match="was rejected: sendmail: cannot connect"):
         asked()
 
 
 @pytest.mark.parametrize("to", ["", "you", "-oQ/tmp@example.com", "a@b, c@d", "a@b\nBcc: c@d"])
-def test_only_one_address_is_taken(sendmail: Path, to: str) -> None:
-    with pytest.raises(AgentError, match="is no e-mail address"):
+def test_accepts_only_a_single_address(sendmail: Path, to: str) -> None:
+    with pytest.raises(AgentError, match="is not a valid e-mail address"):
         asked(to)
 
 
-def test_without_a_relay_nothing_is_sent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sends_nothing_without_a_relay(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(mail, "SETTINGS", tmp_path / "none")
-    with pytest.raises(AgentError, match="knows no relay"):
+    with pytest.raises(AgentError, match="no relay is configured"):
         asked()
 
 
-def test_the_relay_is_waited_for(sendmail: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waits_for_the_relay(sendmail: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     written(sendmail, "cat >/dev/null; echo '<-- 250 2.0.0 Ok: queued as D4500D810A'")
     logs = iter(["", LOG + TAKEN])
     asked_for: list[list[str]] = []
@@ -91,15 +91,13 @@ def test_the_relay_is_waited_for(sendmail: Path, monkeypatch: pytest.MonkeyPatch
     assert len(asked_for) == 2 and "--identifier=postfix/smtp" in asked_for[0]
 
 
-def test_a_relay_that_says_nothing_in_time_leaves_the_message_waiting(
-    sendmail: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_relay_timeout_leaves_the_message_queued(sendmail: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     written(sendmail, "cat >/dev/null; echo '<-- 250 2.0.0 Ok: queued as D4500D810A'")
     monkeypatch.setattr(mail, "run_command", lambda words, _seconds: subprocess.CompletedProcess(words, 0, "", ""))
-    assert asked() == {"state": "waits", "relay": "", "said": "the relay has not answered within 1 s"}
+    assert asked() == {"state": "waits", "relay": "", "said": "the relay did not respond within 1 s"}
 
 
-def test_lost_messages_are_counted_without_the_notices_about_them() -> None:
+def test_counts_lost_messages_without_their_bounce_notices() -> None:
     notice = LOG.splitlines()[2].replace("1D69FD806F", "AAA")
     expired = "D4500D810A: from=<shop@example.com>, status=expired, returned to sender"
     log = f"{LOG}1D69FD806F: sender non-delivery notification: AAA\n{notice}\n{expired}\n{TAKEN}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is heard in the mesh, and what the verdict makes of it."""
+"""Mesh connectivity facts and their health rules."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ NODES = {"node-1": "192.0.2.1", "node-2": "192.0.2.2", "node-3": "192.0.2.3"}
 
 
 @pytest.mark.parametrize(("handshake", "found"), [(NOW - 120, ()), (NOW - 200, ("192.0.2.2",)), (0, ("192.0.2.2",))])
-def test_a_member_without_valid_keys_is_unheard(handshake: float, found: tuple[str, ...]) -> None:
+def test_member_without_valid_keys_is_unreachable(handshake: float, found: tuple[str, ...]) -> None:
     own = "private\tpublic\t51820\toff\n"
     member = f"public\t(none)\t192.0.2.2:51820\t192.0.2.2/32\t{handshake:.0f}\t10\t20\t5\n"
     assert unheard(own + member, NOW) == found
 
 
 def judged(**said: MeshFacts | Unreachable) -> list[tuple[str | None, State, str]]:
-    """Node, state and reason of each finding; nodes that are not named are well."""
+    """Return the node, state and reason of each finding. Nodes that are not given are healthy."""
     facts: dict[str, NodeFacts | Unreachable] = {}
     for name in NODES:
         mesh = said.get(name.replace("-", "_"), MeshFacts(unit="active"))
@@ -34,20 +34,20 @@ def judged(**said: MeshFacts | Unreachable) -> list[tuple[str | None, State, str
     return [(item.node, item.state, item.reason) for item in findings(Cluster(DesiredState("test", nodes), facts))]
 
 
-def test_a_machine_that_hears_all_is_well() -> None:
+def test_machine_that_reaches_all_peers_is_healthy() -> None:
     assert judged() == []
 
 
-def test_one_that_does_not_hear_a_member_that_answers_is_cut_off() -> None:
+def test_machine_that_cannot_reach_a_running_member_is_partitioned() -> None:
     ((node, state, reason),) = judged(node_1=MeshFacts(unit="active", unheard=("192.0.2.2",)))
-    assert (node, state) == ("node-1", State.BROKEN) and "from node-2" in reason
+    assert (node, state) == ("node-1", State.BROKEN) and "handshake with node-2" in reason
 
 
-def test_one_that_is_down_is_nobody_elses_fault() -> None:
+def test_down_member_is_not_reported_against_its_peers() -> None:
     deaf = MeshFacts(unit="active", unheard=("192.0.2.3",))
     assert judged(node_1=deaf, node_2=deaf, node_3=Unreachable("no answer")) == []
 
 
-def test_an_interface_that_is_not_there_is_told_with_its_unit() -> None:
+def test_missing_interface_is_reported_with_its_unit() -> None:
     ((node, state, reason),) = judged(node_2=MeshFacts(unit="failed", error="no such device", down=True))
     assert (node, state) == ("node-2", State.BROKEN) and "trivet-mesh" in reason

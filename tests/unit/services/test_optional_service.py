@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A service that an environment may do without: nobody judges it, asks it or needs its secrets where it is off."""
+"""A disabled optional service is not checked or queried, and needs no secrets."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def known(folder: Path) -> dict[str, str]:
     return found
 
 
-def test_it_is_there_only_where_its_switch_is_on() -> None:
+def test_service_is_present_only_when_enabled() -> None:
     assert "letters" not in registry.present(SettingValues())
     assert registry.present(ON) == (*registry.present(SettingValues()), "letters")
     assert "letters_password" not in registry.secrets_of(SettingValues())
@@ -49,7 +49,7 @@ def test_it_is_there_only_where_its_switch_is_on() -> None:
 
 
 @pytest.mark.usefixtures("plain_vault")
-def test_its_secret_comes_when_it_is_turned_on(tmp_path: Path) -> None:
+def test_secret_is_generated_when_the_service_is_enabled(tmp_path: Path) -> None:
     assert secrets.ensure_secrets(environment(tmp_path, SettingValues()))
     before = known(tmp_path)
     assert "letters_password" not in before

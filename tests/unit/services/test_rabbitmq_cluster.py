@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a broker comes into its cluster: it joins who has one, and only where nobody has, one is formed."""
+"""A broker joins an existing cluster, and forms a new one only if no node has data."""
 
 from __future__ import annotations
 
@@ -22,17 +22,17 @@ GOOD = {"count": 0, "names": []}
 
 
 def looked(*members: str, **other: Any) -> dict[str, Any]:
-    """What a broker that serves says of itself."""
+    """Build the status of a serving broker."""
     names = [broker_name(name) for name in members]
     queues = dict.fromkeys(("not_member", "stopped", "leaderless", "unsynchronised"), GOOD)
     return {"up": True, "members": names, "running": names, "maintenance": False, **queues, **other}
 
 
 class Brokers:
-    """The brokers of an environment: what each answers, and what each was asked to do."""
+    """Fake brokers with configurable responses, which record the operations that they receive."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.looks: dict[str, dict[str, Any]] = {}
+        self.statuses: dict[str, dict[str, Any]] = {}
         self.member: dict[str, bool] = {}
         self.asked: list[tuple[str, str]] = []
         self.started: list[tuple[str, ...]] = []
@@ -43,12 +43,12 @@ class Brokers:
         )
 
     def answer(self, node: str, expression: str) -> Any:
-        if node not in self.looks:
+        if node not in self.statuses:
             raise NotRunning(f"{node} is not there")
         if expression == questions.LOOK:
-            return self.looks[node]
+            return self.statuses[node]
         if "filelib:is_file" in expression:
-            return {"member": self.member.get(node, False), "members": self.looks[node]["members"]}
+            return {"member": self.member.get(node, False), "members": self.statuses[node]["members"]}
         self.asked.append((node, expression))
         if "join_cluster" in expression and self.refusals:
             raise Refused(self.refusals.pop())
@@ -67,34 +67,34 @@ def member(tmp_path: Path) -> Member:
 
 
 def saved(member: Member, *nodes: str) -> None:
-    """As RabbitMQ keeps who is in the cluster."""
+    """Write the cluster's members in RabbitMQ's on-disk format."""
     names = ",".join(f"'{broker_name(node)}'" for node in nodes)
     (member.directory / "cluster_nodes.config").write_text(f"{{[{names}],[{names}]}}.\n")
 
 
-def test_a_new_cluster_is_formed_only_where_nobody_has_data() -> None:
+def test_forms_a_new_cluster_only_if_no_node_has_data() -> None:
     assert why_not_form(NODES, NOTHING) is None
     unfinished = replace(NOTHING["node-2"], data="unfinished")
     assert why_not_form(NODES, {**NOTHING, "node-2": unfinished}) is None
 
 
 @pytest.mark.parametrize("up", [True, False])
-def test_no_new_cluster_is_formed_beside_one_that_is_down(up: bool) -> None:
+def test_does_not_form_a_cluster_if_one_exists(up: bool) -> None:
     other = Report("node-3", "member", up, tuple(map(broker_name, NODES)))
     assert "node-3" in (why_not_form(NODES, {**NOTHING, "node-3": other}) or "")
 
 
-def test_no_new_cluster_is_formed_while_a_node_cannot_be_asked() -> None:
+def test_does_not_form_a_cluster_while_a_node_is_unreachable() -> None:
     reports = {name: report for name, report in NOTHING.items() if name != "node-2"}
     assert "node-2" in (why_not_form(NODES, reports) or "")
 
 
-def test_a_report_that_is_none_is_refused() -> None:
+def test_rejects_an_invalid_report() -> None:
     with pytest.raises(ValueError, match="perhaps"):
         Report.from_dict({"node": "node-1", "data": "perhaps", "up": False, "members": []})
 
 
-def test_data_is_that_of_a_member_by_its_mark_or_by_its_peers(member: Member, brokers: Brokers) -> None:
+def test_detects_membership_from_the_marker_or_saved_peers(member: Member, brokers: Brokers) -> None:
     assert member.report().data == "none"
     saved(member, "node-1")
     assert member.report().data == "unfinished"
@@ -105,22 +105,22 @@ def test_data_is_that_of_a_member_by_its_mark_or_by_its_peers(member: Member, br
     assert member.report().data == "member"
 
 
-def test_a_member_is_started_and_not_waited_for(member: Member, brokers: Brokers) -> None:
+def test_starts_a_member_without_waiting(member: Member, brokers: Brokers) -> None:
     saved(member, *NODES)
     assert member.start() == "started"
     assert brokers.started == [("start", "--no-block", "rabbitmq-server")]
     assert brokers.asked == []
 
 
-def test_without_data_it_does_not_even_start_until_somebody_can_be_joined(member: Member, brokers: Brokers) -> None:
-    brokers.looks[broker_name("node-2")] = looked("node-2")
+def test_does_not_start_without_data_until_a_peer_can_be_joined(member: Member, brokers: Brokers) -> None:
+    brokers.statuses[broker_name("node-2")] = looked("node-2")
     assert member.start() == "nobody"
     assert brokers.started == []
 
 
-def test_it_joins_a_member_of_the_cluster(member: Member, brokers: Brokers) -> None:
-    brokers.looks[broker_name("node-1")] = looked("node-1")
-    brokers.looks[broker_name("node-3")] = looked("node-3")
+def test_joins_an_existing_member(member: Member, brokers: Brokers) -> None:
+    brokers.statuses[broker_name("node-1")] = looked("node-1")
+    brokers.statuses[broker_name("node-3")] = looked("node-3")
     brokers.member[broker_name("node-3")] = True
     assert member.start() == "joined"
     words = [expression for node, expression in brokers.asked if node == broker_name("node-1")]
@@ -128,9 +128,9 @@ def test_it_joins_a_member_of_the_cluster(member: Member, brokers: Brokers) -> N
     assert member.marked
 
 
-def test_a_new_machine_takes_the_place_of_the_one_that_its_peers_still_know(member: Member, brokers: Brokers) -> None:
-    brokers.looks[broker_name("node-1")] = looked("node-1")
-    brokers.looks[broker_name("node-2")] = looked(*NODES)
+def test_replacement_machine_takes_over_the_old_membership(member: Member, brokers: Brokers) -> None:
+    brokers.statuses[broker_name("node-1")] = looked("node-1")
+    brokers.statuses[broker_name("node-2")] = looked(*NODES)
     brokers.member[broker_name("node-2")] = True
     brokers.refusals = ['{inconsistent_cluster,"Node thinks it is clustered"}']
     assert member.start() == "joined"
@@ -138,9 +138,9 @@ def test_a_new_machine_takes_the_place_of_the_one_that_its_peers_still_know(memb
     assert forgotten == [broker_name("node-2")]
 
 
-def test_a_join_that_fails_leaves_no_mark(member: Member, brokers: Brokers) -> None:
-    brokers.looks[broker_name("node-1")] = looked("node-1")
-    brokers.looks[broker_name("node-2")] = looked("node-2")
+def test_failed_join_leaves_no_marker(member: Member, brokers: Brokers) -> None:
+    brokers.statuses[broker_name("node-1")] = looked("node-1")
+    brokers.statuses[broker_name("node-2")] = looked("node-2")
     brokers.member[broker_name("node-2")] = True
     brokers.refusals = ["{badrpc,nodedown}"]
     with pytest.raises(Refused):
@@ -148,17 +148,17 @@ def test_a_join_that_fails_leaves_no_mark(member: Member, brokers: Brokers) -> N
     assert not member.marked
 
 
-def test_two_clusters_are_for_a_human(member: Member, brokers: Brokers) -> None:
+def test_refuses_to_choose_between_two_clusters(member: Member, brokers: Brokers) -> None:
     for node in NODES[1:]:
-        brokers.looks[broker_name(node)] = looked(node)
+        brokers.statuses[broker_name(node)] = looked(node)
         brokers.member[broker_name(node)] = True
     with pytest.raises(Refused, match="different clusters"):
         member.start()
 
 
-def test_who_has_data_forms_no_cluster(member: Member, brokers: Brokers) -> None:
+def test_member_with_data_does_not_form_a_cluster(member: Member, brokers: Brokers) -> None:
     saved(member, *NODES)
-    with pytest.raises(Refused, match="has data"):
+    with pytest.raises(Refused, match="already has cluster data"):
         member.form()
 
 
@@ -166,29 +166,29 @@ def test_who_has_data_forms_no_cluster(member: Member, brokers: Brokers) -> None
     ("said", "missing"),
     [
         (looked(*NODES), None),
-        (looked(*NODES, up=False), "it waits for its cluster"),
-        (looked(*NODES, not_member={"count": 2, "names": []}), "it has no copy of 2 queues"),
-        (looked(*NODES, stopped={"count": 1, "names": []}), "its copies of 1 queues do not run"),
+        (looked(*NODES, up=False), "it is waiting for its cluster"),
+        (looked(*NODES, not_member={"count": 2, "names": []}), "it has no replica of 2 queues"),
+        (looked(*NODES, stopped={"count": 1, "names": []}), "its replicas of 1 queues are not running"),
         (looked(*NODES, stopped={"count": 1, "names": []}, maintenance=True), None),
     ],
 )
-def test_what_keeps_it_from_being_settled(
+def test_reports_why_the_broker_is_not_ready(
     member: Member, brokers: Brokers, said: dict[str, Any], missing: str | None
 ) -> None:
-    brokers.looks[broker_name("node-1")] = said
-    assert member.unsettled() == "it is no member of a cluster"
+    brokers.statuses[broker_name("node-1")] = said
+    assert member.not_ready_reason() == "it is not a cluster member"
     (member.directory / MARK).touch()
-    assert member.unsettled() == missing
+    assert member.not_ready_reason() == missing
 
 
-def test_who_has_stepped_aside_is_needed_by_no_queue(member: Member, brokers: Brokers) -> None:
-    brokers.looks[broker_name("node-1")] = looked(*NODES, maintenance=True)
-    assert member.critical() == []
+def test_no_queue_depends_on_a_broker_in_maintenance(member: Member, brokers: Brokers) -> None:
+    brokers.statuses[broker_name("node-1")] = looked(*NODES, maintenance=True)
+    assert member.critical_queues() == []
 
 
 @pytest.fixture
 def erl_call(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A program in the place of erl_call; what it was told is kept beside it."""
+    """A fake erl_call, which saves its input next to itself."""
     program = tmp_path / "erl_call"
     monkeypatch.setattr(broker, "PROGRAM", str(program))
     return program
@@ -199,7 +199,7 @@ def says(program: Path, script: str) -> None:
     program.chmod(0o755)
 
 
-def test_a_question_goes_by_standard_input(erl_call: Path) -> None:
+def test_passes_the_expression_on_standard_input(erl_call: Path) -> None:
     says(erl_call, """printf '{"said": [1]}'""")
     assert broker.Broker("rabbit@node-1").evaluate("[1]", 5) == [1]
     assert "-sname rabbit@node-1" in Path(f"{erl_call}.words").read_text()
@@ -218,19 +218,19 @@ def test_a_question_goes_by_standard_input(erl_call: Path) -> None:
         ("sleep 20", NoAnswer),
     ],
 )
-def test_what_a_question_may_end_with(erl_call: Path, script: str, problem: type[Exception]) -> None:
+def test_maps_erl_call_failures_to_exceptions(erl_call: Path, script: str, problem: type[Exception]) -> None:
     says(erl_call, script)
     with pytest.raises(problem):
         broker.Broker("rabbit@node-1").evaluate("ok", 0.5)
 
 
-def test_no_text_can_end_an_erlang_term() -> None:
+def test_text_cannot_escape_an_erlang_term() -> None:
     assert broker.binary('a"é') == "<<97,34,195,169>>"
-    with pytest.raises(ValueError, match="no name"):
+    with pytest.raises(ValueError, match="not a valid Erlang node name"):
         broker.atom("rabbit@x', halt()")
 
 
-def test_a_password_is_not_readable_as_code() -> None:
+def test_password_is_not_interpreted_as_code() -> None:
     wanted = Definitions("c", "shop", "shop", '">>), halt(), <<"', "classic_mirrored")
     said = wanted._expression()
     assert "halt" not in said
@@ -238,6 +238,6 @@ def test_a_password_is_not_readable_as_code() -> None:
     assert "Kind = <<113,117,111,114,117,109>>" in replace(wanted, queue_type="quorum")._expression()
 
 
-def test_the_reports_travel_as_json() -> None:
+def test_reports_round_trip_through_json() -> None:
     report = Report("node-1", "member", True, ("rabbit@node-1",))
     assert Report.from_dict(json.loads(json.dumps(asdict(report)))) == report

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When the healer takes a broker in hand, and how."""
+"""The healer's symptoms and repair actions for RabbitMQ."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def facts(name: str, broker: RabbitmqFacts) -> NodeFacts:
 
 
 def found(own: RabbitmqFacts, *peers: RabbitmqFacts) -> list[tuple[str, str | None, bool]]:
-    """Problem, act and whether one node at a time, of each symptom of the first node."""
+    """Return the problem, repair action and one-node-at-a-time flag of each symptom on the first node."""
     members = tuple(NodeMember(name, number, f"192.0.2.{number}") for number, name in enumerate(NODES, 1))
     config = NodeConfig("test", NODES[0], 1, "192.0.2.1", "eth0", members)
     heard = {name: facts(name, broker) for name, broker in zip(NODES[1:], peers, strict=False)}
@@ -33,17 +33,17 @@ def found(own: RabbitmqFacts, *peers: RabbitmqFacts) -> list[tuple[str, str | No
     return [(item.problem, item.remedy.kind if item.remedy else None, item.alone) for item in symptoms]
 
 
-def test_a_broker_that_is_well_is_left_alone() -> None:
+def test_healthy_broker_needs_no_repair() -> None:
     assert found(GOOD, GOOD, GOOD) == []
 
 
 @pytest.mark.parametrize("unit", ["inactive", "failed"])
-def test_one_that_is_down_is_started(unit: str) -> None:
+def test_starts_a_stopped_broker(unit: str) -> None:
     down = RabbitmqFacts(unit=unit, error="failed to connect to node", down=True)
     assert found(down, GOOD, GOOD) == [("down", START, False)]
 
 
-def test_one_that_waits_for_its_cluster_is_left_to_do_so() -> None:
+def test_does_not_repair_a_broker_waiting_for_its_cluster() -> None:
     waiting = RabbitmqFacts(unit="activating", members=BROKERS)
     assert found(waiting, waiting, waiting) == []
     paused = RabbitmqFacts(unit="active", members=BROKERS)
@@ -51,28 +51,28 @@ def test_one_that_waits_for_its_cluster_is_left_to_do_so() -> None:
     assert found(paused, paused, GOOD) == []
 
 
-def test_one_that_stays_paused_beside_a_majority_is_restarted() -> None:
+def test_restarts_a_paused_broker_if_a_majority_is_serving() -> None:
     assert found(RabbitmqFacts(unit="active", members=BROKERS), GOOD, GOOD) == [("paused", KILL, True)]
 
 
-def test_one_that_hangs_is_killed_while_another_serves() -> None:
+def test_kills_a_hung_broker_if_another_is_serving() -> None:
     assert found(SILENT, GOOD, GOOD) == [("hangs", KILL, True)]
     assert found(SILENT, SILENT, SILENT) == [("hangs", None, True)]
 
 
-def test_one_in_a_cluster_of_its_own_joins_the_others() -> None:
+def test_joins_an_isolated_broker_to_the_cluster() -> None:
     alone = replace(GOOD, members=BROKERS[:1], running=BROKERS[:1])
     assert found(alone, GOOD, GOOD) == [("not joined", JOIN, True)]
     assert found(alone, GOOD) == []
 
 
-def test_one_that_was_cut_off_is_restarted() -> None:
+def test_restarts_a_partitioned_broker() -> None:
     assert found(replace(GOOD, partitions=(BROKERS[2],)), GOOD, GOOD) == [("cut off", KILL, True)]
 
 
-def test_one_that_was_left_aside_takes_clients_again() -> None:
+def test_ends_a_leftover_maintenance_mode() -> None:
     assert found(replace(GOOD, maintenance=True), GOOD, GOOD) == [("aside", TAKE_PART, False)]
 
 
-def test_one_without_a_copy_of_a_queue_takes_one() -> None:
+def test_adds_missing_queue_replicas() -> None:
     assert found(replace(GOOD, not_member=Queues(count=2)), GOOD, GOOD) == [("no copy", GROW, False)]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the verdict and the healer make of what brokers say."""
+"""RabbitMQ's health rules and fact parsing."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ SOME = Queues(count=7, names=("shop/orders",))
 
 
 def judged(drains: tuple[str, ...] = (), **brokers: RabbitmqFacts) -> list[tuple[str | None, State, str]]:
-    """Node, state and reason of each finding; nodes that are not named are well."""
+    """Return the node, state and reason of each finding. Nodes that are not given are healthy."""
     facts = {}
     for name in NODES:
         broker = brokers.get(name.replace("-", "_"), GOOD)
@@ -38,38 +38,38 @@ def judged(drains: tuple[str, ...] = (), **brokers: RabbitmqFacts) -> list[tuple
     return [(item.node, item.state, item.reason) for item in findings(cluster)]
 
 
-def test_nothing_is_wrong_with_three_brokers_in_one_cluster() -> None:
+def test_three_brokers_in_one_cluster_are_healthy() -> None:
     assert judged() == []
 
 
 @pytest.mark.parametrize(
     ("broker", "state", "words"),
     [
-        (RabbitmqFacts(unit="inactive", error="failed to connect", down=True), State.BROKEN, "does not run"),
-        (RabbitmqFacts(unit="active", error="no answer in 3.0 s"), State.UNKNOWN, "no answer"),
+        (RabbitmqFacts(unit="inactive", error="failed to connect", down=True), State.BROKEN, "is not running"),
+        (RabbitmqFacts(unit="active", error="no answer in 3.0 s"), State.UNKNOWN, "not responding"),
         (RabbitmqFacts(unit="activating", error="failed to connect", down=True), State.BUSY, "activating"),
-        (RabbitmqFacts(unit="active", members=BROKERS), State.BROKEN, "no majority"),
-        (replace(GOOD, maintenance=True), State.BROKEN, "stepped aside"),
-        (replace(GOOD, partitions=(BROKERS[1],)), State.BROKEN, "cut off"),
-        (replace(GOOD, alarms=("memory",)), State.BROKEN, "alarm of memory"),
+        (RabbitmqFacts(unit="active", members=BROKERS), State.BROKEN, "cannot reach a majority"),
+        (replace(GOOD, maintenance=True), State.BROKEN, "maintenance mode"),
+        (replace(GOOD, partitions=(BROKERS[1],)), State.BROKEN, "partitioned"),
+        (replace(GOOD, alarms=("memory",)), State.BROKEN, "resource alarm: memory"),
         (replace(GOOD, stopped=SOME), State.BROKEN, "7 queues (shop/orders, …)"),
-        (replace(GOOD, not_member=SOME), State.BUSY, "no copy yet"),
-        (replace(GOOD, unsynchronised=SOME), State.BUSY, "only one"),
+        (replace(GOOD, not_member=SOME), State.BUSY, "does not yet have a replica"),
+        (replace(GOOD, unsynchronised=SOME), State.BUSY, "unsynchronized mirrors"),
     ],
 )
-def test_what_is_wrong_with_a_broker_is_told_of_its_node(broker: RabbitmqFacts, state: State, words: str) -> None:
+def test_reports_a_broker_problem_on_its_node(broker: RabbitmqFacts, state: State, words: str) -> None:
     found = judged(node_1=broker)
     assert [item[1] for item in found if item[0] == "node-1"] == [state]
     assert words in found[0][2]
 
 
-def test_a_broker_in_a_cluster_of_its_own_is_told() -> None:
+def test_reports_a_broker_in_a_separate_cluster() -> None:
     alone = replace(GOOD, members=BROKERS[:1], running=BROKERS[:1])
     found = judged(node_1=alone)
     assert ("node-1", State.BROKEN) in [(node, state) for node, state, _ in found]
 
 
-def test_an_absent_broker_is_busy_where_it_is_drained() -> None:
+def test_missing_broker_is_busy_if_drained() -> None:
     stopped = RabbitmqFacts(unit="inactive", error="failed to connect", down=True)
     without = replace(GOOD, running=BROKERS[:2])
     others = {"node_1": without, "node_2": without, "node_3": stopped}
@@ -77,18 +77,18 @@ def test_an_absent_broker_is_busy_where_it_is_drained() -> None:
     assert [state for node, state, _ in judged(drains=("node-3",), **others) if node is None] == [State.BUSY]
 
 
-def test_a_queue_without_a_leader_is_nobody_s_but_the_cluster_s() -> None:
+def test_leaderless_queue_is_a_cluster_finding() -> None:
     found = judged(node_2=replace(GOOD, leaderless=SOME))
     assert [(node, state) for node, state, _ in found] == [(None, State.BROKEN)]
 
 
-def test_messages_that_were_set_aside_are_told_and_stop_nothing() -> None:
+def test_dead_letters_are_reported_without_blocking_changes() -> None:
     found = judged(node_2=replace(GOOD, dead_letters=7))
     assert [(node, state) for node, state, _ in found] == [(None, State.HEALTHY)]
-    assert "7 messages came back 1000 times: set aside in the queue trivet-dead-letters" in found[0][2]
+    assert "7 messages moved to the queue trivet-dead-letters after 1000 redeliveries" in found[0][2]
 
 
-def test_facts_are_read_from_the_broker_s_answer() -> None:
+def test_parses_the_broker_status() -> None:
     said: dict[str, Any] = {
         "up": True,
         "members": list(BROKERS),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How PHP-FPM is reloaded: while other nodes take the requests, and only where there are others."""
+"""A PHP-FPM reload drains the node first, if other nodes can take its requests."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ UNIT = "php8.4-fpm.service"
 
 
 class Node:
-    """Node n1 with PHP-FPM, and what happens on it in order."""
+    """A fake node n1 with PHP-FPM, which records its events in order."""
 
     def __init__(self, folder: Path) -> None:
         self.flags = FlagFiles(folder / "drain")
@@ -72,7 +72,7 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
     return made
 
 
-def test_other_nodes_take_the_requests_until_the_new_children_serve(node: Node) -> None:
+def test_drains_the_node_until_the_new_workers_serve(node: Node) -> None:
     assert web.reload_php([UNIT], views.config(1)) == {"reloaded": [UNIT], "drained": True}
     assert node.happened == [
         "wait, drained",
@@ -85,14 +85,14 @@ def test_other_nodes_take_the_requests_until_the_new_children_serve(node: Node) 
 
 
 @pytest.mark.parametrize("count", [1, 3])
-def test_a_node_that_serves_alone_is_not_drained(node: Node, count: int) -> None:
+def test_does_not_drain_the_only_serving_node(node: Node, count: int) -> None:
     node.answers["10.0.0.2"] = DRAINED_ANSWER
     node.pages["10.0.0.3"] = 502
     assert web.reload_php([UNIT], views.config(1, count))["drained"] is False
     assert node.happened == ["reload"]
 
 
-def test_the_drain_of_somebody_else_stays(node: Node) -> None:
+def test_keeps_an_existing_drain_of_another_owner(node: Node) -> None:
     node.flags.set("web", "rotation", 600)
     web.reload_php([UNIT], views.config(1))
     assert node.happened == ["reload, drained"]
@@ -100,14 +100,14 @@ def test_the_drain_of_somebody_else_stays(node: Node) -> None:
     assert flag is not None and flag.owner == "rotation"
 
 
-def test_a_reload_that_fails_leaves_no_drain(node: Node) -> None:
+def test_failed_reload_removes_its_drain(node: Node) -> None:
     node.fails = True
     with pytest.raises(AgentError):
         web.reload_php([UNIT], views.config(1))
     assert node.flags.get("web") is None
 
 
-def test_what_does_not_run_is_left_alone(node: Node) -> None:
+def test_does_not_reload_a_stopped_service(node: Node) -> None:
     node.state = "inactive"
     assert web.reload_php([UNIT], views.config(1)) == {"reloaded": [], "drained": False}
     assert node.happened == []

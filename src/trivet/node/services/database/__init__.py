@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""MariaDB with Galera: every node has all data, one node takes the writes."""
+"""MariaDB with Galera: every node holds all data, and one node is the writer."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How old a connection is at least. MariaDB does not tell, so the node remembers when it first saw each."""
+"""Estimate connection ages. MariaDB does not report them, so the node records when it first saw each connection."""
 
 from __future__ import annotations
 
@@ -16,19 +16,21 @@ CLIENTS_FILE = contract.CLIENTS_FILE.default
 
 
 def ages(clients: Sequence[Client]) -> list[float]:
-    """Seconds since each was first seen, or since its last command if that is longer. Forgets all others."""
-    now, before = time.monotonic(), _remembered()
-    # Numbers begin anew when the server starts; together with the client's port they hardly come again.
+    """Return a lower bound for each client's age in seconds, and forget the connections that are not listed."""
+    now, previous = time.monotonic(), _remembered()
+    # Connection IDs are reused after a server restart, so the key includes the client's address and port.
     keys = [f"{client.number} {client.host}" for client in clients]
-    since = {key: min(before.get(key, now), now - client.seconds) for key, client in zip(keys, clients, strict=True)}
-    # Without the file a hand-over only watches longer.
+    first_seen = {
+        key: min(previous.get(key, now), now - client.seconds) for key, client in zip(keys, clients, strict=True)
+    }
+    # If the write fails, a switchover only watches the connections for longer.
     with suppress(OSError):
-        replace_file(CLIENTS_FILE, json.dumps(since), PRIVATE, sync=False)
-    return [now - since[key] for key in keys]
+        replace_file(CLIENTS_FILE, json.dumps(first_seen), PRIVATE, sync=False)
+    return [now - first_seen[key] for key in keys]
 
 
 def _remembered() -> dict[str, float]:
     try:
-        return {key: float(since) for key, since in json.loads(CLIENTS_FILE.read_bytes()).items()}
+        return {key: float(timestamp) for key, timestamp in json.loads(CLIENTS_FILE.read_bytes()).items()}
     except (OSError, ValueError, TypeError, AttributeError):
         return {}

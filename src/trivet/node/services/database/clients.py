@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The clients of this node's MariaDB: what each of them keeps, and how the server closes those that keep nothing.
+"""Inspect the client connections of the local MariaDB, and close those that hold no state.
 
-The server tells of a transaction once it has touched a table (INNODB_TRX, and the metadata lock that it holds), of
-``GET_LOCK`` and ``LOCK TABLES`` by the plugin ``metadata_lock_info``. It does not tell of temporary tables and of a
-transaction that was only begun; both are of clients whose next statement follows at once, so that one which has been
-idle for SETTLED_SECONDS has neither, but for programs that compute for longer between two of theirs.
+The server reports a transaction once it has touched a table (INNODB_TRX and its metadata lock), and reports
+``GET_LOCK`` and ``LOCK TABLES`` through the ``metadata_lock_info`` plugin. It does not report temporary tables or a
+transaction that has only begun. Clients that use those normally send their next statement immediately, so a client that
+has been idle for MIN_IDLE_SECONDS is assumed to have neither. That is wrong for one that computes for longer.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from trivet.node.services.database.facts import Client
 from trivet.node.services.database.server import ask
 
 SETTLED_SECONDS = 0.4
-"""How long a client must have been idle. INNODB_TRX is renewed once in 0.1 s only, and then not while it is asked."""
+"""InnoDB refreshes INNODB_TRX at most every 0.1 s, and not while the table is being queried."""
 SECONDS = 5.0
 _OWN = ("system user", "event_scheduler", "trivet_check")
-"""Replication, events, and the checks of the proxies."""
+"""Replication, the event scheduler and the HAProxy health checks."""
 _CLIENT, _LOCK = "trivet_client", "trivet_lock"
 _NAMED = "User lock"
-"""The kind of those of ``GET_LOCK``."""
+"""The LOCK_TYPE of ``GET_LOCK`` locks."""
 STATEMENT_CHARACTERS = 80
 QUESTION = f"""
 SELECT '{_CLIENT}', JSON_OBJECT('number', p.ID, 'user', p.USER, 'host', p.HOST, 'idle', p.COMMAND = 'Sleep',
@@ -42,11 +42,11 @@ SET @trivet_locks = (SELECT IF(COUNT(*) > 0,
  FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'METADATA_LOCK_INFO' AND PLUGIN_STATUS = 'ACTIVE');
 EXECUTE IMMEDIATE @trivet_locks;
 """
-"""Whoever is connected, and all locks where the plugin is there; a release before this one did not load it."""
+"""Lists all connections, and all locks if the plugin is active. Older Trivet versions did not load the plugin."""
 
 
 def read(lines: Iterable[str]) -> tuple[Client, ...]:
-    """The clients in the answer to QUESTION; other lines are left out."""
+    """Parse the output of CLIENTS_QUERY, ignoring unrelated lines."""
     rows: dict[str, list[Mapping[str, Any]]] = {_CLIENT: [], _LOCK: []}
     for line in lines:
         name, _, text = line.partition("\t")
@@ -59,9 +59,9 @@ def read(lines: Iterable[str]) -> tuple[Client, ...]:
 
 
 def _client(row: Mapping[str, Any], locks: list[Mapping[str, Any]]) -> Client:
-    # A lock with a name of its own says more than that of a table, which every transaction has.
-    first = min(locks, key=lambda lock: lock["kind"] == "Table metadata lock", default=None)
-    seconds = [(lock["kind"], float(lock["seconds"] or 0)) for lock in locks]
+    # Prefer any other lock to a table metadata lock, which every transaction holds.
+    main_lock = min(locks, key=lambda lock: lock["kind"] == "Table metadata lock", default=None)
+    lock_durations = [(lock["kind"], float(lock["seconds"] or 0)) for lock in locks]
     return Client(
         number=int(row["number"]),
         user=str(row["user"]),
@@ -71,9 +71,9 @@ def _client(row: Mapping[str, Any], locks: list[Mapping[str, Any]]) -> Client:
         statement=" ".join(str(row["statement"] or "").split()),
         transaction_seconds=None if row["transaction"] is None else float(row["transaction"]),
         rows=int(row["rows"] or 0),
-        lock="" if first is None else _lock_name(first),
-        lock_seconds=max((lasted for _, lasted in seconds), default=0.0),
-        other_lock_seconds=max((lasted for kind, lasted in seconds if kind != _NAMED), default=None),
+        lock="" if main_lock is None else _lock_name(main_lock),
+        lock_seconds=max((duration for _, duration in lock_durations), default=0.0),
+        other_lock_seconds=max((duration for kind, duration in lock_durations if kind != _NAMED), default=None),
     )
 
 
@@ -84,12 +84,12 @@ def _lock_name(lock: Mapping[str, Any]) -> str:
 
 
 def is_free(client: Client) -> bool:
-    """Whether the server may close the connection without a loss: the client will make a new one."""
+    """Return whether the server can close the connection without losing anything; the client will reconnect."""
     return _rests(client) and not client.lock
 
 
 def is_resting_singleton(client: Client) -> bool:
-    """Whether its process may be ended now without a loss: it keeps nothing but the lock of a singleton."""
+    """Return whether the client is idle and holds only a singleton lock, so its process can be stopped safely."""
     return _rests(client) and client.is_singleton and client.other_lock_seconds is None
 
 
@@ -98,26 +98,22 @@ def _rests(client: Client) -> bool:
 
 
 def comes_by_proxy(client: Client) -> bool:
-    """Whether it comes by a proxy of any node, as far as the server tells: from an address, not from this machine."""
+    """Return whether the client connects from a non-local address, which implies one of the proxies."""
     address, colon, _ = client.host.rpartition(":")
     return bool(colon) and address not in ("127.0.0.1", "::1", "localhost")
 
 
 def address_of(client: Client) -> str:
-    """The address that it comes from; ``localhost`` for one that comes by the socket."""
+    """Return the client's address, or ``localhost`` for a Unix socket connection."""
     return client.host.rpartition(":")[0] or client.host
 
 
 def words(client: Client, names: Mapping[str, str]) -> str:
-    """Who it is and what it keeps, for an operator.
-
-    Args:
-        names: nodes by address.
-    """
+    """Describe a client and what it holds. ``node_names`` maps addresses to node names."""
     address = address_of(client)
-    who = f"{client.user} from {names.get(address, address)} (connection {client.number})"
-    keeps = ", ".join(_keeps(client))
-    return f"{who}: {keeps or f'idle for {client.seconds:.0f} s'}"
+    identity = f"{client.user} from {names.get(address, address)} (connection {client.number})"
+    activity = ", ".join(_keeps(client))
+    return f"{identity}: {activity or f'idle for {client.seconds:.0f} s'}"
 
 
 def _keeps(client: Client) -> Iterator[str]:
@@ -125,27 +121,23 @@ def _keeps(client: Client) -> Iterator[str]:
         changed = f" with {client.rows} changed rows" if client.rows else ""
         yield f"in a transaction{changed} for {client.transaction_seconds:.0f} s"
     if client.lock and not (client.transaction_seconds is not None and client.lock.startswith("table ")):
-        yield f"holds the lock «{client.lock}» for {client.lock_seconds:.0f} s"
+        yield f"holding lock «{client.lock}» for {client.lock_seconds:.0f} s"
     if not client.idle:
-        yield f"runs «{client.statement}» for {client.seconds:.0f} s"
+        yield f"running «{client.statement}» for {client.seconds:.0f} s"
     elif client.transaction_seconds is not None or client.lock:
         yield f"idle for {client.seconds:.0f} s"
 
 
 def look(node: NodeConfig) -> list[Seen]:
-    """Whoever comes by a proxy now.
-
-    Raises:
-        NoAnswer: the server does not answer, or refuses the question.
-    """
-    names = {member.address: member.name for member in node.members}
+    """List the connections that come through a proxy. Raise NoAnswer if the query fails."""
+    node_names = {member.address: member.name for member in node.members}
     clients = [client for client in read(ask(QUESTION, Deadline(SECONDS)).splitlines()) if comes_by_proxy(client)]
     return [
         Seen(
             number=client.number,
             free=is_free(client),
             singleton=is_resting_singleton(client),
-            words=words(client, names),
+            words=words(client, node_names),
             age=age,
         )
         for client, age in zip(clients, ages(clients), strict=True)
@@ -153,11 +145,7 @@ def look(node: NodeConfig) -> list[Seen]:
 
 
 def end(numbers: Collection[int]) -> None:
-    """Close these connections at the server, each only if it is idle as before at that very moment.
-
-    Raises:
-        NoAnswer: the server does not answer.
-    """
+    """Kill each of these connections if it is still idle. Raise NoAnswer if the server does not respond."""
     ask("".join(_KILL.format(number=number) for number in numbers), Deadline(SECONDS), go_on=True)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The node's mariadbd as a member of the Galera cluster."""
+"""Collect the Galera status of the local MariaDB."""
 
 from __future__ import annotations
 
@@ -36,27 +36,26 @@ _QUERY = (
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> DatabaseFacts:
-    """Gather the facts of MariaDB on this node."""
     del config
     unit = unit_state(UNIT, deadline)
     transfer = state_transfer()
     saved = saved_state(MARIADB_DIRECTORY / "grastate.dat")
     try:
         values = parse_values(ask(_QUERY, deadline))
-    except NoAnswer as problem:
-        return facts_of({}, saved, unit, transfer, error=str(problem), down=isinstance(problem, NotRunning))
+    except NoAnswer as error:
+        return facts_of({}, saved, unit, transfer, error=str(error), down=isinstance(error, NotRunning))
     return facts_of(values, saved, unit, transfer, _clients(deadline))
 
 
 def _clients(deadline: Deadline) -> tuple[Client, ...]:
-    """Who is connected. A server that says how it stands and not who its clients are is not taken for a hung one."""
+    """List the clients. Failures are ignored: a server that has just reported its status is not hung."""
     with contextlib.suppress(NoAnswer):
         return read(ask(QUESTION, deadline).splitlines())
     return ()
 
 
 def parse_values(text: str) -> dict[str, str]:
-    """Lines of name, tab, value."""
+    """Parse tab-separated name and value lines."""
     pairs = (line.partition("\t") for line in text.splitlines() if "\t" in line)
     return {name.lower(): value for name, _, value in pairs}
 
@@ -71,7 +70,7 @@ def facts_of(
     error: str | None = None,
     down: bool = False,
 ) -> DatabaseFacts:
-    """Facts from the server's values (empty when it does not answer) and the saved state."""
+    """Build the facts from the server's variables (empty if it did not respond) and ``grastate.dat``."""
     return DatabaseFacts(
         error=error,
         down=down,
@@ -113,7 +112,7 @@ def _number(values: Mapping[str, str], name: str, default: int) -> int:
 
 
 def saved_state(path: Path) -> dict[str, str]:
-    """The content of ``grastate.dat``, empty when there is none."""
+    """Parse ``grastate.dat``; return an empty dict if it cannot be read."""
     try:
         text = path.read_text(encoding="utf-8", errors="replace")
     except OSError:
@@ -123,9 +122,9 @@ def saved_state(path: Path) -> dict[str, str]:
 
 
 def state_transfer(processes: Path = Path("/proc")) -> str | None:
-    """The script of a state transfer that runs on this node, None when there is none.
+    """Return the name of the state transfer script running on this node, or None.
 
-    The marker file ``sst_in_progress`` is not asked: it outlives a transfer that was killed.
+    The marker file ``sst_in_progress`` is not used, because a killed transfer leaves it behind.
     """
     for entry in processes.iterdir():
         if not entry.name.isdigit():
@@ -133,7 +132,7 @@ def state_transfer(processes: Path = Path("/proc")) -> str | None:
         try:
             arguments = (entry / "cmdline").read_bytes().split(b"\0")
         except OSError:
-            continue  # The process has ended.
+            continue  # The process has exited.
         for argument in arguments[:3]:
             name = argument.rsplit(b"/", 1)[-1]
             if name.startswith(b"wsrep_sst_"):

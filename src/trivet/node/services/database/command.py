@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``database …``: this node's member of the Galera cluster, and its part in forming the primary component anew.
+"""``trivet-agent database``: inspect the local Galera member, stop it, and bootstrap a new primary component.
 
-Who may bootstrap is decided in :mod:`trivet.node.services.database.election`; here is what a member says, and what it
-does.
+:mod:`trivet.node.services.database.election` decides which member may bootstrap.
 """
 
 from __future__ import annotations
@@ -35,135 +34,130 @@ SECONDS = 5.0
 REPORT_ATTEMPTS = 5
 """On a busy node systemd may not respond in time, for example while it reloads its units."""
 STOP_SECONDS = 900.0
-"""As long as the unit itself may take."""
+"""Matches the unit's own stop timeout."""
 WAITING_SECONDS = 10.0
-"""How long a server that waits for its cluster is given to end by itself."""
+"""Grace period before a server that is still waiting for its cluster is killed."""
 RECOVER_SECONDS = 600.0
-"""InnoDB applies its log first."""
+"""Long, because InnoDB applies its redo log first."""
 START_SECONDS = 900.0
 REPLICATION_PORT = contract.REPLICATION_PORT.default
 CONNECT_SECONDS = 1.0
 POSITION_FILE = contract.POSITION_FILE.default
-"""The position recovered last, and by what it is seen that no server has run since."""
+"""The last recovered position, with a fingerprint of the data files to detect a later server start."""
 SYSTEM_DATABASES = frozenset({"mysql", "sys", "performance_schema", "information_schema", "lost+found"})
 _RECOVERED = re.compile(r"WSREP: Recovered position:\s*([0-9a-f-]{36}):(-?\d+)")
 _NEW_CLUSTER = "_WSREP_NEW_CLUSTER"
 _NEW_CLUSTER_FILES = (contract.NEW_CLUSTER_FILE.default, contract.OTHER_NEW_CLUSTER_FILE.default)
-"""Where other versions have the same: not in the environment of systemd."""
+"""Some MariaDB versions keep the bootstrap flag in these files instead of the systemd environment."""
 POLL_SECONDS = 0.05
 WATCH_POLL_SECONDS = 0.5
 CLOSE_POLL_SECONDS = 0.15
-"""More often InnoDB would answer with what it knew of its transactions before."""
+"""With faster polling, InnoDB would return a cached transaction list."""
 STOP_POLL_SECONDS = 0.5
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``database …`` to the agent's command line."""
-    commands = subparsers.add_parser("database", help="this node's MariaDB").add_subparsers(required=True)
-    commands.add_parser("status", help="its facts").set_defaults(run=run_status)
-    commands.add_parser("report", help="what an election needs of it; reads only").set_defaults(run=run_report)
-    settle = commands.add_parser("settle", help="stop a server without a primary component, recover its position")
+    commands = subparsers.add_parser("database", help="manage the local MariaDB").add_subparsers(required=True)
+    commands.add_parser("status", help="print its status").set_defaults(run=run_status)
+    commands.add_parser("report", help="print its election report (read-only)").set_defaults(run=run_report)
+    settle = commands.add_parser("settle", help="stop a server that has no primary component and recover its position")
     settle.set_defaults(run=run_settle)
     bootstrap = commands.add_parser("bootstrap", help="form the primary component from this node's data")
-    bootstrap.add_argument("--position", required=True, metavar="UUID:SEQNO", help="what was elected")
+    bootstrap.add_argument("--position", required=True, metavar="UUID:SEQNO", help="the elected position")
     bootstrap.set_defaults(run=run_bootstrap)
-    election = commands.add_parser("elect", help="who may bootstrap, from the reports of all members")
-    election.add_argument("reports", type=json.loads, metavar="JSON", help="object: report by node")
+    election = commands.add_parser("elect", help="choose the member to bootstrap from the reports of all members")
+    election.add_argument("reports", type=json.loads, metavar="JSON", help="reports keyed by node name")
     election.set_defaults(run=run_elect)
-    applied = commands.add_parser("applied", help="wait until a commit has been applied here")
+    applied = commands.add_parser("applied", help="wait until a commit has been applied on this node")
     applied.add_argument("seqno", type=int)
-    applied.add_argument("--wait", type=float, required=True, metavar="SECONDS", help="at most so long")
+    applied.add_argument("--wait", type=float, required=True, metavar="SECONDS", help="maximum time to wait")
     applied.set_defaults(run=run_applied)
-    watched = commands.add_parser("clients", help="who is connected by a proxy, and whom a hand-over would cut")
-    watched.add_argument("--watch", type=float, default=0.0, metavar="SECONDS", help="let them end, at most so long")
-    watched.set_defaults(run=run_clients)
-    closing = commands.add_parser("close", help="close idle connections outside a transaction at the server")
-    closing.add_argument("--up-to", type=int, required=True, metavar="NUMBER", help="of a connection; not later ones")
-    closing.add_argument("--wait", type=float, required=True, metavar="SECONDS", help="until they are idle, at most")
-    closing.set_defaults(run=run_close)
+    clients_parser = commands.add_parser(
+        "clients", help="list proxied connections and those a switchover would interrupt"
+    )
+    clients_parser.add_argument(
+        "--watch", type=float, default=0.0, metavar="SECONDS", help="time to wait for them to end"
+    )
+    clients_parser.set_defaults(run=run_clients)
+    close_parser = commands.add_parser("close", help="close idle connections that are not in a transaction")
+    close_parser.add_argument(
+        "--up-to", type=int, required=True, metavar="NUMBER", help="highest connection ID to close"
+    )
+    close_parser.add_argument(
+        "--wait", type=float, required=True, metavar="SECONDS", help="time to wait for them to idle"
+    )
+    close_parser.set_defaults(run=run_close)
 
 
 def run_status(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """The facts that the health verdict is made of."""
     return asdict(database.collect(NodeConfig.from_mapping(config), Deadline(SECONDS)))
 
 
 def run_applied(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Wait for a commit: the writer is held meanwhile, so the questions are put here and not over the network."""
+    """Wait until a commit is applied. Polls locally to save round trips, because writes are on hold meanwhile."""
     node = NodeConfig.from_mapping(config)
-    end = time.monotonic() + args.wait
+    deadline = time.monotonic() + args.wait
     while True:
         committed = database.collect(node, Deadline(SECONDS)).last_committed
-        if (committed or 0) >= args.seqno or time.monotonic() >= end:
+        if (committed or 0) >= args.seqno or time.monotonic() >= deadline:
             return {"last_committed": committed, "applied": (committed or 0) >= args.seqno}
         time.sleep(POLL_SECONDS)
 
 
 def run_clients(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Whoever stays connected, and who was never seen idle outside a transaction."""
+    """List the connections that stay open, and those never seen idle outside a transaction."""
     node = NodeConfig.from_mapping(config)
     try:
         return client_loops.answer(client_loops.watch(lambda: clients.look(node), args.watch, WATCH_POLL_SECONDS))
-    except NoAnswer as problem:
-        raise AgentError(str(problem)) from problem
+    except NoAnswer as error:
+        raise AgentError(str(error)) from error
 
 
 def run_close(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Close the connections up to one, each as soon as it is idle outside a transaction."""
+    """Close each connection up to the given ID as soon as it is idle outside a transaction."""
     node = NodeConfig.from_mapping(config)
     try:
         return client_loops.close(lambda: clients.look(node), clients.end, args.up_to, args.wait, CLOSE_POLL_SECONDS)
-    except NoAnswer as problem:
-        raise AgentError(str(problem)) from problem
+    except NoAnswer as error:
+        raise AgentError(str(error)) from error
 
 
 def run_report(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """This member's report.
-
-    Raises:
-        AgentError: systemd did not respond to any attempt.
-    """
+    """Return this member's election report, retrying if systemd does not respond."""
     node = NodeConfig.from_mapping(config)
     for _ in range(REPORT_ATTEMPTS):
         try:
             return report(node).to_dict()
-        except NoAnswer as problem:
-            reason = str(problem)
+        except NoAnswer as error:
+            reason = str(error)
     raise AgentError(f"cannot read the state of MariaDB: {reason}")
 
 
 def run_settle(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Bring this member to rest, with a position that can be compared."""
     return settle(NodeConfig.from_mapping(config)).to_dict()
 
 
 def run_bootstrap(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Form the primary component here."""
     return bootstrap(NodeConfig.from_mapping(config), args.position).to_dict()
 
 
 def run_elect(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Election, and how a converge may start the cluster; nothing is asked or touched.
-
-    Raises:
-        AgentError: a report does not fit.
-    """
+    """Run the election on the given reports and add the start mode for a converge. Has no side effects."""
     members = NodeConfig.from_mapping(config).members
     try:
         reports = {name: MemberReport.from_dict(item) for name, item in args.reports.items()}
-    except (AttributeError, TypeError, ValueError) as problem:
-        raise AgentError(f"a report does not fit: {problem}") from problem
+    except (AttributeError, TypeError, ValueError) as error:
+        raise AgentError(f"invalid member report: {error}") from error
     return {**asdict(elect(members, reports)), "formation": formation(members, reports)}
 
 
 def report(config: NodeConfig) -> MemberReport:
-    """What this member says of itself now; reads only."""
+    """Collect this member's election report. Read-only."""
     return report_of(config.name, database.collect(config, Deadline(SECONDS)))
 
 
 def report_of(node: str, facts: DatabaseFacts) -> MemberReport:
-    """The report of facts that were just gathered on this node."""
-    said = MemberReport(
+    state = MemberReport(
         node=node,
         unit=facts.unit,
         process=server_runs(),
@@ -176,11 +170,11 @@ def report_of(node: str, facts: DatabaseFacts) -> MemberReport:
         view_saved=_has_content(MARIADB_DIRECTORY / "gvwstate.dat"),
         databases=databases(MARIADB_DIRECTORY),
     )
-    return _with_position(said, facts)
+    return _with_position(state, facts)
 
 
 def _with_position(said: MemberReport, facts: DatabaseFacts) -> MemberReport:
-    """The report with the position on the disk, which counts while no server runs."""
+    """Add the on-disk position to the report. It is only meaningful while the server is stopped."""
     saved = facts.saved_uuid if known(facts.saved_uuid) else ""
     if saved and facts.saved_seqno >= 0:
         return replace(said, uuid=saved, seqno=facts.saved_seqno, source="saved")
@@ -189,90 +183,81 @@ def _with_position(said: MemberReport, facts: DatabaseFacts) -> MemberReport:
         return replace(said, uuid=saved)
     uuid, seqno = recovered
     if saved and saved != uuid:
-        return replace(said, uuid=saved, unreadable=f"grastate.dat tells of {saved}, InnoDB of {uuid}")
+        return replace(said, uuid=saved, unreadable=f"grastate.dat has UUID {saved}, but InnoDB has {uuid}")
     if not known(uuid) or seqno < 0:
         return replace(said, uuid=saved, unreadable=f"InnoDB has no position ({uuid}:{seqno})")
     return replace(said, uuid=uuid, seqno=seqno, source="recovered")
 
 
 def settle(config: NodeConfig) -> MemberReport:
-    """Stop a server that is in no primary component, and recover the position of one that crashed.
+    """Stop a server that is not in a primary component, and recover its position if it crashed.
 
     Raises:
-        AgentError: the server is in a primary component, takes part in a state transfer, or is alive without answering;
-            or it did not stop; or InnoDB did not say its position.
+        AgentError: stopping the server is unsafe or failed, or InnoDB reported no position.
     """
-    said = report(config)
-    if said.primary:
-        raise AgentError(f"{config.name} is in a primary component: not stopped")
-    if said.transfer is not None:
-        raise AgentError(f"{config.name}: a state transfer runs ({said.transfer}): left alone")
-    if not said.down:
-        if said.unit == "active" and not said.answers:
-            raise AgentError(f"{config.name}: MariaDB is alive and does not answer: what it is part of is not known")
-        stop(config, waits=not said.answers)
-        said = report(config)
-        if not said.down:
-            raise AgentError(f"{config.name}: a server still runs after systemctl stop ({said.unit})")
-    if said.position is None and said.unreadable is None:
+    state = report(config)
+    if state.primary:
+        raise AgentError(f"refusing to stop MariaDB on {config.name}: it is in a primary component")
+    if state.transfer is not None:
+        raise AgentError(f"refusing to stop MariaDB on {config.name}: a state transfer is running ({state.transfer})")
+    if not state.down:
+        if state.unit == "active" and not state.answers:
+            raise AgentError(f"{config.name}: MariaDB is running but not responding, so its cluster state is unknown")
+        stop(config, waits=not state.answers)
+        state = report(config)
+        if not state.down:
+            raise AgentError(f"{config.name}: MariaDB is still running after systemctl stop ({state.unit})")
+    if state.position is None and state.unreadable is None:
         recover()
-        said = report(config)
-    return said
+        state = report(config)
+    return state
 
 
 def stop(config: NodeConfig, *, waits: bool) -> None:
-    """Stop the server; one that waits for its cluster is killed when it does not end.
+    """Stop the server, and kill it if it is stuck waiting for its cluster.
 
-    A server that looks for the members of its saved view does so for ever, and hears SIGTERM only afterwards (seen in
-    10.11). It has served nobody since its start, and InnoDB's position survives a kill.
+    MariaDB 10.11 waits forever for the members of its saved view and ignores SIGTERM until they appear. Killing it is
+    safe: it has served no client since it started, and InnoDB's position survives.
 
     Args:
-        config: the node.
-        waits: it answers nobody. One that serves, if only itself, may need long to write what it has in memory.
-
-    Raises:
-        AgentError: systemd does not do it.
+        may_kill: the server is not answering queries. One that is may need a long time to flush, and is never killed.
     """
     run_command(["systemctl", "stop", "--no-block", database.UNIT], SECONDS)
-    began = time.monotonic()
-    while server_runs() and time.monotonic() - began < STOP_SECONDS:
-        if waits and time.monotonic() - began > WAITING_SECONDS and still_waits(config):
+    started = time.monotonic()
+    while server_runs() and time.monotonic() - started < STOP_SECONDS:
+        if waits and time.monotonic() - started > WAITING_SECONDS and still_waits(config):
             run_command(["systemctl", "kill", "--signal=KILL", database.UNIT], SECONDS)
             waits = False
         time.sleep(STOP_POLL_SECONDS)
-    # The unit's own clean-up follows; without a job left this returns at once.
+    # Wait for the unit's cleanup. This returns immediately if no job is left.
     run_command(["systemctl", "stop", database.UNIT], STOP_SECONDS)
 
 
 def still_waits(config: NodeConfig) -> bool:
-    """Whether the server listens for its cluster, and has found none: one on its way down has left, and is silent."""
+    """Return whether the server listens for its cluster but has not joined one. A stopping server does not listen."""
     if not listens(config.address):
         return False
-    said = report(config)
-    return said.transfer is None and not said.answers
+    state = report(config)
+    return state.transfer is None and not state.answers
 
 
 def recover() -> None:
-    """Have InnoDB say the position of its last transaction, and remember it.
-
-    Raises:
-        AgentError: it does not.
-    """
-    words = ["mariadbd", "--user=mysql", "--wsrep-recover", "--disable-log-error"]
-    done = run_command(words, RECOVER_SECONDS)
-    found = _RECOVERED.findall(done.stderr + done.stdout)
-    if not found:
+    """Read the position of the last transaction from InnoDB and save it to POSITION_FILE."""
+    argv = ["mariadbd", "--user=mysql", "--wsrep-recover", "--disable-log-error"]
+    result = run_command(argv, RECOVER_SECONDS)
+    positions = _RECOVERED.findall(result.stderr + result.stdout)
+    if not positions:
         raise AgentError(
-            f"{' '.join(words)} names no position: {(done.stderr.strip().splitlines() or ['nothing'])[-1]}"
+            f"{' '.join(argv)} reported no position: {(result.stderr.strip().splitlines() or ['no output'])[-1]}"
         )
-    uuid, seqno = found[-1]
+    uuid, seqno = positions[-1]
     POSITION_FILE.parent.mkdir(parents=True, exist_ok=True)
     content = {"uuid": uuid, "seqno": int(seqno), "files": fingerprint(MARIADB_DIRECTORY)}
     POSITION_FILE.write_text(json.dumps(content), encoding="utf-8")
 
 
 def recovered_position() -> tuple[str, int] | None:
-    """UUID and seqno that were recovered from the data as it is now; None when nothing was, or a server ran since."""
+    """Return the recovered UUID and seqno, or None if there are none or a server has run since."""
     try:
         content = json.loads(POSITION_FILE.read_text(encoding="utf-8"))
         if content["files"] != fingerprint(MARIADB_DIRECTORY):
@@ -283,36 +268,35 @@ def recovered_position() -> tuple[str, int] | None:
 
 
 def fingerprint(directory: Path) -> list[list[int]]:
-    """Times and sizes of the files that every server writes when it starts."""
-    found = []
+    """Return the inode, modification time and size of the files that every server start writes to."""
+    entries = []
     for name in ("ibdata1", "ib_logfile0"):
         status = (directory / name).stat()
-        found.append([status.st_ino, status.st_mtime_ns, status.st_size])
-    return found
+        entries.append([status.st_ino, status.st_mtime_ns, status.st_size])
+    return entries
 
 
 def bootstrap(config: NodeConfig, position: str) -> MemberReport:
-    """Form the primary component from this node's data, if it still is what was elected.
+    """Form the primary component from this node's data.
 
     Raises:
-        AgentError: the position is another one; a server runs here, or another member's listens for its cluster;
-            or MariaDB did not start.
+        AgentError: the position has changed, MariaDB is running on any member, or it fails to start.
     """
-    said = report(config)
-    if not said.down:
-        raise AgentError(f"{config.name}: a server runs: `trivet-agent database settle` first")
-    if said.position != position:
+    state = report(config)
+    if not state.down:
+        raise AgentError(f"{config.name}: MariaDB is running; run `trivet-agent database settle` first")
+    if state.position != position:
         raise AgentError(
-            f"{config.name} is at {said.position or said.unreadable or 'no known position'}, not at {position}"
+            f"{config.name} is at {state.position or state.unreadable or 'an unknown position'}, not at {position}"
         )
     running = [member.name for member in config.members if member.name != config.name and listens(member.address)]
     if running:
-        raise AgentError(f"MariaDB runs on {', '.join(running)}: `trivet-agent database settle` there first")
-    allow_bootstrap(MARIADB_DIRECTORY / "grastate.dat", said)
+        raise AgentError(f"MariaDB is running on {', '.join(running)}; run `trivet-agent database settle` there first")
+    allow_bootstrap(MARIADB_DIRECTORY / "grastate.dat", state)
     try:
         run_command(["galera_new_cluster"], START_SECONDS)
     finally:
-        # The script does it too, unless it is interrupted; then the next start of any kind would bootstrap.
+        # galera_new_cluster clears the flag unless it is interrupted. A stale flag would make the next start bootstrap.
         for path in _NEW_CLUSTER_FILES:
             path.unlink(missing_ok=True)
         run_command(["systemctl", "unset-environment", _NEW_CLUSTER], SECONDS)
@@ -320,7 +304,7 @@ def bootstrap(config: NodeConfig, position: str) -> MemberReport:
 
 
 def listens(address: str) -> bool:
-    """Whether a member's server waits for its cluster, or is part of one."""
+    """Return whether the Galera port is open, which means the server is in a cluster or waiting for one."""
     try:
         with socket.create_connection((address, REPLICATION_PORT), CONNECT_SECONDS):
             return True
@@ -329,7 +313,7 @@ def listens(address: str) -> bool:
 
 
 def allow_bootstrap(path: Path, said: MemberReport) -> None:
-    """Have Galera accept the bootstrap of a member that did not leave last; the election has compared them all."""
+    """Set ``safe_to_bootstrap``, so that Galera accepts the elected member even if it was not the last to leave."""
     try:
         text = path.read_text(encoding="utf-8", errors="replace")
         owner = path.stat()
@@ -340,13 +324,13 @@ def allow_bootstrap(path: Path, said: MemberReport) -> None:
         changed, count = re.subn(r"^safe_to_bootstrap:.*$", flag, text, flags=re.MULTILINE)
         text = changed if count else f"{text.rstrip()}\n{flag}\n"
     else:
-        # Damaged. The position itself comes from InnoDB: the unit recovers it before every start.
+        # The file is corrupt or missing. The unit recovers the seqno from InnoDB before every start.
         text = f"# GALERA saved state\nversion: 2.1\nuuid:    {said.uuid}\nseqno:   -1\n{flag}\n"
     replace_file(path, text, 0o660, owner=(owner.st_uid, owner.st_gid))
 
 
 def server_runs(processes: Path = Path("/proc")) -> bool:
-    """Whether a process of the server lives here, of whatever unit."""
+    """Return whether a server process exists, inside the systemd unit or not."""
     for entry in processes.iterdir():
         if entry.name.isdigit():
             with contextlib.suppress(OSError):
@@ -356,12 +340,12 @@ def server_runs(processes: Path = Path("/proc")) -> bool:
 
 
 def databases(directory: Path) -> tuple[str, ...]:
-    """Databases beside the system's own: their folders."""
+    """List the non-system databases in a data directory."""
     try:
-        folders = {entry.name for entry in os.scandir(directory) if entry.is_dir()}
+        names = {entry.name for entry in os.scandir(directory) if entry.is_dir()}
     except FileNotFoundError:
         return ()
-    return tuple(sorted(name for name in folders - SYSTEM_DATABASES if not name.startswith((".", "#"))))
+    return tuple(sorted(name for name in names - SYSTEM_DATABASES if not name.startswith((".", "#"))))
 
 
 def _has_content(path: Path) -> bool:

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which member of a Galera cluster may form its primary component, from the reports of all members. Pure.
+"""Choose the Galera member that may bootstrap the primary component. Pure and deterministic.
 
-A member that bootstraps makes its own data the cluster's: whatever another member had beyond it is lost. So nobody does
-unless every member was heard, and all of them tell one history. Everyone who has the reports computes the same answer.
+Bootstrapping discards any transactions that other members have beyond the chosen member's position. So no member is
+elected unless all members have reported and share one history.
 
-Sources of the rules: Galera documentation, "Recovering the primary component" (the member with the highest seqno of
-one UUID is bootstrapped) and "Safe-to-bootstrap protection" (``safe_to_bootstrap`` is 1 on the last member that left,
-and on no other).
+The rules come from the Galera documentation: "Recovering the primary component" (bootstrap the member with the highest
+seqno of a common UUID) and "Safe-to-bootstrap protection" (only the last member to leave has ``safe_to_bootstrap``).
 """
 
 from __future__ import annotations
@@ -21,45 +20,45 @@ from trivet.node.health.config import Member
 from trivet.node.health.decode import decode
 
 OLDEST_SECONDS = 30.0
-"""A report older than this is no report: its member may have been started since."""
+"""Older reports are rejected, because the member may have been started since."""
 DOWN = ("inactive", "failed", "masked")
-"""States of a systemd unit whose server does not run, and is not started again by systemd."""
+"""Unit states in which the server is not running and systemd will not restart it."""
 _UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _NO_UUID = "00000000-0000-0000-0000-000000000000"
 
 
 @dataclass(frozen=True, kw_only=True)
 class MemberReport:
-    """What one member says of itself, read on its own node."""
+    """The state of one member, collected on its own node."""
 
     node: str
     age_seconds: float = 0.0
-    """How long ago this was read; ages, since the clocks of the members may differ."""
+    """An age rather than a timestamp, because the members' clocks may differ."""
     unit: str = "unknown"
     """State of ``mariadb.service``."""
     process: bool = False
-    """A server process lives, under the unit or not."""
+    """A server process exists, inside the unit or not."""
     answers: bool = False
-    """The server takes questions."""
+    """The server responds to queries."""
     component: str = ""
-    """``wsrep_cluster_status``: Primary, non-Primary, Disconnected; empty when the server does not say."""
+    """``wsrep_cluster_status``: Primary, non-Primary or Disconnected; empty if unknown."""
     synced: bool = False
-    """In the primary component, in step with it and ready; also while it is a donor."""
+    """In the primary component, synced and ready. Also true for a donor."""
     standalone: bool = False
-    """A server answers that was started without Galera."""
+    """The server responds but was started without Galera."""
     transfer: str | None = None
-    """The state transfer under way, None when there is none."""
+    """The running state transfer, if any."""
     uuid: str = ""
-    """The history that the data belongs to; empty when it is not known."""
+    """The UUID of the data's cluster history; empty if unknown."""
     seqno: int = -1
-    """The last transaction of that history in the data; -1 when it is not known."""
+    """The last transaction in the data; -1 if unknown."""
     source: str = ""
-    """Where the position is from: ``saved`` by a clean stop, ``recovered`` from InnoDB after a crash, or empty."""
+    """Origin of the position: ``saved`` by a clean shutdown, ``recovered`` from InnoDB after a crash, or empty."""
     safe_to_bootstrap: bool = False
     view_saved: bool = False
-    """A view of the last primary component is on the disk: the member did not leave it (``pc.recovery``)."""
+    """The last primary view is on disk (``pc.recovery``), so the member did not leave cleanly."""
     databases: tuple[str, ...] = ()
-    """Databases beside the system's own."""
+    """Non-system databases."""
     unreadable: str | None = None
     """Why the position could not be read."""
 
@@ -70,92 +69,82 @@ class MemberReport:
 
     @property
     def down(self) -> bool:
-        """Whether no server runs and none is about to: only then does a position stay what it is."""
+        """Whether the server is stopped and not about to start, so that its position cannot change."""
         return self.unit in DOWN and not self.process and not self.answers
 
     @property
     def position(self) -> str | None:
-        """``UUID:SEQNO`` as Galera writes it; None when it is not known."""
+        """``UUID:SEQNO`` in Galera's format, or None if unknown."""
         return f"{self.uuid}:{self.seqno}" if known(self.uuid) and self.seqno >= 0 else None
 
     @property
     def has_data(self) -> bool:
-        """Whether there is anything to lose."""
         return bool(known(self.uuid) or self.view_saved or self.databases)
 
     def to_dict(self) -> dict[str, Any]:
-        """The report as JSON-able plain data."""
         return {**asdict(self), "primary": self.primary, "down": self.down, "position": self.position}
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> MemberReport:
-        """Read what :meth:`to_dict` gave.
-
-        Raises:
-            TypeError, ValueError: ``data`` is no report.
-        """
+        """Parse the output of :meth:`to_dict`. Raise TypeError or ValueError for invalid data."""
         report = decode(cls, dict(data))
         assert isinstance(report, cls)
         return report
 
 
 def known(uuid: str) -> bool:
-    """Whether a text is the UUID of a history; the one of zeros stands for none."""
+    """Return whether the text is a cluster UUID. Galera writes all zeros when there is none."""
     return uuid != _NO_UUID and _UUID.fullmatch(uuid) is not None
 
 
 class Outcome(enum.StrEnum):
-    """What the reports of all members allow."""
-
     JOIN = "join"
-    """A primary component is there: everybody joins it, nobody bootstraps."""
+    """A primary component exists: the other members join it and none bootstraps."""
     ELECTED = "elected"
-    """One member may bootstrap, and only that one."""
+    """Exactly one member may bootstrap."""
     UNSETTLED = "unsettled"
-    """A server runs outside of a primary component, or a position waits to be recovered: not yet."""
+    """Too early: a server is running outside a primary component, or a position has not been recovered."""
     REFUSED = "refused"
-    """The evidence is incomplete or contradicts itself: a human decides."""
+    """The reports are incomplete or inconsistent: an operator must decide."""
 
 
 @dataclass(frozen=True)
 class Election:
-    """The answer, with the evidence that it rests on."""
+    """The result of an election, with its evidence."""
 
     outcome: Outcome
     reason: str
     winner: str | None = None
     position: str | None = None
-    """Of the winner: what it must still have when it acts."""
+    """The position that the winner must still be at when it bootstraps."""
     evidence: str = ""
     """A table with one line per member."""
     next_command: str | None = None
-    """What a human runs next; None when there is nothing to decide."""
+    """The command for the operator, if a manual decision is needed."""
 
     def acts(self, node: str) -> bool:
-        """Whether a node may bootstrap its own member."""
+        """Return whether the node was elected to bootstrap."""
         return self.outcome is Outcome.ELECTED and self.winner == node
 
 
 def elect(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> Election:
-    """Choose the member that may bootstrap, or say why nobody may.
+    """Choose the member that may bootstrap, or explain why none may.
 
-    Args:
-        members: all that belong to the cluster.
-        reports: by name of the member that was asked; who did not answer is not there.
+    ``reports`` is keyed by node name and omits the members that did not respond.
     """
     table = evidence(members, reports)
-    heard = {member.name: reports[member.name] for member in members if member.name in reports}
-    if primaries := sorted(name for name, report in heard.items() if report.primary):
+    received = {member.name: reports[member.name] for member in members if member.name in reports}
+    if primaries := sorted(name for name, report in received.items() if report.primary):
         return Election(Outcome.JOIN, f"{_listed(primaries)} is in a primary component", evidence=table)
-    if why := _incomplete(members, heard):
-        return Election(Outcome.REFUSED, why, evidence=table, next_command=_by_hand(members, heard))
-    if why := _unsettled(heard):
-        return Election(Outcome.UNSETTLED, why, evidence=table)
-    if why := _contradiction(heard):
-        return Election(Outcome.REFUSED, why, evidence=table, next_command=_by_hand(members, heard))
-    winner = _furthest(members, heard)
-    position = heard[winner].position
-    others = "no other member is further" if len(heard) > 1 else "it is the only member"
+    if reason := _incomplete(members, received):
+        return Election(Outcome.REFUSED, reason, evidence=table, next_command=_by_hand(members, received))
+    if reason := _unsettled(received):
+        return Election(Outcome.UNSETTLED, reason, evidence=table)
+    if reason := _contradiction(received):
+        return Election(Outcome.REFUSED, reason, evidence=table, next_command=_by_hand(members, received))
+    winner = _furthest(members, received)
+    position = received[winner].position
+    others = "no other member is ahead" if len(received) > 1 else "it is the only member"
     return Election(Outcome.ELECTED, f"{winner} is at {position}, and {others}", winner, position, table)
 
 
@@ -163,52 +152,52 @@ def _incomplete(members: Sequence[Member], heard: Mapping[str, MemberReport]) ->
     if not members:
         return "the cluster has no members"
     if missing := sorted(member.name for member in members if member.name not in heard):
-        return f"no report of {_listed(missing)}: it may have the newest data"
-    if strange := sorted(name for name, report in heard.items() if report.node != name):
-        return f"{_listed(strange)} answers as {_listed(heard[name].node for name in strange)}"
-    if old := sorted(name for name, report in heard.items() if not 0 <= report.age_seconds <= OLDEST_SECONDS):
-        return f"the report of {_listed(old)} is older than {OLDEST_SECONDS:.0f} s"
+        return f"no report from {_listed(missing)}, which may have the newest data"
+    if mismatched := sorted(name for name, report in heard.items() if report.node != name):
+        return f"{_listed(mismatched)} identifies itself as {_listed(heard[name].node for name in mismatched)}"
+    if stale := sorted(name for name, report in heard.items() if not 0 <= report.age_seconds <= OLDEST_SECONDS):
+        return f"the report from {_listed(stale)} is older than {OLDEST_SECONDS:.0f} s"
     return None
 
 
 def _unsettled(heard: Mapping[str, MemberReport]) -> str | None:
-    """Why positions may still change, or are still to be read."""
+    """Return why the positions are not final yet, or None."""
     for name, report in heard.items():
         if report.transfer is not None:
-            return f"a state transfer runs on {name} ({report.transfer})"
+            return f"a state transfer is running on {name} ({report.transfer})"
     if running := sorted(name for name, report in heard.items() if not report.down):
-        return f"MariaDB runs on {_listed(running)} in no primary component: its position is not settled"
-    if unread := sorted(
+        return f"MariaDB is running on {_listed(running)} outside a primary component, so its position may change"
+    if unrecovered := sorted(
         name for name, report in heard.items() if report.unreadable is None and report.position is None
     ):
-        return f"the position of {_listed(unread)} is not recovered yet"
+        return f"the position of {_listed(unrecovered)} has not been recovered yet"
     return None
 
 
 def _contradiction(heard: Mapping[str, MemberReport]) -> str | None:
-    """Why positions that will not change do not tell one history."""
+    """Return why the final positions are inconsistent, or None."""
     unreadable = {name: report for name, report in heard.items() if report.position is None or report.unreadable}
     if unreadable:
-        told = "; ".join(f"{name}: {report.unreadable}" for name, report in sorted(unreadable.items()))
-        return f"a position cannot be read ({told})"
+        details = "; ".join(f"{name}: {report.unreadable}" for name, report in sorted(unreadable.items()))
+        return f"cannot read the position of every member ({details})"
     if len({report.uuid for report in heard.values()}) > 1:
-        return "the members' data has more than one history (their UUIDs differ)"
-    last = sorted(name for name, report in heard.items() if report.safe_to_bootstrap)
-    if len(last) > 1:
-        return f"{_listed(last)} each say that they left last: there may have been two clusters"
-    if last and any(report.seqno > heard[last[0]].seqno for report in heard.values()):
-        return f"{last[0]} says that it left last, and another member is further"
+        return "the members have different cluster histories (their UUIDs differ)"
+    left_last = sorted(name for name, report in heard.items() if report.safe_to_bootstrap)
+    if len(left_last) > 1:
+        return f"{_listed(left_last)} are all marked as the last to leave; there may have been two clusters"
+    if left_last and any(report.seqno > heard[left_last[0]].seqno for report in heard.values()):
+        return f"{left_last[0]} is marked as the last to leave, but another member is ahead of it"
     return None
 
 
 def _furthest(members: Iterable[Member], heard: Mapping[str, MemberReport]) -> str:
-    """The member with the highest seqno; of several the one with the lowest id."""
+    """Return the member with the highest seqno. The lowest node ID breaks a tie."""
     known_members = [member for member in members if member.name in heard]
     return max(known_members, key=lambda member: (heard[member.name].seqno, -member.node_id)).name
 
 
 def _by_hand(members: Sequence[Member], heard: Mapping[str, MemberReport]) -> str | None:
-    """The command with which a human who has weighed the evidence bootstraps the furthest member that is known."""
+    """Return the command with which an operator can bootstrap the most advanced known member."""
     readable = {name: report for name, report in heard.items() if report.position is not None}
     if not readable:
         return None
@@ -218,18 +207,17 @@ def _by_hand(members: Sequence[Member], heard: Mapping[str, MemberReport]) -> st
 
 
 def recovers_itself(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> bool:
-    """Whether the primary component may come back without anybody's help, by ``pc.recovery``.
+    """Return whether ``pc.recovery`` can restore the primary component automatically.
 
-    It does once all members of the last view are there; who left cleanly has no view any more.
+    It needs every member of the last view. A member that left cleanly has no saved view.
     """
     return all(member.name in reports and reports[member.name].view_saved for member in members)
 
 
 def formation(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> str | None:
-    """How a converge may start the cluster: ``join``, ``bootstrap`` a new one, or ``recover`` by itself.
+    """Return how a converge may start the cluster: ``join``, ``bootstrap`` (a new cluster) or ``recover``.
 
-    None when there is data and no primary component: then only an election may form one. A single member is its own
-    majority: it has nobody to disagree with.
+    Return None if there is data but no primary component, which needs an election. A single member can always recover.
     """
     if any(report.primary for report in reports.values()):
         return "join"
@@ -241,7 +229,7 @@ def formation(members: Sequence[Member], reports: Mapping[str, MemberReport]) ->
 
 
 def evidence(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> str:
-    """A table for a human: what every member says."""
+    """Format the members' reports as a table."""
     rows: list[tuple[str, ...]] = [
         ("node", "unit", "component", "uuid", "seqno", "position", "left last", "view saved", "problem")
     ]
@@ -250,10 +238,10 @@ def evidence(members: Sequence[Member], reports: Mapping[str, MemberReport]) -> 
         if report is None:
             rows.append((member.name, "-", "-", "-", "-", "-", "-", "-", "no report"))
             continue
-        problem = report.unreadable or report.transfer or ("" if report.down or report.primary else "runs")
-        words = (report.unit, report.component, report.uuid, str(report.seqno), report.source)
-        marks = tuple("yes" if mark else "no" for mark in (report.safe_to_bootstrap, report.view_saved))
-        rows.append((member.name, *(word or "-" for word in words), *marks, problem or "-"))
+        problem = report.unreadable or report.transfer or ("" if report.down or report.primary else "running")
+        values = (report.unit, report.component, report.uuid, str(report.seqno), report.source)
+        flags = tuple("yes" if flag else "no" for flag in (report.safe_to_bootstrap, report.view_saved))
+        rows.append((member.name, *(value or "-" for value in values), *flags, problem or "-"))
     widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
     lines = ("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)) for row in rows)
     return "\n".join(line.rstrip() for line in lines)

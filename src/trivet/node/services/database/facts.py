@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of its MariaDB."""
+"""Facts about a node's MariaDB."""
 
 from __future__ import annotations
 
@@ -8,50 +8,49 @@ from dataclasses import dataclass
 from trivet.node.health.facts import ServiceFacts
 
 LONG_SECONDS = 30.0
-"""How long a client may keep a transaction, a lock or a statement before it is told of: a change would cut it."""
+"""A transaction, lock or statement that lasts this long is reported, because a switchover would interrupt it."""
 HUGE_ROWS = 1_000_000
-"""Rows that one transaction has changed. Galera sends it as a whole when it commits, and every member applies it alone:
-meanwhile nobody's writes are through."""
+"""Rows changed by one transaction. Galera replicates it whole at commit, and all other writes stall until every member
+has applied it."""
 UNLIMITED_BYTES = 2147483647
-"""``wsrep_max_ws_size`` at its maximum. Below it MariaDB 10.11 refuses statements that use temporary tables, such as an
-UPDATE that joins a derived table, with error 4165 (MDEV-28750): Magento saves prices by them."""
+"""The maximum of ``wsrep_max_ws_size``. With a lower value, MariaDB 10.11 rejects statements that use temporary tables
+with error 4165 (MDEV-28750). Magento saves prices with such a statement, an UPDATE that joins a derived table."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Client:
-    """A client of MariaDB, and what it keeps."""
+    """A client connection, with its transaction and locks."""
 
     number: int
     user: str = ""
     host: str = ""
-    """Address and port; ``localhost`` for one that comes by the socket."""
+    """Address and port, or ``localhost`` for a Unix socket connection."""
     idle: bool = False
-    """Whether the server waits for its next statement."""
     seconds: float = 0.0
     """How long it has been idle, or its statement has been running."""
     statement: str = ""
-    """Its beginning; empty for an idle one."""
+    """The start of the running statement; empty if idle."""
     transaction_seconds: float | None = None
-    """How old its transaction is; None without one."""
+    """None outside a transaction."""
     rows: int = 0
-    """How many rows the transaction has changed."""
+    """Rows changed by the transaction."""
     lock: str = ""
-    """A lock that it holds, of ``GET_LOCK``, ``LOCK TABLES`` or a table of its transaction."""
+    """One lock that it holds: from ``GET_LOCK``, from ``LOCK TABLES``, or on a table of its transaction."""
     lock_seconds: float = 0.0
-    """How long it has held the oldest of its locks."""
+    """Age of its oldest lock."""
     other_lock_seconds: float | None = None
-    """The same without those of ``GET_LOCK``; None when it holds no other."""
+    """Age of its oldest lock other than a ``GET_LOCK``; None if it has none."""
 
     @property
     def kept_seconds(self) -> float:
-        """How long it has kept what a closed connection would take from it."""
+        """How long it has held state that closing the connection would lose."""
         return max(self._worked_seconds, self.lock_seconds)
 
     @property
     def is_singleton(self) -> bool:
-        """Whether it has kept a lock of ``GET_LOCK`` for LONG_SECONDS, and nothing else for so long.
+        """Whether a ``GET_LOCK`` is the only thing that it has held for LONG_RUNNING_SECONDS.
 
-        So does a program of which only one may run: Magento's queue consumers hold one for hours.
+        Single-instance programs behave like this. Magento's queue consumers hold such a lock for hours.
         """
         return self.lock_seconds >= LONG_SECONDS > self._worked_seconds
 
@@ -63,13 +62,13 @@ class Client:
 
 @dataclass(frozen=True, kw_only=True)
 class DatabaseFacts(ServiceFacts):
-    """The node's own mariadbd as a member of the Galera cluster."""
+    """The Galera status of the node's MariaDB."""
 
     NAME = "database"
 
     unit: str = "unknown"
     wsrep: bool = False
-    """True when replication is on; a database of one node may do without."""
+    """Whether replication is enabled. A single node may run without it."""
     cluster_status: str = ""
     state: str = ""
     """``wsrep_local_state_comment``: Synced, Donor/Desynced, Joined, Joining … or Initialized."""
@@ -86,16 +85,16 @@ class DatabaseFacts(ServiceFacts):
     auto_increment_offset: int = 0
     version: str = ""
     transfer: str | None = None
-    """The state transfer under way on this node (its process), None when there is none."""
+    """The name of the running state transfer script, if any."""
     saved_uuid: str = ""
     saved_seqno: int = -1
-    """From ``grastate.dat``: what a stopped member would start from; -1 while it runs and after a crash."""
+    """From ``grastate.dat``. It is -1 while the server runs and after a crash."""
     safe_to_bootstrap: bool = False
     transaction_limit_bytes: int = UNLIMITED_BYTES
     lasting: tuple[Client, ...] = ()
-    """Those that come by a proxy and have kept something for LONG_SECONDS."""
+    """Proxied clients that have held state for LONG_RUNNING_SECONDS."""
     huge: tuple[Client, ...] = ()
-    """Those whose transaction has changed HUGE_ROWS or more."""
+    """Clients with a transaction that has changed at least HUGE_ROWS rows."""
 
 
 FACTS = DatabaseFacts

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A MariaDB that does not run, does not answer or is out of step, and the outage of all of them."""
+"""Detect and repair a stopped, hung or out-of-sync MariaDB, and the loss of the primary component."""
 
 from __future__ import annotations
 
@@ -29,27 +29,27 @@ from trivet.node.services.database.facts import DatabaseFacts
 from trivet.node.services.proxy.facts import WRITER_BACKEND, ProxiesFacts
 
 PC_RECOVERY_LOOKS = 12
-"""How long the members of a saved view may take to find each other before anybody is stopped for its position."""
+"""Health checks to wait for ``pc.recovery`` before members are stopped to recover their positions."""
 NEW_COPY_OF_DATABASE = (
     f"systemctl stop mariadb && mv {MARIADB_DIRECTORY} {MARIADB_DIRECTORY}.damaged && "
     f"install -d -o mysql -g mysql {MARIADB_DIRECTORY} && systemctl start mariadb"
 )
-"""With an empty directory a member asks the others for a whole copy (tried with MariaDB 10.11). Left to a human:
-what is set aside may not have room beside the copy, and whether it is needed no machine can tell."""
+"""With an empty data directory, MariaDB 10.11 requests a full state transfer. Only an operator runs this: the disk may
+not hold both copies, and the agent cannot know whether the old data is needed."""
 SETTLE = "settle"
-"""Stop a MariaDB without a primary component and recover its position."""
+"""Stop a MariaDB that has no primary component and recover its position."""
 BOOTSTRAP = "bootstrap"
-"""Form Galera's primary component here."""
+"""Bootstrap the primary component on this node."""
 
 
 def serves_database(facts: NodeFacts) -> bool:
-    """Whether a member takes queries as part of the cluster."""
+    """Return whether the member is in the primary component and ready for queries."""
     database = facts.of(DatabaseFacts)
     return database.error is None and database.cluster_status == "Primary" and database.ready
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with this node's MariaDB, or with the whole cluster."""
+    """Yield the problems of the local MariaDB or of the whole cluster."""
     database = view.own.of(DatabaseFacts)
     if database.transfer is not None:
         return
@@ -64,16 +64,16 @@ def symptoms(view: View) -> Iterator[Symptom]:
             service="database",
             subject="mariadb",
             problem="out of step",
-            reason=f"is {database.state or 'in no state'} in a component that is {database.cluster_status or 'none'}",
+            reason=f"has state {database.state or 'unknown'} and cluster status {database.cluster_status or 'unknown'}",
             looks=DISTURBED_LOOKS,
-            # Not a restart: a member whose state transfer failed half-way does not end by itself (seen in 10.11).
+            # Kill instead of restart: MariaDB 10.11 does not exit after a state transfer has failed halfway.
             remedy=Remedy(KILL, ("mariadb",)) if view.served_elsewhere(serves_database) else None,
             alone=True,
         )
 
 
 def _huge_transactions(view: View) -> Iterator[Symptom]:
-    """Transactions so large that their commit will hold everybody's writes back, each told once by its connection."""
+    """Yield one symptom for each transaction that is large enough to stall all writes when it commits."""
     names = {member.address: member.name for member in view.config.members}
     for client in view.own.of(DatabaseFacts).huge:
         yield Symptom(
@@ -82,15 +82,15 @@ def _huge_transactions(view: View) -> Iterator[Symptom]:
             problem="huge transaction",
             reason=words(client, names),
             looks=1,
-            # Whether its work may be lost, and the roll-back takes long as well, is not a machine's to decide.
+            # No automatic repair: killing it loses its work, and the rollback is slow too.
             next_command=f"ssh {view.config.address} mariadb-admin kill {client.number}",
         )
 
 
 def _primary_somewhere(view: View) -> bool:
-    """Whether a member is in a primary component: it says so, or this node's HAProxy finds it ready.
+    """Return whether any member is in a primary component, according to its report or the local HAProxy.
 
-    HAProxy asks the databases themselves, so a cluster whose agents are dead is not taken for one that is down.
+    HAProxy checks the databases directly, so dead agents are not mistaken for a cluster outage.
     """
     others = {member.name for member in view.config.members} - {view.config.name}
     writers = view.own.of(ProxiesFacts).backend(WRITER_BACKEND) if view.own.of(ProxiesFacts).error is None else ()
@@ -99,27 +99,27 @@ def _primary_somewhere(view: View) -> bool:
 
 
 def _out_of_step(view: View) -> bool:
-    """Whether this member is not where a member that catches up, or helps another to, may be."""
+    """Return whether the member is disconnected or in a state that is not part of a normal state transfer."""
     database = view.own.of(DatabaseFacts)
     if database.cluster_status != "Primary" or not database.connected:
         return True
-    # Joining, Joiner, Joined, Donor/Desynced and Waiting come and go by themselves.
+    # Joining, Joiner, Joined, Donor/Desynced and Waiting are transient.
     return database.state in ("", "Initialized", "Inconsistent", "Disconnected")
 
 
 def _outage(view: View) -> Iterator[Symptom]:
-    """No member that was heard is in a primary component: MariaDB's own recovery, then an election."""
+    """Handle a cluster without a primary component: wait for ``pc.recovery``, then hold an election."""
     if any(_withheld(facts) for facts in view.heard.values()):
-        return  # Somebody stops or starts the members on purpose.
+        return  # The members are being stopped or started on purpose.
     members = view.config.members
     election = elect(members, view.reports)
-    looks = PC_RECOVERY_LOOKS if recovers_itself(members, view.reports) else OUTAGE_LOOKS
+    checks = PC_RECOVERY_LOOKS if recovers_itself(members, view.reports) else OUTAGE_LOOKS
     outage = Symptom(
         service="database",
         subject="galera",
         problem="no primary component",
         reason=f"no member is in a primary component; {election.reason}",
-        looks=looks,
+        looks=checks,
         cluster_wide=True,
         each_its_part=True,
         next_command=election.next_command,
@@ -128,22 +128,22 @@ def _outage(view: View) -> Iterator[Symptom]:
 
 
 def _withheld(facts: NodeFacts) -> bool:
-    """Whether somebody keeps a member's database out on purpose."""
+    """Return whether the member's database is drained or disabled."""
     return facts.drained("database") is not None or "mariadb" in facts.host.disabled_units
 
 
 def _part_in(view: View, election: Election, outage: Symptom) -> Symptom:
-    """The outage with this node's part in forming the primary component."""
-    own = view.reports.get(view.config.name)
-    if own is None or election.outcome is Outcome.REFUSED:
+    """Add the repair action that this node must take, if any, to the outage symptom."""
+    own_report = view.reports.get(view.config.name)
+    if own_report is None or election.outcome is Outcome.REFUSED:
         return replace(outage, reason=f"{outage.reason}\n{election.evidence}")
     if election.acts(view.config.name) and election.position:
-        # Nothing that is at rest can change any more: there is nothing to wait for.
+        # All members are stopped and their positions are final, so there is no reason to wait.
         bootstrap = Remedy(BOOTSTRAP, (election.position,))
         return replace(outage, remedy=bootstrap, alone=True, looks=min(outage.looks, DOWN_LOOKS))
     transfer = any(report.transfer for report in view.reports.values())
-    hung = own.unit == "active" and not own.answers
-    unsettled = not own.down or (own.position is None and own.unreadable is None)
+    hung = own_report.unit == "active" and not own_report.answers
+    unsettled = not own_report.down or (own_report.position is None and own_report.unreadable is None)
     if election.outcome is Outcome.UNSETTLED and unsettled and not hung and not transfer:
         return replace(outage, remedy=Remedy(SETTLE))
     return replace(outage, waits=not hung)
@@ -151,7 +151,7 @@ def _part_in(view: View, election: Election, outage: Symptom) -> Symptom:
 
 def _settle(_arguments: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
     run_transient("database", "settle", seconds=STOP_SECONDS)
-    return "MariaDB is at rest, its position is known"
+    return "stopped MariaDB and recovered its position"
 
 
 def _bootstrap(arguments: Sequence[str], _config: NodeConfig, _data: Mapping[str, Any]) -> str:
@@ -168,11 +168,11 @@ def _waits_for_others(view: View, unit: str) -> bool:
 
 
 def _advice_after_falls(view: View, unit: str) -> str:
-    """What to do about damaged data while others serve: no machine may do that."""
+    """Suggest a manual resync if other members are serving. The agent never discards data itself."""
     if unit != "mariadb" or not any(serves_database(facts) for facts in view.peers.values()):
         return ""
-    way = f"ssh {view.config.address} '{NEW_COPY_OF_DATABASE}'"
-    return f"; if its data is damaged, have it take a whole copy of the others: {way}"
+    command = f"ssh {view.config.address} '{NEW_COPY_OF_DATABASE}'"
+    return f"; if its data is corrupt, resync it from the other members: {command}"
 
 
 REPAIR = Repair(

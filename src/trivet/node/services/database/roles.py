@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is the database writer: what HAProxy thinks, which decides it. Pure."""
+"""Determine the database writer from the state of HAProxy, which chooses it. Pure."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from trivet.node.services.proxy.facts import HOLD_SERVER, WRITER_BACKEND, Proxie
 
 
 def proxy_writer(proxies: ProxiesFacts) -> str | None:
-    """The node to which one HAProxy sends the next writing connection; None when it has nobody.
+    """Return the node to which one HAProxy sends the next write connection, or None.
 
-    HAProxy's own order: the server in the stick table unless it is down or in maintenance (a drained one
-    still gets what sticks to it), else the first usable active server, else the first usable backup.
+    HAProxy prefers the server in the stick table unless it is down or in maintenance (a draining server keeps its
+    sticky traffic), then the first usable active server, then the first usable backup.
     """
     if _sticks(proxies):
         return proxies.sticky_writer
@@ -28,7 +28,7 @@ def _sticks(proxies: ProxiesFacts) -> bool:
 
 
 def writers(facts: ClusterFacts) -> dict[str, str]:
-    """The writer that each HAProxy sticks to, by the proxy's node; one that has not decided yet is left out."""
+    """Map each proxy's node to its sticky writer, omitting proxies that have not chosen one."""
     return {
         name: proxies.sticky_writer
         for name, node in answering(facts).items()
@@ -37,11 +37,11 @@ def writers(facts: ClusterFacts) -> dict[str, str]:
 
 
 def writer(facts: ClusterFacts) -> str | None:
-    """The one writer, when all proxies that have decided agree on it; None when they do not, or nobody can be.
+    """Return the writer that the proxies agree on, or None if they disagree or none is available.
 
-    While no proxy has decided, it is the one that all of them would take next.
+    If no proxy has chosen one yet, return the node that all of them would choose next.
     """
     proxies = [node.of(ProxiesFacts) for node in answering(facts).values()]
-    named: set[str | None] = set(writers(facts).values())
-    named = named or {proxy_writer(item) for item in proxies if item.error is None}
-    return named.pop() if len(named) == 1 else None
+    candidates: set[str | None] = set(writers(facts).values())
+    candidates = candidates or {proxy_writer(item) for item in proxies if item.error is None}
+    return candidates.pop() if len(candidates) == 1 else None

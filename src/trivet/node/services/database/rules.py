@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""MariaDB Galera: Primary, Synced, ready, connected, all members there, one cluster, one writer."""
+"""Health rules for Galera: every member is Primary, Synced, ready and connected, with one cluster and one writer."""
 
 from __future__ import annotations
 
@@ -17,17 +17,16 @@ from trivet.node.services.proxy.findings import hold_findings, server_findings
 
 SERVICE = "database"
 _TRANSFER_STATES = ("Joining", "Joiner", "Donor", "Joined", "Waiting")
-"""How ``wsrep_local_state_comment`` begins while a member catches up, or helps another to."""
+"""Prefixes of ``wsrep_local_state_comment`` on the joiner or donor of a state transfer."""
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the databases of all nodes."""
-    looked_at = (_of_node(cluster, node, facts) for node, facts in cluster.members())
-    own = [finding for finding in looked_at if finding is not None]
-    yield from own
+    results = (_of_node(cluster, node, facts) for node, facts in cluster.members())
+    node_findings = [finding for finding in results if finding is not None]
+    yield from node_findings
     yield from _notes(cluster)
     yield from _of_cluster(cluster)
-    yield from server_findings(cluster, SERVICE, ("db_writer", "db_reader"), own)
+    yield from server_findings(cluster, SERVICE, ("db_writer", "db_reader"), node_findings)
     yield from hold_findings(cluster, SERVICE, ("db_writer",))
     yield from _of_writer(cluster)
 
@@ -35,58 +34,58 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
 def _of_node(cluster: Cluster, node: str, facts: NodeFacts) -> Finding | None:
     database = facts.of(DatabaseFacts)
     if database.transfer is not None:
-        reason = f"a state transfer runs ({database.transfer})"
+        reason = f"a state transfer is running ({database.transfer})"
         return Finding(SERVICE, node, State.BUSY, reason, cluster.logs(node, "mariadb"))
-    if silent := cluster.silent(SERVICE, node, database, "mariadb", database.unit):
-        return silent
+    if unreachable := cluster.silent(SERVICE, node, database, "mariadb", database.unit):
+        return unreachable
     if not database.wsrep:
         if cluster.expectation.count == 1:
             return None
-        return Finding(SERVICE, node, State.BROKEN, "does not replicate", cluster.logs(node, "mariadb"))
-    found = _membership(database, facts.of(BackupFacts))
-    if found is None:
+        return Finding(SERVICE, node, State.BROKEN, "replication is disabled", cluster.logs(node, "mariadb"))
+    problem = _membership(database, facts.of(BackupFacts))
+    if problem is None:
         return None
-    return Finding(SERVICE, node, *found, cluster.on(node, "trivet-agent database status"))
+    return Finding(SERVICE, node, *problem, cluster.on(node, "trivet-agent database status"))
 
 
 def _notes(cluster: Cluster) -> Iterator[Finding]:
-    """What an operator should know, and what is not wrong with a member."""
+    """Yield informational findings, which do not make a member unhealthy."""
     names = {item.address: item.name for item in cluster.expectation.machines}
     for node, facts in cluster.members():
         database = facts.of(DatabaseFacts)
         if database.transaction_limit_bytes < UNLIMITED_BYTES:
             reason = (
-                f"limits a transaction to {database.transaction_limit_bytes // 2**20} MiB: with any limit MariaDB "
-                f"refuses an UPDATE that joins a derived table (error 4165, MDEV-28750), by which Magento saves a "
-                f"price; set database_max_transaction_mib to 0"
+                f"transaction size is limited to {database.transaction_limit_bytes // 2**20} MiB; with any limit, "
+                f"MariaDB rejects an UPDATE that joins a derived table (error 4165, MDEV-28750), which Magento uses "
+                f"to save prices; set database_max_transaction_mib to 0"
             )
             yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.on(node, "trivet-agent database status"))
         for client in database.huge:
             command = cluster.on(node, f"mariadb-admin kill {client.number}")
-            yield Finding(SERVICE, node, State.HEALTHY, f"a huge transaction: {words(client, names)}", command)
+            yield Finding(SERVICE, node, State.HEALTHY, f"very large transaction: {words(client, names)}", command)
 
 
 def _membership(database: DatabaseFacts, backup: BackupFacts) -> tuple[State, str] | None:
-    """What is wrong with a replicating member that answers, or what it does beside serving."""
+    """Return the state and reason to report for a responding Galera member, or None."""
     if backup.made_by and database.cluster_status == "Primary" and database.state.startswith("Donor"):
-        return State.HEALTHY, f"holds no writer back while a backup is made of it ({backup.made_by})"
+        return State.HEALTHY, f"is desynced for a backup, so it does not slow down writes ({backup.made_by})"
     if database.cluster_status == "Primary" and database.state.startswith(_TRANSFER_STATES):
         return State.BUSY, f"is {database.state}"
     if database.cluster_status != "Primary":
-        return State.BROKEN, f"is in no primary component ({database.cluster_status}, {database.state})"
+        return State.BROKEN, f"is not in a primary component ({database.cluster_status}, {database.state})"
     if not database.connected:
         return State.BROKEN, "is not connected to the cluster"
     if database.state != "Synced":
-        return State.BROKEN, f"is {database.state or 'in no state'}, not Synced"
+        return State.BROKEN, f"is {database.state or 'in an unknown state'}, not Synced"
     if not database.ready:
         return State.BROKEN, "is Synced, but not ready for queries"
     if database.flow_control:
-        return State.BUSY, f"flow control holds writes back (receive queue {database.receive_queue})"
+        return State.BUSY, f"flow control is delaying writes (receive queue {database.receive_queue})"
     return None
 
 
 def _members(cluster: Cluster) -> dict[str, DatabaseFacts]:
-    """The members that answer and replicate in a primary component."""
+    """Return the responding members that are in a primary component."""
     return {
         node: database
         for node, facts in cluster.members()
@@ -98,8 +97,8 @@ def _members(cluster: Cluster) -> dict[str, DatabaseFacts]:
 
 def _of_cluster(cluster: Cluster) -> Iterator[Finding]:
     members = _members(cluster)
-    if not members and (lost := _outage(cluster)):
-        yield lost
+    if not members and (outage := _outage(cluster)):
+        yield outage
     uuids: dict[str, list[str]] = {}
     for node, database in members.items():
         uuids.setdefault(database.cluster_uuid, []).append(node)
@@ -111,29 +110,29 @@ def _of_cluster(cluster: Cluster) -> Iterator[Finding]:
     if not sizes:
         return
     absent = frozenset(node.name for node in cluster.expectation.nodes) - members.keys()
-    passing = frozenset(node for node, facts in cluster.members() if _on_its_way(facts.of(DatabaseFacts)))
-    counted = ", ".join(f"{node} counts {size}" for node, size in sizes.items())
-    reason = f"the cluster should have {expected} members: {counted}"
+    transitioning = frozenset(node for node, facts in cluster.members() if _on_its_way(facts.of(DatabaseFacts)))
+    size_summary = ", ".join(f"{node} sees {size}" for node, size in sizes.items())
+    reason = f"the cluster should have {expected} members: {size_summary}"
     if absent:
-        reason += f"; absent: {listed(absent)}"
+        reason += f"; missing: {listed(absent)}"
     command = cluster.on(next(iter(sizes)), "trivet-agent database status")
-    yield Finding(SERVICE, None, cluster.absence(SERVICE, absent, passing), reason, command)
+    yield Finding(SERVICE, None, cluster.absence(SERVICE, absent, transitioning), reason, command)
 
 
 def _outage(cluster: Cluster) -> Finding | None:
-    """Nobody that was asked is left whom a member could join; None for a single server, and when one may be."""
-    looked_at = dict(cluster.members())
-    replicate = cluster.expectation.count > 1
-    if not looked_at or not replicate or not all(_is_out(facts.of(DatabaseFacts)) for facts in looked_at.values()):
+    """Report an outage if every checked member of a multi-node cluster is known to be outside a primary component."""
+    members = dict(cluster.members())
+    is_clustered = cluster.expectation.count > 1
+    if not members or not is_clustered or not all(_is_out(facts.of(DatabaseFacts)) for facts in members.values()):
         return None
-    reason = f"no member is in a primary component (asked: {listed(list(looked_at))})"
+    reason = f"no member is in a primary component (checked: {listed(list(members))})"
     return Finding(
         SERVICE, None, State.BROKEN, reason, f"trivet recover {cluster.expectation.argument} database --plan"
     )
 
 
 def _is_out(database: DatabaseFacts) -> bool:
-    """Whether a member certainly is in no primary component: one that starts or is slow may be in it."""
+    """Return whether a member is known to be outside a primary component. A starting or slow one may be inside."""
     if _on_its_way(database):
         return False
     if database.error is None:
@@ -150,12 +149,12 @@ def _of_writer(cluster: Cluster) -> Iterator[Finding]:
         if facts.of(ProxiesFacts).error is None and proxy_writer(facts.of(ProxiesFacts)) is None:
             command = cluster.on(node, "trivet-agent proxy states")
             yield Finding(SERVICE, node, State.BROKEN, "its HAProxy has no writer", command)
-    named = writers(dict(cluster.machines()))
-    if len(set(named.values())) > 1:
-        seen = ", ".join(f"{proxy}: {name}" for proxy, name in named.items())
-        command = cluster.on(next(iter(named)), "trivet-agent proxy states")
-        # Galera takes writes anywhere, and the proxies tell each other within moments.
-        reason = f"the proxies do not agree on the writer ({seen})"
+    proxy_writers = writers(dict(cluster.machines()))
+    if len(set(proxy_writers.values())) > 1:
+        summary = ", ".join(f"{proxy}: {name}" for proxy, name in proxy_writers.items())
+        command = cluster.on(next(iter(proxy_writers)), "trivet-agent proxy states")
+        # Only BUSY: Galera accepts writes on any member, and the proxies synchronize quickly.
+        reason = f"the proxies disagree on the writer ({summary})"
         yield Finding(SERVICE, None, State.BUSY, reason, command)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Questions to this node's mariadbd, as root by its socket."""
+"""Run SQL on the local MariaDB as root, over its Unix socket."""
 
 from __future__ import annotations
 
@@ -9,27 +9,27 @@ from trivet.node.health.config import MARIADB_SOCKET
 from trivet.node.health.external import Deadline, NoAnswer, NotRunning, run
 
 _NO_SERVER = re.compile(r"ERROR 2002 \(HY000\).*\((2|111)\)")
-"""The client's words for a socket that is not there (2) or that nobody listens on (111)."""
+"""The client's error when the socket does not exist (2) or refuses the connection (111)."""
 
 
 def ask(statements: str, deadline: Deadline, *, go_on: bool = False) -> str:
-    """Run statements and return their rows, one a line, with tabs between the values as they are.
+    """Run statements and return the rows, one per line, as unescaped tab-separated values.
 
     Args:
-        go_on: run the others also after one was refused, which is no error then.
+        ignore_errors: continue after a failed statement, and do not raise for it.
 
     Raises:
-        NotRunning: no server listens on the socket.
-        NoAnswer: the server did not answer in time, or refused a statement.
+        NotRunning: nothing listens on the socket.
+        NoAnswer: the query timed out or a statement failed.
     """
     output = run(
         [
             "mariadb",
-            # Not the node's own option files: a [client] section there may point at the proxy.
+            # Skip the node's option files: their [client] section may point at the proxy.
             "--defaults-file=/dev/null",
             "--user=root",
             f"--socket={MARIADB_SOCKET}",
-            # MariaDB 11 encrypts even on its socket, which takes the client three times as long.
+            # MariaDB 11 uses TLS even on its socket, which triples the client's run time.
             "--skip-ssl",
             "--connect-timeout=2",
             "--batch",
@@ -40,8 +40,8 @@ def ask(statements: str, deadline: Deadline, *, go_on: bool = False) -> str:
         ],
         deadline,
     )
-    refused_statement = " at line " in output.complaint
-    if output.code != 0 and not (go_on and refused_statement):
-        kind = NotRunning if _NO_SERVER.search(output.complaint) else NoAnswer
-        raise kind(f"mariadb: {output.complaint}")
+    statement_failed = " at line " in output.complaint
+    if output.code != 0 and not (go_on and statement_failed):
+        error_type = NotRunning if _NO_SERVER.search(output.complaint) else NoAnswer
+        raise error_type(f"mariadb: {output.complaint}")
     return output.stdout

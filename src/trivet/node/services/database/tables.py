@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What MariaDB calls the tables of a database: there are more kinds than base tables."""
+"""SQL conditions that select tables by type in ``information_schema.TABLES``."""
 
 from __future__ import annotations
 
 WITH_ROWS = "TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')"
-"""Tables that have rows; a system-versioned one has those of before, too."""
+"""Tables that store rows. A system-versioned table also stores their history."""
 ALL = "TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')"
-"""Everything that ``RENAME TABLE`` takes to another database: all but views."""
+"""Everything that ``RENAME TABLE`` can move to another database, which excludes views."""

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The shop's names: watchers agree on the addresses that answer, and gdnsd or a provider's zone has those alone."""
+"""DNS failover: a watcher on each node agrees on the healthy addresses and publishes them to gdnsd or a provider."""

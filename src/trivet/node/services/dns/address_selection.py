@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which addresses the names should have, and which node tells a provider. Pure: the caller says what time it is."""
+"""Choose the addresses to publish and the node that updates the DNS provider. Pure: the caller supplies the time."""
 
 from __future__ import annotations
 
@@ -9,25 +9,25 @@ from collections.abc import Sequence
 from trivet.node.services.dns.facts import DnsFacts
 
 DEAD_SECONDS = 3.5
-"""An address leaves when nobody has found it answering for so long. keepalived needs up to 2 s to move one, and the
-news of that up to 1 s. The promise is 5 s."""
+"""An address is removed when no node has seen it respond for this long. keepalived needs up to 2 s to move an address,
+and the watchers up to 1 s to share that. The documented limit is 5 s."""
 BACK_SECONDS = 2.0
-"""It returns when it has answered for so long."""
+"""A removed address is restored after it has responded for this long."""
 HEARD_SECONDS = 2.0
-"""A watcher that was silent for longer has no vote."""
+"""A watcher loses its vote when it has not reported for this long."""
 STALL_SECONDS = 1.5
-"""A watcher that did not run for so long has missed too much to judge."""
+"""A watcher that was suspended for this long must observe again before it decides."""
 NEVER = -math.inf
 
 
 class AddressSelector:
-    """What one watcher knows. Moments are seconds of a monotonic clock.
+    """One watcher's view of the addresses. Timestamps are monotonic seconds.
 
     Args:
-        members: the service nodes, in the order in which they are preferred as the writer.
+        members: the service nodes, in order of preference as the writer.
         moving: the gateway addresses.
-        fixed: those of other machines that stand for the whole shop.
-        edges: those of edges. They are left out even when all of them are dead.
+        fixed: addresses of other machines that serve the whole shop.
+        edges: edge addresses. Unlike the others, these are removed even when all of them are dead.
     """
 
     def __init__(
@@ -42,37 +42,37 @@ class AddressSelector:
         self._doubted = self._decided = self._began = self._alone = self._not_chosen = NEVER
         self._answers: tuple[str, ...] = ()
 
-    def saw(self, address: str, moment: float) -> None:
-        """An address has answered. One that only another node knows of, in the middle of a converge, does not count."""
+    def record_response(self, address: str, moment: float) -> None:
+        """Record that an address responded. Ignore unknown addresses, which a peer may report during a converge."""
         if address in self._seen:
             self._seen[address] = max(self._seen[address], moment)
 
-    def heard(self, node: str, report: DnsFacts, asked: float) -> None:
-        """Another watcher has reported.
+    def record_report(self, node: str, report: DnsFacts, asked: float) -> None:
+        """Record another watcher's report.
 
         Args:
-            asked: when the question was sent. Counted from then, what goes round among the nodes never gets younger.
+            requested_at: when the request was sent. Ages count from then, so relaying never makes them newer.
         """
         self._heard[node] = (asked, report.follows)
         for address, age in report.seen.items():
-            self.saw(address, asked - age)
+            self.record_response(address, asked - age)
 
-    def doubt(self, moment: float) -> None:
-        """A node serves while its watcher is silent: it may hold any gateway address."""
+    def mark_uncertain(self, moment: float) -> None:
+        """Keep all gateway addresses for now: a node that serves but has no working watcher may hold any of them."""
         self._doubted = max(self._doubted, moment)
 
     def decide(self, now: float) -> DnsFacts:
-        """The report of this moment. To be called several times a second."""
+        """Return the current report. Must be called several times per second."""
         if now - self._decided > STALL_SECONDS:
             self._began = self._alone = now
         self._decided = now
-        votes = {node: choice for node, (moment, choice) in self._heard.items() if now - moment < HEARD_SECONDS}
+        votes = {node: choice for node, (timestamp, choice) in self._heard.items() if now - timestamp < HEARD_SECONDS}
         follows = next(node for node in self._members if node == self._name or node in votes)
         majority = len(self._members) // 2 + 1
         has_majority = len(votes) + 1 >= majority
         if not has_majority:
-            # To a node that is cut off all others look dead.
-            self.doubt(now)
+            # To a partitioned node, all other nodes look dead.
+            self.mark_uncertain(now)
             self._alone = now
         if follows != self._name or [follows, *votes.values()].count(self._name) < majority:
             self._not_chosen = now
@@ -81,11 +81,11 @@ class AddressSelector:
         return DnsFacts(
             answers=self._answers,
             dead=tuple(address for address in self._seen if address in self._dead),
-            seen={address: max(0.0, now - moment) for address, moment in self._seen.items() if moment > NEVER},
+            seen={address: max(0.0, now - timestamp) for address, timestamp in self._seen.items() if timestamp > NEVER},
             follows=follows,
             unheard=tuple(node for node in self._members if node != self._name and node not in votes),
             has_majority=has_majority,
-            # Not at once: the votes for the former writer end first, and what it believed alone is put right.
+            # Wait until the votes for the previous writer have expired and any isolated view has been corrected.
             writes=now - self._not_chosen >= HEARD_SECONDS and now - self._alone >= DEAD_SECONDS,
         )
 
@@ -95,7 +95,7 @@ class AddressSelector:
             if now - last >= DEAD_SECONDS:
                 self._dead.add(address)
                 self._back_since.pop(address, None)
-            # Doubt keeps an address in, and brings none back.
+            # Uncertainty keeps an address published, but never restores one.
             elif address in self._dead and now - seen >= DEAD_SECONDS:
                 self._back_since.pop(address, None)
             elif address in self._dead and seen - self._back_since.setdefault(address, seen) >= BACK_SECONDS:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What this node's watcher knows, and whether its gdnsd answers."""
+"""Collect the local watcher's report, and check that gdnsd responds."""
 
 from __future__ import annotations
 
@@ -17,21 +17,20 @@ from trivet.node.specs.dns import GDNSD
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> DnsFacts:
-    """Gather the facts of the names on this node."""
     try:
         settings = Settings.load()
-    except AgentError as problem:
-        return DnsFacts(error=str(problem), down=True)
+    except AgentError as error:
+        return DnsFacts(error=str(error), down=True)
     server = ServiceFacts()
     try:
         if settings.publisher == GDNSD:
             ask_server(config.address, settings.zone, deadline)
-    except NoAnswer as problem:
-        server = ServiceFacts(error=str(problem), down=isinstance(problem, NotRunning))
+    except NoAnswer as error:
+        server = ServiceFacts(error=str(error), down=isinstance(error, NotRunning))
     try:
         return replace(ask_watcher(config.address, settings.secret, deadline), server=server)
-    except NoAnswer as problem:
-        return DnsFacts(error=str(problem), down=isinstance(problem, NotRunning), server=server)
+    except NoAnswer as error:
+        return DnsFacts(error=str(error), down=isinstance(error, NotRunning), server=server)
 
 
 COLLECT = Collect(facts=DnsFacts, full=collect, members_only=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``dns …``: the watcher of this node, what it knows, and challenges of ACME."""
+"""``trivet-agent dns``: run and inspect the DNS watcher, and publish ACME challenges."""
 
 from __future__ import annotations
 
@@ -25,13 +25,14 @@ SPREAD_SECONDS = 15.0
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``dns …`` to the agent's command line."""
-    commands = subparsers.add_parser("dns", help="the addresses of the shop's names").add_subparsers(required=True)
-    commands.add_parser("watch", help="keep dead addresses out of the answers").set_defaults(run=run_watch)
-    status = commands.add_parser("status", help="what this node's watcher knows")
-    status.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="at most so long for its start")
+    commands = subparsers.add_parser("dns", help="manage DNS failover").add_subparsers(required=True)
+    commands.add_parser("watch", help="run the watcher, which removes dead addresses from DNS").set_defaults(
+        run=run_watch
+    )
+    status = commands.add_parser("status", help="print the local watcher's report")
+    status.add_argument("--wait", type=float, default=0.0, metavar="SECONDS", help="time to wait for it to start")
     status.set_defaults(run=run_status)
-    challenge = commands.add_parser("challenge", help="have every gdnsd answer a challenge of ACME")
+    challenge = commands.add_parser("challenge", help="publish an ACME challenge on every gdnsd")
     challenge.add_argument("verb", choices=("present", "cleanup"))
     challenge.add_argument("record")
     challenge.add_argument("proof")
@@ -39,59 +40,53 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_watch(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Serve until systemd says stop."""
+    """Run the watcher until systemd stops it."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     Watcher(NodeConfig.from_mapping(config), Settings.load()).serve()
     return {}
 
 
 def run_status(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """The report. A provider that refuses is part of it, and no failure of this node.
-
-    Raises:
-        AgentError: the watcher or gdnsd does not answer.
-    """
-    node, settings, end = NodeConfig.from_mapping(config), Settings.load(), time.monotonic() + args.wait
-    while error := (said := collect(node, Deadline(LOOK_SECONDS))).error or said.server.error:
-        if time.monotonic() >= end:
-            raise AgentError(f"{error}; see journalctl -u {WATCHER_UNIT if said.error else SERVER_UNIT}")
+    """Return the watcher's report. Fail if the watcher or gdnsd is down; a provider error is only reported."""
+    node, settings, deadline = NodeConfig.from_mapping(config), Settings.load(), time.monotonic() + args.wait
+    while error := (facts := collect(node, Deadline(LOOK_SECONDS))).error or facts.server.error:
+        if time.monotonic() >= deadline:
+            raise AgentError(f"{error}; see journalctl -u {WATCHER_UNIT if facts.error else SERVER_UNIT}")
         time.sleep(0.2)
     return {
         "publisher": settings.publisher,
         "names": settings.names,
-        "answers": said.answers,
-        "dead": said.dead,
-        "unheard": said.unheard,
-        "writes": bool(settings.publisher) and (said.writes or settings.publisher == GDNSD),
-        "written": said.written,
-        "failure": said.failure,
+        "answers": facts.answers,
+        "dead": facts.dead,
+        "unheard": facts.unheard,
+        "writes": bool(settings.publisher) and (facts.writes or settings.publisher == GDNSD),
+        "written": facts.written,
+        "failure": facts.failure,
     }
 
 
 def run_challenge(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """As lego's provider ``exec`` calls it; the nodes whose gdnsd has it.
-
-    Raises:
-        AgentError: it is not for this zone, or no gdnsd takes it.
-    """
+    """Handle a call from lego's ``exec`` provider, and return the nodes that serve the challenge."""
     node, settings = NodeConfig.from_mapping(config), Settings.load()
     if settings.publisher != GDNSD:
-        raise AgentError(f"the nodes serve no zone: set dns_publisher to {GDNSD}, or take another acme_dns_provider")
+        raise AgentError(f"the nodes do not serve DNS; set dns_publisher to {GDNSD} or use another acme_dns_provider")
     name = challenges.name_of(args.record, args.proof, settings.zone)
     if args.verb == "cleanup":
         challenges.take_back(args.proof)
         return {"nodes": []}
     challenges.put(name, args.proof)
-    end = time.monotonic() + SPREAD_SECONDS
+    deadline = time.monotonic() + SPREAD_SECONDS
     while True:
         time.sleep(0.2)
-        has = {}
+        published = {}
         for member in node.members:
-            # The gateway address of a node that is away is with one that answers.
+            # Skip unreachable nodes: their gateway addresses have moved to a node that responds.
             with contextlib.suppress(NoAnswer):
-                has[member.name] = args.proof in ask_watcher(member.address, settings.secret, Deadline(1.0)).proofs
-        if all(has.values()) or time.monotonic() >= end:
+                published[member.name] = (
+                    args.proof in ask_watcher(member.address, settings.secret, Deadline(1.0)).proofs
+                )
+        if all(published.values()) or time.monotonic() >= deadline:
             break
-    if not any(has.values()):
-        raise AgentError(f"no gdnsd takes the challenge; see journalctl -u {WATCHER_UNIT} -u {SERVER_UNIT}")
-    return {"nodes": [member for member, shown in has.items() if shown]}
+    if not any(published.values()):
+        raise AgentError(f"no gdnsd accepted the challenge; see journalctl -u {WATCHER_UNIT} -u {SERVER_UNIT}")
+    return {"nodes": [member for member, is_published in published.items() if is_published]}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of the shop's names, to the verdict and to the other watchers."""
+"""Facts about a node's DNS watcher, used by health checks and by the other watchers."""
 
 from __future__ import annotations
 
@@ -12,37 +12,37 @@ STATUS = "trivet-agent dns status"
 
 @dataclass(frozen=True, kw_only=True)
 class DnsFacts(ServiceFacts):
-    """The report of its watcher, of which ``error`` and ``down`` speak."""
+    """The watcher's report. ``error`` and ``down`` describe the watcher, not gdnsd."""
 
     NAME = "dns"
 
     answers: tuple[str, ...] = ()
-    """The addresses that the names should have; empty until the watcher has looked long enough."""
+    """The addresses to publish; empty until the watcher has observed them for long enough."""
     dead: tuple[str, ...] = ()
     seen: dict[str, float] = field(default_factory=dict)
-    """By address: how many seconds ago any node found that it answers."""
+    """Seconds since any node last saw each address respond."""
     follows: str = ""
-    """The node that should write to a provider."""
+    """The node that this watcher votes for to update the provider."""
     unheard: tuple[str, ...] = ()
     has_majority: bool = True
     writes: bool = False
     written: tuple[str, ...] = ()
-    """What the provider took last from this node, while it writes."""
+    """The addresses that this node last published, while it is the writer."""
     failure: str = ""
-    """Why the answers could not be published."""
+    """Why publishing failed."""
     challenges: dict[str, str] = field(default_factory=dict)
-    """Of ACME, which this node wants every gdnsd to answer: the name by its proof."""
+    """ACME challenges that this node wants every gdnsd to serve, as a map of token to name."""
     proofs: tuple[str, ...] = ()
-    """Those that its own gdnsd has got."""
+    """The challenge tokens that the local gdnsd has."""
     server: ServiceFacts = field(default_factory=ServiceFacts)
-    """Its gdnsd."""
+    """The status of the local gdnsd."""
 
     @property
-    def loss(self) -> str:
-        """The dead addresses in words; empty without any."""
+    def dead_summary(self) -> str:
+        """A description of the dead addresses; empty if there are none."""
         if set(self.dead) & set(self.answers):
-            return "no address answers, so the names have all of them"
-        return f"left out of the names, since nothing answers there: {', '.join(self.dead)}" if self.dead else ""
+            return "no address is responding, so all of them stay in DNS"
+        return f"removed from DNS because they are not responding: {', '.join(self.dead)}" if self.dead else ""
 
 
 FACTS = DnsFacts

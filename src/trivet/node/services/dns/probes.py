@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether an address answers. None of this starts a program, or reaches the application."""
+"""Reachability checks for addresses. None of them starts a process or sends a request to the application."""
 
 from __future__ import annotations
 
@@ -25,12 +25,8 @@ _UNVERIFIED.verify_mode = ssl.CERT_NONE
 
 
 def on_interface(interface: str) -> set[str]:
-    """The IPv4 addresses of an interface, by rtnetlink(7).
-
-    Raises:
-        OSError: there is no such interface.
-    """
-    index, found = socket.if_nametoindex(interface), set[str]()
+    """List an interface's IPv4 addresses through rtnetlink(7). Raise OSError if it does not exist."""
+    index, addresses = socket.if_nametoindex(interface), set[str]()
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as kernel:
         kernel.settimeout(1.0)
         head = _MESSAGE.pack(_MESSAGE.size + _ADDRESS.size, _RTM_GETADDR, _REQUEST_DUMP, 1, 0)
@@ -40,9 +36,9 @@ def on_interface(interface: str) -> set[str]:
             while data:
                 length, kind, *_ = _MESSAGE.unpack_from(data)
                 if kind != _RTM_NEWADDR:
-                    return found
+                    return addresses
                 if _ADDRESS.unpack_from(data, _MESSAGE.size)[-1] == index:
-                    found |= _local(data[_MESSAGE.size + _ADDRESS.size : length])
+                    addresses |= _local(data[_MESSAGE.size + _ADDRESS.size : length])
                 data = data[(length + 3) & ~3 :]
 
 
@@ -56,7 +52,7 @@ def _local(attributes: bytes) -> set[str]:
 
 
 def listens(address: str, deadline: Deadline) -> bool:
-    """Whether the shop's port takes a connection. The kernel does that for a frozen HAProxy, too."""
+    """Return whether the HTTP port accepts connections. The kernel accepts them even if HAProxy is frozen."""
     try:
         tcp_connection(address, HTTP_PORT.default, deadline).close()
     except NoAnswer:
@@ -65,7 +61,7 @@ def listens(address: str, deadline: Deadline) -> bool:
 
 
 def proxy_serves(deadline: Deadline) -> bool:
-    """Whether this node's HAProxy listens and runs."""
+    """Return whether the local HAProxy is listening and responds on its admin socket."""
     try:
         return listens("127.0.0.1", deadline) and bool(
             unix_dialogue(HAPROXY_SOCKET.default, "show version\n", deadline)
@@ -75,7 +71,7 @@ def proxy_serves(deadline: Deadline) -> bool:
 
 
 def shakes_hands(address: str, name: str, deadline: Deadline) -> bool:
-    """Whether another machine completes a handshake of TLS, with whatever certificate."""
+    """Return whether a machine completes a TLS handshake. The certificate is not verified."""
     try:
         with tcp_connection(address, HTTPS_PORT.default, deadline) as connection:
             _UNVERIFIED.wrap_socket(connection, server_hostname=name).close()
@@ -85,7 +81,7 @@ def shakes_hands(address: str, name: str, deadline: Deadline) -> bool:
 
 
 def edge_serves(address: str, name: str, deadline: Deadline) -> bool:
-    """Whether an edge answers, and says that it reaches the nodes."""
+    """Return whether an edge responds and reports that it can reach the nodes."""
     try:
         with (
             tcp_connection(address, HTTPS_PORT.default, deadline) as connection,

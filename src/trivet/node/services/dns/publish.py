@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the addresses into a zone: that of this node's gdnsd, or a provider's by RFC 2136 or the user's command."""
+"""Publish addresses to the local gdnsd, or to a DNS provider through RFC 2136 or a user-defined command."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ UPDATE_SECONDS = 5
 COMMAND_SECONDS = 30
 FIRST_RETRY_SECONDS, LAST_RETRY_SECONDS = 2.0, 60.0
 CONFIRM_SECONDS = COMMAND_SECONDS + 5.0
-"""A new writer writes once more after so long: a slow write of the one before it may have come last."""
+"""A new writer publishes again after this long, in case a slow update from the previous writer overwrote its own."""
 REFRESH_SECONDS = 600.0
-"""Undoes what somebody else has changed, and shows a key that is no longer good before it is needed."""
+"""Periodic updates revert external changes, and reveal an invalid key before a failover needs it."""
 TOLD_CHARACTERS = 300
 SHORTEST_SECRET = 8
 HINTS = {
-    "YXRRSET": "one of dns_names is a CNAME there",
+    "YXRRSET": "one of dns_names is a CNAME in that zone",
     "NOTAUTH": "check dns_zone, dns_key_name, dns_key_algorithm and dns_key_secret",
     "REFUSED": "allow the key to update the A records of dns_names",
 }
@@ -37,7 +37,7 @@ HINTS = {
 
 @dataclass
 class Pace:
-    """When a node writes, from the moment that it is chosen. Pure."""
+    """Decides when the current writer publishes. Pure."""
 
     tried: tuple[str, ...] = ()
     written: tuple[str, ...] = ()
@@ -47,11 +47,11 @@ class Pace:
     confirmed: bool = False
 
     def is_due(self, answers: tuple[str, ...], now: float) -> bool:
-        """Other addresses are written at once, also after a failure; none at all never."""
+        """Return whether to publish now. Changes are due immediately, even after a failure; an empty set never is."""
         return bool(answers) and (answers != self.tried or now >= self.again)
 
-    def note(self, answers: tuple[str, ...], failure: str, now: float) -> None:
-        """An attempt has ended."""
+    def record_attempt(self, answers: tuple[str, ...], failure: str, now: float) -> None:
+        """Record an attempt and schedule the next one."""
         self.tried, self.failure = answers, failure
         if failure:
             self.again = now + self.retry_seconds
@@ -63,62 +63,67 @@ class Pace:
 
 
 def publish(settings: Settings, answers: Sequence[str]) -> None:
-    """Give the names these addresses and no others.
+    """Replace the address records of the configured names.
 
     Raises:
-        AgentError: with the reason, which has no secret in it.
-        OSError: the file for gdnsd cannot be written.
+        AgentError: the update failed. Secrets are removed from the message.
+        OSError: gdnsd's address file cannot be written.
     """
-    given = {name: str(value) for name, value in settings.command_environment.items()}
-    secrets = [settings.key_secret, *given.values()]
-    general, of_edges = settings.divided(answers)
+    command_env = {name: str(value) for name, value in settings.command_environment.items()}
+    secrets = [settings.key_secret, *command_env.values()]
+    general, edge_records = settings.split_addresses(answers)
     if settings.publisher == GDNSD:
-        # A reload of the zone takes milliseconds and loses no query. gdnsd's plugin extfile takes over two seconds.
-        for end, addresses in (("", general), *((f".{name}", found) for name, found in of_edges.items())):
+        # A zone reload takes milliseconds and drops no queries. gdnsd's extfile plugin takes over two seconds.
+        for suffix, addresses in (
+            ("", general),
+            *((f".{name}", edge_addresses) for name, edge_addresses in edge_records.items()),
+        ):
             records = "".join(f"@ A {address}\n" for address in addresses)
-            replace_file(Path(f"{ADDRESSES_FILE.default}{end}"), records, 0o644, sync=False)
+            replace_file(Path(f"{ADDRESSES_FILE.default}{suffix}"), records, 0o644, sync=False)
         failure = _run(["gdnsdctl", "-i", "reload-zones"], "", {}, UPDATE_SECONDS, [])
         failure = failure and f"gdnsdctl: {failure}"
     elif settings.publisher == RFC2136:
-        # By TCP: a server that is away is noticed at once. The key is in no file and no argument.
-        update = _update(settings, {**dict.fromkeys(settings.names, general), **of_edges})
+        # Use TCP to detect an unreachable server immediately. The key goes on standard input only.
+        update = _update(settings, {**dict.fromkeys(settings.names, general), **edge_records})
         failure = _run(["nsupdate", "-v"], update, {}, UPDATE_SECONDS, secrets)
-        hint = "".join(f"; {words}" for code, words in HINTS.items() if code in failure)
+        hint = "".join(f"; {text}" for code, text in HINTS.items() if code in failure)
         failure = failure and f"nsupdate to {settings.server}: {failure}{hint}"
     else:
-        wanted = {
+        payload = {
             "zone": settings.zone,
             "names": settings.names,
             "ttl_seconds": settings.ttl_seconds,
             "addresses": general,
             "left_out": [address for address in settings.addresses if address not in answers],
-            **({"edge_names": of_edges} if of_edges else {}),
+            **({"edge_names": edge_records} if edge_records else {}),
         }
-        failure = _run(["/bin/sh", "-ec", settings.command], f"{json.dumps(wanted)}\n", given, COMMAND_SECONDS, secrets)
+        failure = _run(
+            ["/bin/sh", "-ec", settings.command], f"{json.dumps(payload)}\n", command_env, COMMAND_SECONDS, secrets
+        )
         failure = failure and f"dns_command: {failure}"
     if failure:
         raise AgentError(failure)
 
 
 def _update(settings: Settings, by_name: Mapping[str, Sequence[str]]) -> str:
-    """One message, which a server applies whole or not at all: a name is never without an address."""
+    """Build a single nsupdate message. The server applies it atomically, so a name always has an address."""
     lines = [
         f"server {settings.server} {settings.server_port}",
         f"key {settings.key_algorithm}:{settings.key_name} {settings.key_secret}",
         f"zone {settings.zone}.",
     ]
     for name, answers in by_name.items():
-        # Beside a CNAME a server drops the addresses, and calls that a success (RFC 2136, 3.4.2.2).
+        # If the name is a CNAME, a server ignores the addresses and reports success (RFC 2136, 3.4.2.2).
         lines += [f"prereq nxrrset {name}. CNAME", f"update delete {name}. A"]
         lines += [f"update add {name}. {settings.ttl_seconds} A {address}" for address in answers]
     return "\n".join([*lines, "send", ""])
 
 
 def _run(words: list[str], text: str, variables: Mapping[str, str], seconds: float, secrets: Sequence[str]) -> str:
-    """Why a program failed; empty when it did not. Nothing that it has started outlives it, to write later."""
+    """Run a program and return its error, empty on success. Kill its children, so that none can publish later."""
     environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "LC_ALL": "C.UTF-8", **variables}
     try:
-        # A file, since a child that keeps a pipe open would be waited for.
+        # Capture to a file: with a pipe, a child that keeps it open would block the read.
         with (
             tempfile.TemporaryFile() as output,
             subprocess.Popen(
@@ -131,13 +136,13 @@ def _run(words: list[str], text: str, variables: Mapping[str, str], seconds: flo
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(process.pid, signal.SIGKILL)
             output.seek(max(0, output.seek(0, os.SEEK_END) - 65536))
-            said = output.read().decode(errors="replace")
+            message = output.read().decode(errors="replace")
     except subprocess.TimeoutExpired:
-        return f"did not end within {seconds} s"
-    except OSError as problem:
-        return f"{words[0]}: {problem.strerror}"
+        return f"timed out after {seconds} s"
+    except OSError as error:
+        return f"{words[0]}: {error.strerror}"
     if process.returncode == 0:
         return ""
     for secret in secrets:
-        said = said.replace(secret, "…") if len(secret) >= SHORTEST_SECRET else said
-    return said.strip().rpartition("\n")[2].strip()[:TOLD_CHARACTERS] or silent_end(process.returncode)
+        message = message.replace(secret, "…") if len(secret) >= SHORTEST_SECRET else message
+    return message.strip().rpartition("\n")[2].strip()[:TOLD_CHARACTERS] or silent_end(process.returncode)

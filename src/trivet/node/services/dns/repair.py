@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A watcher or a gdnsd that does not run, or does not answer. A dead address and a provider need a human."""
+"""Detect and repair a stopped or hung watcher or gdnsd. Dead addresses and provider errors are only reported."""
 
 from __future__ import annotations
 
@@ -15,20 +15,19 @@ from trivet.node.specs.dns import ENABLED, GDNSD, PUBLISHER, SERVER_UNIT, WATCHE
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with the names on this node."""
     if not view.config.terms[ENABLED]:
         return
-    said = view.own.of(DnsFacts)
-    errors = {WATCHER_UNIT: said.error}
+    facts = view.own.of(DnsFacts)
+    errors = {WATCHER_UNIT: facts.error}
     if view.config.terms[PUBLISHER] == GDNSD:
-        errors[SERVER_UNIT] = said.server.error
+        errors[SERVER_UNIT] = facts.server.error
     yield from stopped(view, "dns", tuple(errors))
     for unit, error in errors.items():
-        # Neither keeps anything that a start would lose.
+        # Both are stateless, so a restart is always safe.
         yield from hung(view, "dns", (unit,), error, lambda _facts: True)
     for problem, reason, cluster_wide in (
-        ("not published", said.failure, False),
-        ("dead", said.loss if said.has_majority else "", True),
+        ("not published", facts.failure, False),
+        ("dead", facts.dead_summary if facts.has_majority else "", True),
     ):
         if reason:
             yield Symptom(
@@ -43,11 +42,11 @@ def symptoms(view: View) -> Iterator[Symptom]:
 
 
 def _pulse(config: NodeConfig, deadline: Deadline) -> Mapping[str, Question]:
-    def silent() -> tuple[str, ...]:
-        said = collect(config, deadline)
-        return tuple(unit for unit, part in ((WATCHER_UNIT, said), (SERVER_UNIT, said.server)) if part.error)
+    def unresponsive_units() -> tuple[str, ...]:
+        facts = collect(config, deadline)
+        return tuple(unit for unit, part in ((WATCHER_UNIT, facts), (SERVER_UNIT, facts.server)) if part.error)
 
-    return {"pulse of the names": silent} if config.terms[ENABLED] and not config.web_only else {}
+    return {"DNS liveness check": unresponsive_units} if config.terms[ENABLED] and not config.web_only else {}
 
 
 REPAIR = Repair(symptoms=symptoms, pulse=_pulse)

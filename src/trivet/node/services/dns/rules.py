@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The names: every watcher and every gdnsd answers.
+"""Health rules for DNS: every watcher and every gdnsd responds.
 
-A dead address and a provider that refuses are notes. They must not halt the change that would mend them.
+Dead addresses and provider errors are informational, so that they cannot block the change that fixes them.
 """
 
 from __future__ import annotations
@@ -17,22 +17,24 @@ SERVICE = "dns"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the names on all nodes; each loss once."""
-    losses: dict[str, str] = {}
+    """Check DNS on all nodes, reporting each set of dead addresses once."""
+    dead_reports: dict[str, str] = {}
     for node, facts in cluster.members():
-        said = facts.of(DnsFacts)
-        for unit, part in ((WATCHER_UNIT, said), (SERVER_UNIT, said.server)):
-            if silent := cluster.silent(SERVICE, node, part, unit, facts.host.units.get(unit, "unknown")):
-                yield silent
-        if said.failure:
-            reason = f"the addresses could not be published: {said.failure}"
+        dns = facts.of(DnsFacts)
+        for unit, part in ((WATCHER_UNIT, dns), (SERVER_UNIT, dns.server)):
+            if unreachable := cluster.silent(SERVICE, node, part, unit, facts.host.units.get(unit, "unknown")):
+                yield unreachable
+        if dns.failure:
+            reason = f"cannot publish the addresses: {dns.failure}"
             yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.logs(node, WATCHER_UNIT))
-        if not said.has_majority:
-            reason = f"hears no watcher of {listed(said.unheard)}: it drops no gateway address, and tells no provider"
+        if not dns.has_majority:
+            reason = (
+                f"cannot reach the watcher on {listed(dns.unheard)}, so gateway failover and provider updates are off"
+            )
             yield Finding(SERVICE, node, State.HEALTHY, reason, cluster.on(node, STATUS))
-        elif said.loss:
-            losses.setdefault(said.loss, node)
-    for reason, node in losses.items():
+        elif dns.dead_summary:
+            dead_reports.setdefault(dns.dead_summary, node)
+    for reason, node in dead_reports.items():
         yield Finding(SERVICE, None, State.HEALTHY, reason, cluster.on(node, STATUS))
 
 

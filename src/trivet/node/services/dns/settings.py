@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What role ``dns`` says."""
+"""The settings that the ``dns`` role writes."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from trivet.node.specs.dns import SETTINGS_FILE
 
 @dataclass(frozen=True, kw_only=True)
 class Settings:
-    """The same on all nodes.
+    """DNS failover settings, identical on all nodes.
 
     Attributes:
-        publisher: empty in a lab, which must not write to the zone of the shop that it is like.
-        moving: gateway addresses. Every node has them on ``lo``, so only the holder can tell whether one answers.
-        fixed: addresses of other machines, which every node asks: a balancer's, and any further ones.
-        edges: by a name of their own, the addresses of edges. No other name has them.
-        secret: signs the reports of the watchers.
+        publisher: empty in a lab, which must not update the zone of the shop that it copies.
+        moving: gateway addresses. Every node has them on ``lo``, so only the current holder can check one.
+        fixed: addresses of other machines, such as a load balancer. Every node checks them.
+        edges: edge addresses by DNS name. They are published under no other name.
+        secret: the key that signs the watchers' reports.
     """
 
     publisher: str
@@ -42,24 +42,26 @@ class Settings:
 
     @classmethod
     def load(cls) -> Settings:
-        """Raises ``AgentError`` where the environment has none."""
+        """Read the settings file. Raise AgentError if DNS failover is not enabled."""
         if not SETTINGS_FILE.default.exists():
-            raise AgentError("this node keeps no names: set dns_enabled and converge")
+            raise AgentError("DNS failover is not enabled on this node; set dns_enabled and converge")
         data = formats.NODE_SETTINGS.checked(json.loads(SETTINGS_FILE.default.read_text(encoding="utf-8")))
         return cls(**formats.known_keys(cls, data))
 
     @property
     def addresses(self) -> tuple[str, ...]:
-        """All that any name may have."""
+        """All addresses except those of edges."""
         return (*self.moving, *self.fixed)
 
     @property
     def edge_addresses(self) -> tuple[str, ...]:
-        """Each once."""
+        """The edge addresses, without duplicates."""
         return tuple(dict.fromkeys(address for addresses in self.edges.values() for address in addresses))
 
-    def divided(self, answers: Sequence[str]) -> tuple[list[str], dict[str, list[str]]]:
-        """The addresses of ``names``, and those of each name of edges. One whose edges are all dead has the former."""
+    def split_addresses(self, answers: Sequence[str]) -> tuple[list[str], dict[str, list[str]]]:
+        """Split addresses into those for ``names`` and those for each edge name, which fall back to the former."""
         general = [address for address in answers if address in self.addresses]
-        living = {name: [one for one in addresses if one in answers] for name, addresses in self.edges.items()}
-        return general, {name: addresses or general for name, addresses in living.items()}
+        healthy = {
+            name: [address for address in addresses if address in answers] for name, addresses in self.edges.items()
+        }
+        return general, {name: addresses or general for name, addresses in healthy.items()}

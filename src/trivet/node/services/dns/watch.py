@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watcher of a node. Whatever may hang has a thread of its own, so that a dead machine delays no decision."""
+"""The DNS watcher. Every operation that can hang has its own thread, so that a dead machine delays no decision."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ from trivet.node.specs.dns import GDNSD, WATCHER_PORT
 WRITE_SECONDS = 0.2
 LOOK_SECONDS = 0.5
 HANDSHAKE_SECONDS = 1.0
-"""Between two handshakes with a fixed address. Every node makes them."""
+"""Interval at which each node checks a fixed address."""
 PATIENCE_SECONDS = 1.0
-"""For a node. Another machine, which may be far away, gets twice that."""
+"""Timeout for a peer node. Other machines may be far away, and get twice as long."""
 
 log = logging.getLogger(__name__)
 
 
 class Watcher:
-    """Looks, asks the others, decides, and publishes."""
+    """Checks addresses, exchanges reports with its peers, and publishes the healthy addresses."""
 
     def __init__(self, config: NodeConfig, settings: Settings) -> None:
         self._config, self._settings = config, settings
@@ -47,7 +47,7 @@ class Watcher:
         self._proofs: tuple[str, ...] = ()
 
     def serve(self) -> None:
-        """Until the process is ended."""
+        """Run until the process is terminated."""
         watcher, settings = self, self._settings
 
         class Server(socketserver.ThreadingTCPServer):
@@ -59,9 +59,9 @@ class Watcher:
 
             def handle(self) -> None:
                 with contextlib.suppress(OSError):
-                    question = self.rfile.read(wire.QUESTION_BYTES)
-                    if len(question) == wire.QUESTION_BYTES:
-                        self.wfile.write(wire.signed(watcher.report(), question, settings.secret))
+                    nonce = self.rfile.read(wire.QUESTION_BYTES)
+                    if len(nonce) == wire.QUESTION_BYTES:
+                        self.wfile.write(wire.signed(watcher.report(), nonce, settings.secret))
 
         with Server((self._config.address, WATCHER_PORT.default), Handler) as server:
             if settings.publisher == GDNSD:
@@ -80,9 +80,15 @@ class Watcher:
             server.serve_forever(poll_interval=60.0)
 
     def report(self) -> DnsFacts:
-        """As of now: an address that has just come here must not wait for the next look."""
-        pace, own = self._pace, self._challenges[self._config.name]
-        return replace(self._judged(), written=pace.written, failure=pace.failure, challenges=own, proofs=self._proofs)
+        """Compute a fresh report, so that an address that has just moved here appears without delay."""
+        schedule, local_challenges = self._pace, self._challenges[self._config.name]
+        return replace(
+            self._judged(),
+            written=schedule.written,
+            failure=schedule.failure,
+            challenges=local_challenges,
+            proofs=self._proofs,
+        )
 
     def _judged(self) -> DnsFacts:
         held: set[str] = set()
@@ -90,7 +96,7 @@ class Watcher:
             held = probes.on_interface(self._config.interface)
         with self._lock:
             for address in held.intersection(self._settings.moving):
-                self._judge.saw(address, self._proxy_served)
+                self._judge.record_response(address, self._proxy_served)
             return self._judge.decide(time.monotonic())
 
     def _look_at_proxy(self) -> None:
@@ -98,77 +104,79 @@ class Watcher:
             self._proxy_served = time.monotonic()
 
     def _look_at(self, address: str) -> None:
-        # The only address is in every answer anyway.
+        # A sole address is always published, so it needs no check.
         if len(self._settings.addresses) == 1 or probes.shakes_hands(
             address, self._config.domain.removeprefix("*."), Deadline(2 * PATIENCE_SECONDS)
         ):
             with self._lock:
-                self._judge.saw(address, time.monotonic())
+                self._judge.record_response(address, time.monotonic())
 
     def _look_at_edge(self, address: str) -> None:
         if probes.edge_serves(address, self._config.domain.removeprefix("*."), Deadline(2 * PATIENCE_SECONDS)):
             with self._lock:
-                self._judge.saw(address, time.monotonic())
+                self._judge.record_response(address, time.monotonic())
 
     def _ask(self, member: Member) -> None:
-        asked = time.monotonic()
+        requested_at = time.monotonic()
         try:
             report = wire.ask_watcher(member.address, self._settings.secret, Deadline(PATIENCE_SECONDS))
         except NoAnswer:
             self._challenges[member.name] = {}
             if probes.listens(member.address, Deadline(PATIENCE_SECONDS / 2)):
                 with self._lock:
-                    self._judge.doubt(time.monotonic())
+                    self._judge.mark_uncertain(time.monotonic())
             return
         self._challenges[member.name] = report.challenges
         with self._lock:
-            self._judge.heard(member.name, report, asked)
+            self._judge.record_report(member.name, report, requested_at)
 
     def _decide(self) -> None:
-        """Keeps the judge going while a write hangs, and logs what changes."""
-        before, found = self._decided, self._judged()
-        self._decided = found
-        if (found.answers, found.dead) != (before.answers, before.dead):
-            log.info("answers: %s; dead: %s", " ".join(found.answers), " ".join(found.dead) or "none")
+        """Keep the selector running even while a publish hangs, and log changes."""
+        previous, current = self._decided, self._judged()
+        self._decided = current
+        if (current.answers, current.dead) != (previous.answers, previous.dead):
+            log.info("answers: %s; dead: %s", " ".join(current.answers), " ".join(current.dead) or "none")
 
     def _write(self) -> None:
-        # Judged anew: this thread may be the first to run after the machine stood still.
-        found, own = self._judged(), self._settings.publisher == GDNSD
-        if not (own or found.writes):
+        # Decide again: this thread may be the first to run after the machine was suspended.
+        facts, uses_gdnsd = self._judged(), self._settings.publisher == GDNSD
+        if not (uses_gdnsd or facts.writes):
             self._pace = publish.Pace()
-        elif self._pace.is_due(found.answers, time.monotonic()):
+        elif self._pace.is_due(facts.answers, time.monotonic()):
             failure = ""
             try:
-                publish.publish(self._settings, found.answers)
-            except (AgentError, OSError) as problem:
-                failure = str(problem)
-                log.warning("not published: %s", failure)
-            if not failure and found.answers != self._pace.written:
-                log.info("published: %s", " ".join(found.answers))
-            self._pace.note(found.answers, failure, time.monotonic())
+                publish.publish(self._settings, facts.answers)
+            except (AgentError, OSError) as error:
+                failure = str(error)
+                log.warning("cannot publish: %s", failure)
+            if not failure and facts.answers != self._pace.written:
+                log.info("published: %s", " ".join(facts.answers))
+            self._pace.record_attempt(facts.answers, failure, time.monotonic())
 
     def _show_challenges(self) -> None:
         self._challenges[self._config.name] = challenges.wanted_here()
-        wanted = {proof: name for of_node in self._challenges.values() for proof, name in of_node.items()}
-        shown = [proof for proof in self._proofs if proof in wanted]
-        # Tried again with the next look; the node that orders tells of it.
+        wanted = {
+            token: name for node_challenges in self._challenges.values() for token, name in node_challenges.items()
+        }
+        published = [token for token in self._proofs if token in wanted]
+        # A failure is retried on the next pass, and reported by the node that ordered the certificate.
         with contextlib.suppress(AgentError):
-            for proof in wanted.keys() - shown:
-                challenges.show(wanted[proof], proof)
-                shown.append(proof)
-        self._proofs = tuple(shown)
+            for token in wanted.keys() - published:
+                challenges.show(wanted[token], token)
+                published.append(token)
+        self._proofs = tuple(published)
 
 
 def _repeat(step: Callable[[], None], seconds: float) -> None:
     def loop() -> None:
         try:
             while True:
-                began = time.monotonic()
+                started = time.monotonic()
                 step()
-                time.sleep(max(0.0, began + seconds - time.monotonic()))
+                time.sleep(max(0.0, started + seconds - time.monotonic()))
         except Exception:
-            # A watcher without one of its threads would look well and be wrong. systemd starts a whole one.
-            log.exception("the watcher ends")
+            # With a dead thread, the watcher would look healthy but be wrong. Exit, and let systemd restart it.
+            log.exception("watcher thread failed; exiting")
             os._exit(1)
 
     threading.Thread(target=loop, daemon=True).start()

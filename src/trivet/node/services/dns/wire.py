@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Questions to a watcher and to gdnsd.
+"""Network queries to a watcher and to gdnsd.
 
-A watcher signs its report together with a random line of whoever asks. So nobody can pass for one, not even the
-application on a node, who could get a certificate that way.
+A watcher signs its report together with the requester's nonce. This prevents impersonation, even by the application on
+a node, which could otherwise obtain a certificate.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ from trivet.node.specs.dns import PORT, WATCHER_PORT
 QUESTION_BYTES = 33
 LARGEST_REPORT = 256 * 1024
 _HEADER = struct.Struct("!2sHHHHH")
-"""Of a message of the DNS: id, flags, and the numbers of questions, answers, authorities and additions."""
+"""DNS message header: ID, flags, and the counts of question, answer, authority and additional records."""
 
 
 def signed(report: DnsFacts, question: bytes, secret: str) -> bytes:
-    """A report as it is sent."""
+    """Serialize and sign a report."""
     body = json.dumps(asdict(report)).encode()
     return _signature(question, body, secret) + b" " + body
 
@@ -36,44 +36,36 @@ def _signature(question: bytes, body: bytes, secret: str) -> bytes:
 
 
 def ask_watcher(address: str, secret: str, deadline: Deadline, port: int = WATCHER_PORT.default) -> DnsFacts:
-    """The report of a node.
-
-    Raises:
-        NoAnswer: none came, or not by a watcher of this environment.
-    """
-    question, received = f"{os.urandom(QUESTION_BYTES // 2).hex()}\n".encode(), b""
+    """Fetch a watcher's report. Raise NoAnswer if there is no response or its signature is invalid."""
+    nonce, received = f"{os.urandom(QUESTION_BYTES // 2).hex()}\n".encode(), b""
     try:
         with tcp_connection(address, port, deadline) as connection:
-            connection.sendall(question)
+            connection.sendall(nonce)
             while len(received) < LARGEST_REPORT and (chunk := connection.recv(65536)):
                 received += chunk
                 connection.settimeout(deadline.call())
-    except OSError as problem:
-        raise NoAnswer(f"{address}:{port}: {problem}") from problem
+    except OSError as error:
+        raise NoAnswer(f"{address}:{port}: {error}") from error
     signature, _, body = received.partition(b" ")
-    if not hmac.compare_digest(signature, _signature(question, body, secret)):
-        raise NoAnswer(f"{address}:{port} does not sign with this node's dns_secret")
+    if not hmac.compare_digest(signature, _signature(nonce, body, secret)):
+        raise NoAnswer(f"{address}:{port} sent a report that is not signed with this node's dns_secret")
     report: DnsFacts = decode(DnsFacts, json.loads(body))
     return report
 
 
 def ask_server(address: str, name: str, deadline: Deadline) -> None:
-    """Ask a name server for the addresses of a name.
-
-    Raises:
-        NoAnswer: it has none, or does not say.
-    """
+    """Query a name server for a name's A records. Raise NoAnswer if it returns none."""
     labels = b"".join(bytes([len(label)]) + label for label in [*name.encode().split(b"."), b""])
-    where = f"{address}:{PORT.default}"
+    endpoint = f"{address}:{PORT.default}"
     try:
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as connection:
             connection.settimeout(min(1.0, deadline.call()))
             connection.connect((address, PORT.default))
             connection.send(_HEADER.pack(os.urandom(2), 0, 1, 0, 0, 0) + labels + struct.pack("!HH", 1, 1))
             _, flags, _, answers, _, _ = _HEADER.unpack_from(connection.recv(4096))
-    except ConnectionRefusedError as problem:
-        raise NotRunning(f"nobody listens on {where}") from problem
-    except (OSError, struct.error) as problem:
-        raise NoAnswer(f"{where}: {problem}") from problem
+    except ConnectionRefusedError as error:
+        raise NotRunning(f"nothing is listening on {endpoint}") from error
+    except (OSError, struct.error) as error:
+        raise NoAnswer(f"{endpoint}: {error}") from error
     if not answers:
-        raise NoAnswer(f"{where} has no address for {name} (response code {flags & 0xF})")
+        raise NoAnswer(f"{endpoint} has no address for {name} (response code {flags & 0xF})")

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""GlusterFS: one volume with a copy on every node, mounted on every machine."""
+"""GlusterFS: one volume, replicated to every service node and mounted on every machine."""

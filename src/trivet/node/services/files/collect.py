@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""GlusterFS on this node.
+"""Collect the state of GlusterFS on this node.
 
-Only what a node knows by itself is asked: ``gluster volume status`` is a transaction of the whole cluster, of
-which glusterd allows one at a time, so three collectors at once would refuse each other. Own processes are
-found by their pid files; that all bricks answer is seen in the heal report, which connects to each of them.
+``gluster volume status`` is avoided: it is a cluster-wide transaction, glusterd allows only one at a time, and all
+nodes collect at once. Local processes are found through their pid files instead, and the heal report shows whether
+every brick responds.
 """
 
 from __future__ import annotations
@@ -27,21 +27,19 @@ GLUSTER = "gluster"
 RUN_DIRECTORY = Path("/run/gluster")
 VOLUME_STORE = Path("/var/lib/glusterd/vols")
 CONNECTIONS = ".meta/graphs/active"
-"""Where a mount of GlusterFS shows its parts; those named ``…-client-…`` are its connections to bricks."""
+"""Where a GlusterFS mount exposes its translators. Those named ``…-client-…`` are its connections to bricks."""
 MARKS = ".trivet-health"
 YOUNGEST_MARK_SECONDS = 10.0
-"""A mark younger than this stays: the others, asked at about the same time, must have seen the one before."""
+"""A newer mark is not replaced, because the other nodes are checked at about the same time and may not have seen it."""
 _LOCKED = ("another transaction is in progress", "locking failed")
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> FilesFacts:
-    """Gather the facts of GlusterFS on this node."""
     return _collect(config, deadline, heal=True)
 
 
 def collect_without_heal(config: NodeConfig, deadline: Deadline) -> FilesFacts:
-    """The same without what there is to heal, four fifths of what a whole collection costs: a program connects to every
-    brick for it."""
+    """Collect without the heal report, which connects to every brick and accounts for 80% of the cost."""
     return _collect(config, deadline, heal=False)
 
 
@@ -58,34 +56,34 @@ def _collect(config: NodeConfig, deadline: Deadline, *, heal: bool) -> FilesFact
         self_heal_online=process_alive(RUN_DIRECTORY.glob("**/*shd.pid"), b"glusterfs"),
         heal_asked=heal,
     )
-    questions: dict[str, Callable[[], FilesFacts]] = {
+    queries: dict[str, Callable[[], FilesFacts]] = {
         "files: peers": lambda: FilesFacts(peers=parse_peers(gluster(("peer", "status"), deadline))),
         "files: mount": lambda: mount_facts(config),
     }
     if heal and replicas > 1:
-        words = ("volume", "heal", volume, "info", "summary")
-        questions["files: heal"] = lambda: FilesFacts(heal=parse_heal(gluster(words, deadline)))
-    return assembled(facts, together(questions, deadline.left() - ASSEMBLY_SECONDS))
+        args = ("volume", "heal", volume, "info", "summary")
+        queries["files: heal"] = lambda: FilesFacts(heal=parse_heal(gluster(args, deadline)))
+    return assembled(facts, together(queries, deadline.left() - ASSEMBLY_SECONDS))
 
 
 def client_facts(answers: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
-    """The facts of a web node, which has the mount only; one that cannot even be asked is one that hangs."""
+    """Return the facts of a web node, which only mounts the volume. A timeout means that the mount is hung."""
     mount = answers["files: mount"]
     return FilesFacts(mounted=True, mount_error=str(mount)) if isinstance(mount, NoAnswer) else mount
 
 
 def assembled(facts: FilesFacts, answers: Mapping[str, FilesFacts | NoAnswer]) -> FilesFacts:
-    """All facts in one: each question's own part, or why there is none."""
+    """Merge the result or error of each query into the facts."""
     peers, mount = answers["files: peers"], answers["files: mount"]
     heal = answers.get("files: heal", FilesFacts())
     if isinstance(peers, NoAnswer):
         facts = replace(facts, error=str(peers), down=facts.glusterd in ("inactive", "failed", "masked"))
     else:
         facts = replace(facts, peers=peers.peers)
-    unhealed = {"heal_error": str(heal)} if isinstance(heal, NoAnswer) else {"heal": heal.heal}
-    facts = replace(facts, **unhealed)
+    heal_fields = {"heal_error": str(heal)} if isinstance(heal, NoAnswer) else {"heal": heal.heal}
+    facts = replace(facts, **heal_fields)
     if isinstance(mount, NoAnswer):
-        # A mount that cannot even be asked is one that hangs.
+        # A timeout means that the mount is hung.
         return replace(facts, mounted=True, mount_error=str(mount))
     return replace(
         facts,
@@ -100,27 +98,23 @@ def assembled(facts: FilesFacts, answers: Mapping[str, FilesFacts | NoAnswer]) -
 
 
 def gluster(words: tuple[str, ...], deadline: Deadline) -> ElementTree.Element:
-    """Ask glusterd through its command line; asked again while another transaction holds its lock.
-
-    Raises:
-        NoAnswer: glusterd refused, or did not answer in time.
-    """
+    """Run a gluster command, retrying while another transaction holds the lock. Raise NoAnswer if it fails."""
     while True:
         output = run([GLUSTER, "--mode=script", "--timeout=3", *words, "--xml"], deadline)
         try:
             root = ElementTree.fromstring(output.stdout)
-        except ElementTree.ParseError as problem:
-            raise NoAnswer(f"gluster {' '.join(words)}: {output.complaint}") from problem
+        except ElementTree.ParseError as error:
+            raise NoAnswer(f"gluster {' '.join(words)}: {output.complaint}") from error
         if (root.findtext("opRet") or "0") == "0":
             return root
-        complaint = root.findtext("opErrstr") or output.complaint
-        if not complaint.lower().startswith(_LOCKED):
-            raise NoAnswer(f"gluster {' '.join(words)}: {complaint}")
+        message = root.findtext("opErrstr") or output.complaint
+        if not message.lower().startswith(_LOCKED):
+            raise NoAnswer(f"gluster {' '.join(words)}: {message}")
         time.sleep(min(0.3, deadline.call()))
 
 
 def parse_peers(root: ElementTree.Element) -> tuple[Peer, ...]:
-    """The other members of the pool, from ``peer status``."""
+    """Parse the output of ``peer status``."""
     return tuple(
         Peer(
             name=peer.findtext("hostname") or "",
@@ -132,7 +126,7 @@ def parse_peers(root: ElementTree.Element) -> tuple[Peer, ...]:
 
 
 def volume_store(path: Path) -> tuple[str, int]:
-    """Status and number of copies from glusterd's own store, which asks nobody; empty and 0 without a volume."""
+    """Read the volume's status and replica count from glusterd's local store; ``("", 0)`` if there is no volume."""
     try:
         lines = path.read_text(encoding="utf-8", errors="replace").splitlines()
     except OSError:
@@ -143,7 +137,7 @@ def volume_store(path: Path) -> tuple[str, int]:
 
 
 def parse_heal(root: ElementTree.Element) -> tuple[BrickHeal, ...]:
-    """The bricks of ``heal info summary``; one that does not answer has ``-`` for its counts."""
+    """Parse ``heal info summary``. An unreachable brick has ``-`` for its counts."""
     return tuple(_brick_heal(brick) for brick in root.iter("brick"))
 
 
@@ -163,12 +157,12 @@ def _count(text: str | None) -> int | None:
 
 
 def brick_pids(volume: str) -> Iterator[Path]:
-    """The pid files of this node's bricks of a volume."""
+    """Return the pid files of a volume's local bricks."""
     return RUN_DIRECTORY.glob(f"vols/{volume}/*.pid")
 
 
 def process_alive(pid_files: Iterable[Path], program: bytes) -> bool:
-    """True when one of the files names a living process of that program (pid files outlive a crash)."""
+    """Return whether any pid file names a running process of the program. Pid files survive a crash."""
     for pid_file in pid_files:
         try:
             pid = int(pid_file.read_text(encoding="ascii"))
@@ -181,7 +175,7 @@ def process_alive(pid_files: Iterable[Path], program: bytes) -> bool:
 
 
 def mount_facts(config: NodeConfig) -> FilesFacts:
-    """Whether the volume is mounted and takes a write, and the other nodes' writes seen through it."""
+    """Check that the volume is mounted and writable, and read the other nodes' write marks through it."""
     mount = config.terms[MOUNT]
     if not mount.is_mount():
         return FilesFacts()
@@ -190,19 +184,19 @@ def mount_facts(config: NodeConfig) -> FilesFacts:
         marks.mkdir(mode=0o700, exist_ok=True)
         written, previous = leave_mark(marks / config.name, round(time.time(), 3))
         read = {member.name: read_mark(marks / member.name) for member in config.members}
-        unheard = bricks_unheard(mount, config.terms[VOLUME])
-    except OSError as problem:
-        return FilesFacts(mounted=True, mount_error=str(problem))
+        disconnected = bricks_unheard(mount, config.terms[VOLUME])
+    except OSError as error:
+        return FilesFacts(mounted=True, mount_error=str(error))
     seen = {name: mark for name, mark in read.items() if mark is not None}
     return FilesFacts(
-        mounted=True, writable=True, written=written, previous=previous, seen=seen, bricks_unheard=unheard
+        mounted=True, writable=True, written=written, previous=previous, seen=seen, bricks_unheard=disconnected
     )
 
 
 def bricks_unheard(mount: Path, volume: str) -> tuple[str, ...]:
-    """The addresses of bricks that do not answer the mount: they are gone, or hang for longer than ping-timeout.
+    """Return the addresses of bricks that are down, or hung for longer than ping-timeout, as seen by the mount.
 
-    The mount shows its parts as files; asking them asks no brick.
+    This reads the mount's metadata files and does not contact any brick.
     """
     parts = (mount / CONNECTIONS).glob(f"{volume}-client-*")
     return tuple(
@@ -215,31 +209,31 @@ def bricks_unheard(mount: Path, volume: str) -> tuple[str, ...]:
 
 
 def leave_mark(path: Path, now: float) -> tuple[float | None, float | None]:
-    """Write this node's mark; it and the one that everybody must have seen, or None twice where it is too young.
+    """Write this node's timestamp mark. Return it and the earlier mark that every node must have seen by now.
 
-    That is the last but one. Once, on GlusterFS 10.3, a client did not see one of 42 s ago, which it may have kept or
-    failed to read: a moment's lapse must not keep a healthy node out.
+    The earlier mark is two writes old, not one: a GlusterFS 10.3 client can briefly miss a write even 42 s later, and
+    that must not make a healthy node fail its check.
 
-    The young one is written again as it is: that the mount takes a write is asked every time.
+    A mark younger than MIN_MARK_AGE_SECONDS is rewritten unchanged as a write test, and ``(None, None)`` is returned.
     """
     marks = _marks(path)
-    young = bool(marks) and 0 <= now - marks[0] < YOUNGEST_MARK_SECONDS
-    kept = marks if young else (now, *marks[:1])
-    # In place, not by rename: the other nodes keep reading one file.
+    is_recent = bool(marks) and 0 <= now - marks[0] < YOUNGEST_MARK_SECONDS
+    timestamps = marks if is_recent else (now, *marks[:1])
+    # Write in place, without a rename, so that the other nodes keep reading the same file.
     with path.open("r+b" if path.exists() else "wb") as file:
-        file.write(f"{' '.join(f'{mark:.3f}' for mark in kept)}\n".encode())
+        file.write(f"{' '.join(f'{mark:.3f}' for mark in timestamps)}\n".encode())
         file.flush()
         os.fsync(file.fileno())
-    return (None, None) if young else (now, marks[1] if len(marks) > 1 else None)
+    return (None, None) if is_recent else (now, marks[1] if len(marks) > 1 else None)
 
 
 def read_mark(path: Path) -> float | None:
-    """The time in a mark, None when there is none yet."""
+    """Return the latest timestamp in a mark file, or None."""
     return next(iter(_marks(path)), None)
 
 
 def _marks(path: Path) -> tuple[float, ...]:
-    """A mark and, once there has been one, the mark before it; empty when there is none yet."""
+    """Return up to two timestamps from a mark file, newest first."""
     try:
         return tuple(map(float, path.read_text(encoding="ascii").split()[:2]))
     except (FileNotFoundError, ValueError):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``files …``: make the shared files whole again."""
+"""``trivet-agent files``: heal the shared volume."""
 
 from __future__ import annotations
 
@@ -20,38 +20,33 @@ POLL_SECONDS = 1.0
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``files …`` to the agent's command line."""
-    commands = subparsers.add_parser("files", help="the shared files").add_subparsers(required=True)
-    heal = commands.add_parser("heal", help="heal now, and wait until nothing is left to heal")
+    commands = subparsers.add_parser("files", help="manage the shared volume").add_subparsers(required=True)
+    heal = commands.add_parser("heal", help="start a heal and wait for it to finish")
     heal.add_argument("--timeout", type=float, default=HEAL_SECONDS, metavar="SECONDS")
     heal.set_defaults(run=run_heal)
 
 
 def run_heal(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Trigger the heal of the volume instead of waiting for the crawl (every 600 s), then wait for its end."""
+    """Start a heal without waiting for the periodic crawl (every 600 s), and wait for it to finish."""
     started = time.monotonic()
     volume = NodeConfig.from_mapping(config).terms[VOLUME]
     gluster("volume", "heal", volume)
     while True:
-        left = pending_entries(gluster("volume", "heal", volume, "info", "--xml"))
-        if left == 0:
+        pending = pending_entries(gluster("volume", "heal", volume, "info", "--xml"))
+        if pending == 0:
             return {"volume": volume, "pending": 0, "seconds": round(time.monotonic() - started, 3)}
         if time.monotonic() - started >= args.timeout:
-            told = "a brick does not answer" if left is None else f"{left} entries wait to be healed"
-            raise AgentError(f"volume {volume}: {told} after {args.timeout:.0f} s")
+            reason = "a brick is not responding" if pending is None else f"{pending} entries still need healing"
+            raise AgentError(f"volume {volume}: {reason} after {args.timeout:.0f} s")
         time.sleep(POLL_SECONDS)
 
 
 def pending_entries(answer: str) -> int | None:
-    """Entries that wait to be healed on all bricks; None while a brick does not tell.
-
-    Raises:
-        AgentError: the answer cannot be read.
-    """
+    """Count the entries that need healing on all bricks. Return None if a brick reports no count."""
     try:
         bricks = ElementTree.fromstring(answer).findall("./healInfo/bricks/brick")
-    except ElementTree.ParseError as problem:
-        raise AgentError(f"gluster's answer cannot be read: {problem}") from problem
+    except ElementTree.ParseError as error:
+        raise AgentError(f"cannot parse gluster's output: {error}") from error
     counts = [brick.findtext("numberOfEntries", "") for brick in bricks]
     if not counts or not all(count.isdigit() for count in counts):
         return None
@@ -59,17 +54,13 @@ def pending_entries(answer: str) -> int | None:
 
 
 def gluster(*words: str) -> str:
-    """Run gluster's command.
-
-    Raises:
-        AgentError: it failed or did not end in time.
-    """
+    """Run a gluster command. Raise AgentError if it fails or times out."""
     try:
-        done = subprocess.run(
+        result = subprocess.run(
             ("gluster", "--mode=script", *words), capture_output=True, text=True, timeout=COMMAND_SECONDS, check=False
         )
-    except (OSError, subprocess.TimeoutExpired) as problem:
-        raise AgentError(f"gluster {' '.join(words)}: {problem}") from problem
-    if done.returncode != 0:
-        raise AgentError(f"gluster {' '.join(words)}: {(done.stderr or done.stdout).strip()}")
-    return done.stdout
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise AgentError(f"gluster {' '.join(words)}: {error}") from error
+    if result.returncode != 0:
+        raise AgentError(f"gluster {' '.join(words)}: {(result.stderr or result.stdout).strip()}")
+    return result.stdout

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of GlusterFS."""
+"""Facts about a node's GlusterFS."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ class Peer:
 
 @dataclass(frozen=True, kw_only=True)
 class BrickHeal:
-    """What one brick still has to heal; counts are None when the brick did not answer."""
+    """One brick's heal backlog. The counts are None if the brick did not respond."""
 
     brick: str
     connected: bool
@@ -38,24 +38,24 @@ class FilesFacts(ServiceFacts):
     volume_status: str = ""
     replicas: int = 0
     brick_online: bool = False
-    """The node's own brick process runs."""
+    """The local brick process is running."""
     self_heal_online: bool = False
     heal_asked: bool = True
-    """False when this look left it to another node to ask what there is to heal."""
+    """False if this health check left the heal query to another node."""
     heal: tuple[BrickHeal, ...] = ()
     heal_error: str | None = None
-    """Why the state of healing is not known; None when it is, or when one copy needs no healing."""
+    """Why the heal query failed. None if it succeeded, or if the volume has a single replica."""
     bricks_unheard: tuple[str, ...] = ()
-    """Addresses of the bricks that the mount of this node is not connected to."""
+    """Addresses of the bricks that the local mount is not connected to."""
     mounted: bool = False
     writable: bool = False
     mount_error: str | None = None
     written: float | None = None
     previous: float | None = None
-    """This node's mark on the volume, epoch seconds of its clock: the one just written, and the last but one before it,
-    which every node must have seen. Both None when the mark was too young to be written anew."""
+    """This node's write marks, in epoch seconds of its own clock: the one just written, and the one from two writes
+    earlier, which every node must have seen. Both are None if the current mark was too recent to replace."""
     seen: dict[str, float] = field(default_factory=dict)
-    """The marks of all nodes as read here, by node name."""
+    """Each node's latest mark as read through the local mount."""
 
 
 FACTS = FilesFacts

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""GlusterFS' daemons and the mount, where they do not run or do not answer, and files in split-brain."""
+"""Detect and repair stopped or hung GlusterFS daemons and mounts, and report split-brain."""
 
 from __future__ import annotations
 
@@ -24,7 +24,6 @@ RESTART_BRICK = "restart brick"
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with GlusterFS on this node."""
     files = view.own.of(FilesFacts)
     yield from stopped(view, "files", ("glusterd",))
     if view.state("glusterd") == "active":
@@ -35,7 +34,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
 
 
 def _daemon(view: View) -> Iterator[Symptom]:
-    """glusterd and the processes that it keeps; it may be restarted at any time, its bricks live on."""
+    """Check glusterd and the processes that it manages. Restarting glusterd is safe: its bricks keep running."""
     files = view.own.of(FilesFacts)
     if files.error is not None:
         yield from hung(view, "files", ("glusterd",), files.error, lambda facts: facts.of(FilesFacts).error is None)
@@ -43,33 +42,36 @@ def _daemon(view: View) -> Iterator[Symptom]:
     if files.volume_status != "Started":
         return
     yield from _split_brain(view)
-    partners = len(view.config.members) > 1
-    for subject, missing in (("brick", not files.brick_online), ("self-heal", partners and not files.self_heal_online)):
+    is_replicated = len(view.config.members) > 1
+    for subject, missing in (
+        ("brick", not files.brick_online),
+        ("self-heal", is_replicated and not files.self_heal_online),
+    ):
         if missing:
             yield Symptom(
                 service="files",
                 subject=subject,
                 problem="down",
-                reason=f"the {subject} process of this node does not run",
+                reason=f"the local {subject} process is not running",
                 looks=DOWN_LOOKS,
                 remedy=Remedy(START_BRICK),
             )
-    # Not from the report of what is to heal: while a brick hangs, that does not end either (seen).
+    # The heal report cannot show this, because it hangs when a brick does.
     if files.brick_online and view.config.address in files.bricks_unheard:
-        elsewhere = files.bricks_unheard == (view.config.address,)
+        others_connected = files.bricks_unheard == (view.config.address,)
         yield Symptom(
             service="files",
             subject="brick",
             problem="hangs",
-            reason="the brick of this node is alive and does not answer",
+            reason="the local brick is running but not responding",
             looks=HUNG_LOOKS,
-            remedy=Remedy(RESTART_BRICK) if elsewhere else None,
+            remedy=Remedy(RESTART_BRICK) if others_connected else None,
             alone=True,
         )
 
 
 def _split_brain(view: View) -> Iterator[Symptom]:
-    """Files whose copies contradict each other: which one is right, no machine can tell."""
+    """Report files in split-brain. Only an operator can choose the correct copy."""
     count = max((brick.split_brain or 0 for brick in view.own.of(FilesFacts).heal), default=0)
     if count:
         volume = view.config.terms[VOLUME]
@@ -85,7 +87,7 @@ def _split_brain(view: View) -> Iterator[Symptom]:
 
 
 def _start_brick(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
-    # On a volume that is started this starts what is missing, and touches nothing else.
+    # On a started volume, this only starts the missing processes.
     volume = config.terms[VOLUME]
     gluster("volume", "start", volume, "force")
     return f"started the missing processes of volume {volume}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""GlusterFS: peers connected, bricks and self-heal online, nothing to heal, writes seen everywhere."""
+"""Health rules for GlusterFS: connected peers, running daemons, no pending heals, and writes visible on all nodes."""
 
 from __future__ import annotations
 
@@ -14,10 +14,11 @@ SERVICE = "files"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the shared files of all nodes."""
     for node, facts in cluster.members():
-        if silent := cluster.silent(SERVICE, node, facts.of(FilesFacts), "glusterd", facts.of(FilesFacts).glusterd):
-            yield silent
+        if unreachable := cluster.silent(
+            SERVICE, node, facts.of(FilesFacts), "glusterd", facts.of(FilesFacts).glusterd
+        ):
+            yield unreachable
         else:
             yield from _of_pool(cluster, node, facts.of(FilesFacts))
             yield from _of_processes(cluster, node, facts.of(FilesFacts))
@@ -31,10 +32,10 @@ def findings(cluster: Cluster) -> Iterator[Finding]:
 
 
 def _of_client(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
-    """A web node has the mount and nothing else."""
+    """Check a web node, which only mounts the volume."""
     if files.error is not None:
         command = cluster.logs(node, "trivet-shared")
-        yield Finding(SERVICE, node, State.UNKNOWN, f"no answer: {files.error}", command)
+        yield Finding(SERVICE, node, State.UNKNOWN, f"no response: {files.error}", command)
     else:
         yield from _of_mount(cluster, node, files)
 
@@ -45,9 +46,9 @@ def _of_pool(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding
     if len(files.peers) != expected:
         reason = f"knows {len(files.peers)} of {expected} peers"
         yield Finding(SERVICE, node, State.BROKEN, reason, command)
-    strange = [peer.name for peer in files.peers if peer.state not in ("", "Peer in Cluster")]
-    if strange:
-        reason = f"has not agreed with its peers: {listed(strange)}"
+    not_joined = [peer.name for peer in files.peers if peer.state not in ("", "Peer in Cluster")]
+    if not_joined:
+        reason = f"has peers that are not in state 'Peer in Cluster': {listed(not_joined)}"
         yield Finding(SERVICE, node, State.BROKEN, reason, command)
     lost = frozenset(cluster.expectation.node_at(peer.name) or peer.name for peer in files.peers if not peer.connected)
     if lost:
@@ -57,14 +58,14 @@ def _of_pool(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding
 
 def _of_processes(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Finding]:
     volume = cluster.terms[VOLUME]
-    if found := cluster.unit(SERVICE, node, "glusterd", files.glusterd):
-        yield found
+    if finding := cluster.unit(SERVICE, node, "glusterd", files.glusterd):
+        yield finding
     command = cluster.on(node, f"gluster volume status {volume}")
     if files.volume_status != "Started":
-        reason = f"volume {volume} is {files.volume_status or 'in no state'}"
+        reason = f"volume {volume} is {files.volume_status or 'in an unknown state'}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"gluster volume start {volume}"))
     if files.replicas != cluster.expectation.count:
-        reason = f"volume {volume} keeps {files.replicas} copies, not {cluster.expectation.count}"
+        reason = f"volume {volume} has {files.replicas} replicas instead of {cluster.expectation.count}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"gluster volume info {volume}"))
     if not files.brick_online:
         yield Finding(SERVICE, node, State.BROKEN, "its brick is offline", command)
@@ -78,12 +79,12 @@ def _of_mount(cluster: Cluster, node: str, files: FilesFacts) -> Iterator[Findin
         command = cluster.on(node, f"mount {mount}")
         yield Finding(SERVICE, node, State.BROKEN, f"{mount} is not mounted", command)
     elif not files.writable:
-        reason = f"{mount} takes no write: {files.mount_error or 'no reason given'}"
+        reason = f"{mount} is not writable: {files.mount_error or 'no reason given'}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"findmnt {mount}"))
-    # Known while the report of what is to heal is not: a brick that hangs hangs that as well.
+    # Available even without the heal report, which hangs when a brick does.
     lost = frozenset(cluster.expectation.node_at(address) or address for address in files.bricks_unheard)
     if lost:
-        reason = f"its mount does not hear the brick of {listed(lost)}"
+        reason = f"its mount is disconnected from the brick on {listed(lost)}"
         command = cluster.on(node, f"gluster volume status {volume}")
         yield Finding(SERVICE, node, cluster.absence(SERVICE, lost, frozenset()), reason, command)
 
@@ -98,13 +99,13 @@ def _of_healing(cluster: Cluster) -> Iterator[Finding]:
     if alive and not any(files.heal_asked for _, files in alive):
         node = alive[0][0]
         command = cluster.on(node, f"gluster volume heal {volume} info summary")
-        yield Finding(SERVICE, None, State.UNKNOWN, "no node was asked what there is to heal", command)
+        yield Finding(SERVICE, None, State.UNKNOWN, "no node was queried for the heal status", command)
     for node, files in alive:
         if not files.heal_asked:
             continue
         command = cluster.on(node, f"gluster volume heal {volume} info summary")
         if files.heal_error is not None:
-            reason = f"what there is to heal is not known: {files.heal_error}"
+            reason = f"cannot read the heal status: {files.heal_error}"
             yield Finding(SERVICE, node, State.UNKNOWN, reason, command)
             continue
         lost = frozenset(
@@ -113,7 +114,7 @@ def _of_healing(cluster: Cluster) -> Iterator[Finding]:
             if not brick.connected
         )
         if lost:
-            reason = f"does not reach the brick of {listed(lost)}"
+            reason = f"cannot reach the brick on {listed(lost)}"
             yield Finding(SERVICE, node, cluster.absence(SERVICE, lost, frozenset()), reason, command)
         if len(files.heal) != cluster.expectation.count:
             reason = f"sees {len(files.heal)} of {cluster.expectation.count} bricks"
@@ -130,38 +131,38 @@ def _of_counts(cluster: Cluster, pending: dict[str, int], split: dict[str, int])
     if node is None:
         return
     if sum(split.values()):
-        # Each brick counts the same files: the largest count is nearer the truth than the sum.
+        # The bricks count the same files, so the maximum is more accurate than the sum.
         reason = f"{times(max(split.values()), 'file')} in split-brain"
         command = cluster.on(node, f"gluster volume heal {volume} info split-brain")
         yield Finding(SERVICE, None, State.BROKEN, reason, command)
     if sum(pending.values()):
         bricks = listed([brick.partition(":")[0] for brick, count in pending.items() if count])
-        reason = f"{times(max(pending.values()), 'file')} to heal (noted by {bricks})"
+        reason = f"{times(max(pending.values()), 'file')} to heal (reported by {bricks})"
         command = cluster.on(node, f"gluster volume heal {volume} info summary")
         yield Finding(SERVICE, None, State.BUSY, reason, command)
 
 
 def _of_marks(cluster: Cluster) -> Iterator[Finding]:
-    """Every node's mark of some looks ago must have been seen by all the others."""
+    """Check that each member's earlier write mark is visible on all other machines."""
     mount = cluster.terms[MOUNT]
-    # A web node reads the members' marks; nobody needs to know of its own.
+    # Web nodes only act as readers here; their own marks are not checked.
     readers = {node: facts.of(FilesFacts) for node, facts in cluster.machines() if facts.of(FilesFacts).writable}
     members = {name for name, _ in cluster.members()}
     for writer, files in readers.items():
         if writer not in members:
             continue
         written, previous = files.written, files.previous
-        # A clock that was set back makes marks that cannot be compared.
+        # Marks cannot be compared after the clock was set back.
         if written is None or previous is None or previous >= written:
             continue
-        blind = [
+        stale_readers = [
             node
             for node, other in readers.items()
             if node != writer and other.seen.get(writer, float("-inf")) < previous
         ]
-        if blind:
-            reason = f"a write of {writer} is not seen on {listed(blind)}"
-            command = cluster.on(blind[0], f"findmnt {mount}")
+        if stale_readers:
+            reason = f"a write from {writer} is not visible on {listed(stale_readers)}"
+            command = cluster.on(stale_readers[0], f"findmnt {mount}")
             yield Finding(SERVICE, None, State.BROKEN, reason, command)
 
 

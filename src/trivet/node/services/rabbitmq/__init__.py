@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""RabbitMQ: one broker on each node, and a copy of each queue on all; where the inventory says so."""
+"""RabbitMQ (optional): one broker per node, with every queue replicated to all of them."""

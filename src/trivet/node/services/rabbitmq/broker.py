@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks the Erlang node of a broker, by ``erl_call``.
+"""Evaluate Erlang expressions on a broker with ``erl_call``.
 
-``rabbitmqctl`` starts a whole Erlang machine for one question: 1.3 s and half a second of processor on a small node.
-``erl_call`` is a C program of the same Debian package as Erlang itself; it takes some hundredths of a second.
+``rabbitmqctl`` starts an Erlang VM for every query, which takes 1.3 s (0.5 s of CPU) on a small node. ``erl_call`` is
+a C program in Debian's Erlang package and takes a few hundredths of a second.
 """
 
 from __future__ import annotations
@@ -11,7 +11,6 @@ import json
 import os
 import signal
 import subprocess
-from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
@@ -19,7 +18,7 @@ from trivet.node.health.external import NoAnswer, NotRunning, silent_end
 from trivet.node.specs.rabbitmq import HOME
 
 PROGRAM = "erl_call"
-"""It finds the cookie in its home, so only root and the broker itself may ask."""
+"""Reads the Erlang cookie from its home directory, so only root and the broker's user can run queries."""
 _WRAPPED = """\
 io:put_chars(rabbit_json:encode(
   try #{{<<"said">> => (fun() -> {expression} end)()}}
@@ -30,45 +29,41 @@ io:put_chars(rabbit_json:encode(
 
 
 class Refused(Exception):
-    """The broker did not do it; says why."""
+    """The broker rejected or failed an operation."""
 
 
 @dataclass(frozen=True)
 class Broker:
-    """One node of the cluster.
-
-    Attributes:
-        node: its Erlang name, such as ``rabbit@production-1``.
-    """
+    """One broker, identified by its Erlang node name, such as ``rabbit@production-1``."""
 
     node: str
 
     def evaluate(self, expression: str, seconds: float) -> Any:
-        """The value of an Erlang expression, which must be something that JSON has: a map, a list, a binary, an atom.
+        """Evaluate an Erlang expression. Its value must be JSON-encodable: a map, list, binary or atom.
 
-        The expression goes by standard input, where nobody else on the node sees a password in it.
+        The expression is passed on standard input, so that passwords do not appear in the process list.
 
         Raises:
-            NotRunning: there is no such node.
-            NoAnswer: it did not answer in time.
-            Refused: it raised, or said ``throw({refused, Words})``.
+            NotRunning: the Erlang node does not exist.
+            NoAnswer: it did not respond in time.
+            BrokerError: the expression raised an exception or called ``throw({refused, Message})``.
         """
-        said = self._call(_WRAPPED.format(expression=expression), seconds)
+        output = self._call(_WRAPPED.format(expression=expression), seconds)
         try:
-            answer = json.loads(said)
+            response = json.loads(output)
         except ValueError:
-            raise NoAnswer(f"{self.node} said {said[:200]!r}") from None
-        if "said" in answer:
-            return answer["said"]
-        raise Refused(str(answer.get("refused") or answer.get("failed")))
+            raise NoAnswer(f"invalid response from {self.node}: {output[:200]!r}") from None
+        if "said" in response:
+            return response["said"]
+        raise Refused(str(response.get("refused") or response.get("failed")))
 
     @property
     def command(self) -> list[str]:
-        """Evaluates its standard input on the node."""
-        # A name with a dot in its host part is a long one for Erlang, and nodes of both kinds do not speak.
-        kind = "-name" if "." in self.node.partition("@")[2] else "-sname"
-        # With -R the broker assigns the caller's name. By default all are c17, and it refuses a second one.
-        return [PROGRAM, kind, self.node, "-R", "-fetch_stdout", "-no_result_term", "-e"]
+        """The command that evaluates its standard input on the broker."""
+        # Erlang treats a host name with a dot as a long name. Nodes with long and short names cannot connect.
+        name_option = "-name" if "." in self.node.partition("@")[2] else "-sname"
+        # With -R, the broker assigns the caller's name. The default is always c17, so concurrent calls would fail.
+        return [PROGRAM, name_option, self.node, "-R", "-fetch_stdout", "-no_result_term", "-e"]
 
     def _call(self, text: str, seconds: float) -> str:
         environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "HOME": str(HOME.default)}
@@ -83,35 +78,26 @@ class Broker:
                 env=environment,
                 start_new_session=True,
             )
-        except OSError as problem:
-            raise NoAnswer(f"{PROGRAM}: {problem.strerror}") from problem
+        except OSError as error:
+            raise NoAnswer(f"{PROGRAM}: {error.strerror}") from error
         try:
             stdout, stderr = process.communicate(text, timeout=seconds)
-        except subprocess.TimeoutExpired as problem:
+        except subprocess.TimeoutExpired as error:
             os.killpg(process.pid, signal.SIGKILL)
             process.wait()
-            raise NoAnswer(f"no answer in {seconds:.1f} s from {self.node}") from problem
+            raise NoAnswer(f"no response from {self.node} within {seconds:.1f} s") from error
         if process.returncode != 0:
             raise NotRunning(stderr.strip() or f"{PROGRAM}: {silent_end(process.returncode)}")
         return stdout
 
 
 def binary(text: str) -> str:
-    """A text as an Erlang binary, whatever is in it."""
+    """Encode any text as an Erlang binary literal."""
     return f"<<{','.join(str(byte) for byte in text.encode())}>>"
 
 
 def atom(text: str) -> str:
-    """A text as an Erlang atom.
-
-    Raises:
-        ValueError: it would end the atom.
-    """
+    """Quote text as an Erlang atom. Raise ValueError if it contains a quote or a backslash."""
     if "'" in text or "\\" in text:
-        raise ValueError(f"{text!r} is no name of an Erlang node")
+        raise ValueError(f"{text!r} is not a valid Erlang node name")
     return f"'{text}'"
-
-
-def atoms(texts: Iterable[str]) -> str:
-    """Texts as a list of Erlang atoms."""
-    return f"[{','.join(atom(text) for text in texts)}]"

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This node's part in the cluster: how it comes into one, and how it steps aside for a while.
+"""Manage the local broker's cluster membership and maintenance mode.
 
-A broker without data that is started forms a cluster of its own, and nothing in RabbitMQ keeps it from that when its
-peers cannot be reached. So it is nobody's cluster until it has a mark in its data: a node without the mark joins
-whoever has one, and never the reverse. The application's virtual host is made in a marked cluster only, so an unmarked
-one has nothing to lose.
+A broker that starts without data and cannot reach its peers forms its own cluster, and RabbitMQ cannot prevent that. So
+a broker counts as a member only once a marker file is in its data directory. An unmarked broker joins a marked one,
+never the reverse. The application's virtual host is created only in a marked cluster, so joining loses no data.
 """
 
 from __future__ import annotations
@@ -25,23 +24,22 @@ from trivet.node.specs.rabbitmq import HOME
 UNIT = "rabbitmq-server"
 DATA = HOME.default / "mnesia"
 MARK = "trivet-member"
-"""A file in the data of a broker that has formed, or joined, the cluster."""
+"""Created in a broker's data directory once it has formed or joined the cluster."""
 CALL_SECONDS = 3.0
 BOOT_SECONDS = 120.0
-"""A broker without data waits for nobody."""
+"""A broker without data does not wait for its peers."""
 JOIN_SECONDS = 120.0
 POLL_SECONDS = 0.5
 
 
 @dataclass(frozen=True)
 class Report:
-    """What a node says of its broker, running or not.
+    """The state of a node's broker, whether or not it is running.
 
     Attributes:
-        node: name of the node.
-        data: ``none``, ``unfinished`` (a start that was broken off) or ``member``.
-        up: whether the broker serves.
-        members: the brokers of its cluster, as it knows them.
+        data: ``none``, ``unfinished`` (an interrupted first start) or ``member``.
+        up: whether the broker is serving.
+        members: the cluster members that it knows.
     """
 
     node: str
@@ -51,45 +49,30 @@ class Report:
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> Report:
-        """Read what ``asdict`` gave.
-
-        Raises:
-            KeyError, TypeError, ValueError: it is no report.
-        """
+        """Parse the output of ``asdict``. Raise KeyError, TypeError or ValueError for invalid data."""
         if data["data"] not in ("none", "unfinished", "member"):
-            raise ValueError(f"data {data['data']!r}")
+            raise ValueError(f"invalid data state {data['data']!r}")
         return cls(str(data["node"]), str(data["data"]), bool(data["up"]), tuple(data["members"]))
 
 
 def broker_name(node: str) -> str:
-    """The Erlang name of a node's broker."""
+    """Return the Erlang node name of a node's broker."""
     return f"rabbit@{node}"
 
 
 def why_not_form(members: Iterable[str], reports: Mapping[str, Report]) -> str | None:
-    """Why no new cluster may be formed; None when it may. Pure.
-
-    Args:
-        members: the names of all nodes.
-        reports: what they say.
-    """
+    """Return why a new cluster must not be formed, or None if it may be. Pure."""
     missing = [name for name in members if name not in reports]
     if missing:
-        return f"nobody knows what {', '.join(missing)} has"
+        return f"no report from {', '.join(missing)}, which may have cluster data"
     with_data = [name for name in members if reports[name].data == "member"]
     if with_data:
-        return f"{', '.join(with_data)} has data of a cluster: it is started, and the others join it"
+        return f"{', '.join(with_data)} has cluster data; start it and let the other nodes join it"
     return None
 
 
 class Member:
-    """The broker of one node.
-
-    Args:
-        node: its name.
-        peers: the names of the others.
-        data: where brokers keep their data.
-    """
+    """The local broker as a member of the cluster. ``node`` and ``peers`` are node names."""
 
     def __init__(self, node: str, peers: Sequence[str], data: Path = DATA) -> None:
         self.node = node
@@ -100,47 +83,42 @@ class Member:
 
     @property
     def marked(self) -> bool:
-        """Whether its data is that of a member."""
+        """Whether the data directory has the membership marker."""
         return (self.directory / MARK).exists()
 
     def report(self) -> Report:
-        """What it says now; reads only."""
-        said: Mapping[str, Any] = {}
+        """Collect the broker's report. Read-only."""
+        status: Mapping[str, Any] = {}
         with contextlib.suppress(NoAnswer, Refused):
-            said = self.look()
-        members = tuple(sorted(said.get("members") or self._saved_members()))
-        without = "unfinished" if members else "none"
-        data = "member" if self.marked or len(members) > 1 else without
-        return Report(self.node, data, said.get("up") is True, members)
+            status = self.status()
+        members = tuple(sorted(status.get("members") or self._saved_members()))
+        non_member_state = "unfinished" if members else "none"
+        data = "member" if self.marked or len(members) > 1 else non_member_state
+        return Report(self.node, data, status.get("up") is True, members)
 
-    def look(self, seconds: float = CALL_SECONDS) -> Mapping[str, Any]:
-        """The broker's answer to :data:`questions.LOOK`.
-
-        Raises:
-            NoAnswer: it does not run, or does not answer.
-            Refused: it could not say.
-        """
-        said: Mapping[str, Any] = self.broker.evaluate(questions.LOOK, seconds)
-        return said
+    def status(self, seconds: float = CALL_SECONDS) -> Mapping[str, Any]:
+        """Run :data:`queries.STATUS` on the broker. Raise NoAnswer or BrokerError if that fails."""
+        status: Mapping[str, Any] = self.broker.evaluate(questions.LOOK, seconds)
+        return status
 
     def _saved_members(self) -> list[str]:
         try:
             text = (self.directory / "cluster_nodes.config").read_text(encoding="utf-8", errors="replace")
         except OSError:
             return []
-        # {[all members], [those on disk, or running]}.
+        # The format is {[all members], [disc or running members]}.
         return re.findall(r"[\w-]+@[\w.-]+", text.partition("]")[0])
 
-    # ---------------------------------------------------------------- coming
+    # ---------------------------------------------------------------- joining
 
     def start(self) -> str:
-        """Start the broker; one without a cluster joins that of its peers.
+        """Start the broker, and join the peers' cluster if it is not a member yet.
 
         Returns:
-            ``started`` (and not waited for), ``joined``, or ``nobody``: no peer is up that could be joined.
+            ``started`` (without waiting), ``joined``, or ``nobody`` if no peer is available to join.
 
         Raises:
-            NoAnswer, Refused: it did not come up, or could not join; peers are of two clusters.
+            NoAnswer, BrokerError: the broker did not start or join, or the peers are in different clusters.
         """
         if self.report().data == "member":
             self._mark()
@@ -154,13 +132,9 @@ class Member:
         return "joined"
 
     def form(self) -> None:
-        """Form a new cluster of this node alone; whoever calls has made sure that no node has data.
-
-        Raises:
-            NoAnswer, Refused: it did not come up; it has data.
-        """
+        """Form a new single-node cluster. The caller must have verified that no node has data."""
         if self.report().data == "member":
-            raise Refused(f"{self.node} has data of a cluster")
+            raise Refused(f"cannot form a new cluster: {self.node} already has cluster data")
         self._boot()
         self._mark()
 
@@ -169,34 +143,34 @@ class Member:
         for peer in self.peers:
             name = broker_name(peer)
             with contextlib.suppress(NoAnswer):
-                said = Broker(name).evaluate(_IS_MEMBER % MARK, CALL_SECONDS)
-                if said["member"]:
-                    clusters[name] = frozenset(said["members"])
+                status = Broker(name).evaluate(_IS_MEMBER % MARK, CALL_SECONDS)
+                if status["member"]:
+                    clusters[name] = frozenset(status["members"])
         for name, members in clusters.items():
-            strangers = [other for other in clusters if other not in members]
-            if strangers:
-                raise Refused(f"{name} and {', '.join(strangers)} are of different clusters: a human decides")
+            outsiders = [other for other in clusters if other not in members]
+            if outsiders:
+                raise Refused(f"{name} and {', '.join(outsiders)} are in different clusters; resolve this manually")
         return next(iter(clusters), None)
 
     def _boot(self) -> None:
         _systemctl("start", "--no-block", UNIT)
-        end = time.monotonic() + BOOT_SECONDS
+        deadline = time.monotonic() + BOOT_SECONDS
         while True:
             with contextlib.suppress(NoAnswer, Refused):
-                if self.look()["up"]:
+                if self.status()["up"]:
                     return
-            if time.monotonic() > end:
-                raise NoAnswer(f"{self.name} did not come up within {BOOT_SECONDS:.0f} s")
+            if time.monotonic() > deadline:
+                raise NoAnswer(f"{self.name} did not start within {BOOT_SECONDS:.0f} s")
             time.sleep(POLL_SECONDS)
 
     def _join(self, peer: str) -> None:
         self.broker.evaluate(_STOP, JOIN_SECONDS)
         try:
             self.broker.evaluate(_JOIN % {"node": atom(peer)}, JOIN_SECONDS)
-        except Refused as problem:
-            if "inconsistent_cluster" not in str(problem):
+        except Refused as error:
+            if "inconsistent_cluster" not in str(error):
                 raise
-            # The peers still know the machine that was here before. Its data is gone, so its place is free.
+            # The peers still list the machine that this node replaced. Its data is gone, so remove it.
             Broker(peer).evaluate(_FORGET % {"node": atom(self.name)}, JOIN_SECONDS)
             self.broker.evaluate(_JOIN % {"node": atom(peer)}, JOIN_SECONDS)
         self.broker.evaluate("rabbit:start(), ok", JOIN_SECONDS)
@@ -206,87 +180,67 @@ class Member:
         (self.directory / MARK).touch()
 
     def settle(self, seconds: float) -> tuple[bool, str]:
-        """Wait until this node's broker is in its cluster, with a copy of every queue.
-
-        Returns:
-            Whether it is, and what is missing.
-        """
-        end = time.monotonic() + seconds
+        """Wait until the broker is a member with a replica of every queue. Return success and the reason if not."""
+        deadline = time.monotonic() + seconds
         while True:
-            missing = self.unsettled()
+            missing = self.not_ready_reason()
             if missing is None:
                 return True, ""
-            if time.monotonic() > end:
+            if time.monotonic() > deadline:
                 return False, missing
             time.sleep(POLL_SECONDS)
             with contextlib.suppress(NoAnswer, Refused):
                 self.grow()
 
-    def unsettled(self) -> str | None:
-        """What keeps the broker from serving as a member; None when nothing does."""
+    def not_ready_reason(self) -> str | None:
+        """Return why the broker is not a fully working member, or None if it is."""
         if not self.marked:
-            return "it is no member of a cluster"
+            return "it is not a cluster member"
         try:
-            said = self.look()
-        except (NoAnswer, Refused) as problem:
-            return str(problem)
-        if not said["up"]:
-            return "it waits for its cluster"
-        if count := said["not_member"]["count"]:
-            return f"it has no copy of {count} queues"
-        if (count := said["stopped"]["count"]) and not said["maintenance"]:
-            return f"its copies of {count} queues do not run"
+            status = self.status()
+        except (NoAnswer, Refused) as error:
+            return str(error)
+        if not status["up"]:
+            return "it is waiting for its cluster"
+        if count := status["not_member"]["count"]:
+            return f"it has no replica of {count} queues"
+        if (count := status["stopped"]["count"]) and not status["maintenance"]:
+            return f"its replicas of {count} queues are not running"
         return None
 
     def grow(self) -> list[str]:
-        """Give this node a copy of every quorum queue that has none here. The queues.
+        """Add a local replica to every quorum queue that lacks one, and return those queues."""
+        queues: list[str] = self.broker.evaluate(_GROW, JOIN_SECONDS)
+        return queues
 
-        Raises:
-            NoAnswer, Refused: not all got one.
-        """
-        said: list[str] = self.broker.evaluate(_GROW, JOIN_SECONDS)
-        return said
+    # ---------------------------------------------------------------- maintenance mode
 
-    # ---------------------------------------------------------------- stepping aside
-
-    def critical(self) -> list[str]:
-        """The queues that would stop, or lose messages, without this node; none where it has stepped aside already.
-
-        Raises:
-            NoAnswer, Refused: it does not say.
-        """
-        if not self.peers or self.look()["maintenance"]:
+    def critical_queues(self) -> list[str]:
+        """List the queues that would stop or lose messages without this node. Empty in maintenance mode."""
+        if not self.peers or self.status()["maintenance"]:
             return []
-        said: list[str] = self.broker.evaluate(questions.CRITICAL, CALL_SECONDS)
-        return said
+        queues: list[str] = self.broker.evaluate(questions.CRITICAL, CALL_SECONDS)
+        return queues
 
-    def hand_over(self, seconds: float) -> Mapping[str, Any]:
-        """Hand the leaders of queues to other nodes, take no clients any more, and tell those that are there to go.
+    def enter_maintenance(self, seconds: float) -> Mapping[str, Any]:
+        """Transfer queue leadership to other nodes and enter maintenance mode, which disconnects all clients.
 
-        Args:
-            seconds: how long to wait until no queue needs this node.
-
-        Raises:
-            NoAnswer, Refused: queues still need this node, or it does not answer. Nothing was done then.
+        First wait up to `seconds` until no queue depends on this node. If one still does, raise BrokerError.
         """
-        end = time.monotonic() + seconds
-        while critical := self.critical():
-            if time.monotonic() > end:
+        deadline = time.monotonic() + seconds
+        while critical := self.critical_queues():
+            if time.monotonic() > deadline:
                 raise Refused(
                     f"{self.node} is needed by {len(critical)} queues: {', '.join(critical[: questions.SHOWN])}"
                 )
             time.sleep(POLL_SECONDS)
-        said: Mapping[str, Any] = self.broker.evaluate(_HAND_OVER, JOIN_SECONDS)
-        return said
+        result: Mapping[str, Any] = self.broker.evaluate(_HAND_OVER, JOIN_SECONDS)
+        return result
 
-    def take_part(self) -> Mapping[str, Any]:
-        """Take clients again, and the node's share of the leaders.
-
-        Raises:
-            NoAnswer, Refused: it does not answer.
-        """
-        said: Mapping[str, Any] = self.broker.evaluate(_TAKE_PART, JOIN_SECONDS)
-        return said
+    def leave_maintenance(self) -> Mapping[str, Any]:
+        """Leave maintenance mode and rebalance the queue leaders."""
+        result: Mapping[str, Any] = self.broker.evaluate(_TAKE_PART, JOIN_SECONDS)
+        return result
 
 
 def _systemctl(*words: str) -> None:
@@ -299,7 +253,7 @@ _IS_MEMBER = """
 #{members => rabbit_mnesia:cluster_nodes(all),
   member => rabbit:is_running() andalso filelib:is_file(filename:join(rabbit_mnesia:dir(), "%s"))}
 """
-# RabbitMQ 3.12 and later: its database may be another one than Mnesia, and joining brings the feature flags along.
+# RabbitMQ 3.12 and later have rabbit_db_cluster, which supports stores other than Mnesia and syncs feature flags.
 _HAS_DATABASES = "code:which(rabbit_db_cluster) =/= non_existing"
 # A broker counts as running before its boot has returned. Stopping it in between terminates the Erlang VM.
 _STOP = """
@@ -332,7 +286,7 @@ Grown = case rabbit:is_running() of
 end,
 case [{Name, Why} || {Name, {error, _, Why}} <- Grown] of
   [] -> [iolist_to_binary(rabbit_misc:rs(Name)) || {Name, _} <- Grown];
-  Left -> throw({refused, io_lib:format("no copy here of ~b queues: ~0tp", [length(Left), hd(Left)])})
+  Left -> throw({refused, io_lib:format("cannot add a local replica to ~b queues: ~0tp", [length(Left), hd(Left)])})
 end
 """
 _HAND_OVER = f"""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cluster as this node's broker sees it."""
+"""Collect the local broker's view of the cluster."""
 
 from __future__ import annotations
 
@@ -16,16 +16,15 @@ from trivet.node.services.rabbitmq.facts import Queues, RabbitmqFacts
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> RabbitmqFacts:
-    """Gather the facts of the broker on this node."""
     unit = unit_state(f"{UNIT}.service", deadline)
     try:
         return parse(Broker(broker_name(config.name)).evaluate(questions.LOOK, deadline.call()), unit)
-    except (NoAnswer, Refused) as problem:
-        return RabbitmqFacts(error=str(problem), down=isinstance(problem, NotRunning), unit=unit)
+    except (NoAnswer, Refused) as error:
+        return RabbitmqFacts(error=str(error), down=isinstance(error, NotRunning), unit=unit)
 
 
 def parse(said: Mapping[str, Any], unit: str) -> RabbitmqFacts:
-    """Facts from the broker's answer; one that does not serve says little."""
+    """Parse the broker's status. A broker that is not serving reports only ``up`` and ``members``."""
     return RabbitmqFacts(
         unit=unit,
         up=said["up"] is True,
@@ -45,8 +44,8 @@ def parse(said: Mapping[str, Any], unit: str) -> RabbitmqFacts:
 
 
 def _queues(said: Mapping[str, Any], name: str) -> Queues:
-    told = said.get(name) or {}
-    return Queues(count=int(told.get("count", 0)), names=tuple(sorted(told.get("names", ()))))
+    summary = said.get(name) or {}
+    return Queues(count=int(summary.get("count", 0)), names=tuple(sorted(summary.get("names", ()))))
 
 
 COLLECT = Collect(facts=RabbitmqFacts, full=collect, members_only=True)

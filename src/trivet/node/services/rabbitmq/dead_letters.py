@@ -1,33 +1,32 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where messages go that no consumer gets done: RabbitMQ 4 would drop them.
+"""A dead letter queue for the messages that RabbitMQ 4 would otherwise drop.
 
-A quorum queue of RabbitMQ 4 counts how often a message came back, and drops it after 20 times. Each end of a connection
-is one time for all messages that were sent ahead on it, so it drops messages that no consumer has looked at.
+A RabbitMQ 4 quorum queue drops a message after 20 redeliveries. Closing a connection counts as a redelivery of every
+prefetched message, so messages can be dropped before any consumer has processed them.
 
-RabbitMQ's documentation ("Quorum Queues", "Poison Message Handling") advises against having no limit, since messages
-that go round for ever can threaten the cluster, and for a dead letter queue for all quorum queues. So there is one, and
-a limit that a consumer which is only started again now and then does not reach.
+RabbitMQ's documentation ("Quorum Queues", "Poison Message Handling") advises against removing the limit, because
+endless redelivery can endanger the cluster, and recommends a dead letter queue. So Trivet adds one, with a limit that
+occasional consumer restarts do not reach.
 
-The policy has the lowest priority: a policy or an argument of the application's own comes before it. No policy of an
-application has a dead letter queue unless it names one, so a second policy, an operator's, which is joined with those,
-keeps their queues from dropping.
+The policy has the lowest priority, so the application's own policies and queue arguments override it. Those may have no
+dead letter exchange, so an operator policy, which RabbitMQ merges with them, stops their queues from dropping messages.
 """
 
 from __future__ import annotations
 
 NAME = "trivet-dead-letters"
-"""The queue, and the exchange before it, in the application's virtual host."""
+"""The name of both the queue and its exchange, in the application's virtual host."""
 POLICY = "trivet-quorum"
 RETURNS = 1000
-"""So often a message comes back before it is set aside."""
+"""Redeliveries before a message is dead-lettered."""
 NEVER = 2**31 - 1
-"""The same where there is no place to set it aside.
+"""The limit for queues without a dead letter exchange.
 
-With -1, which means no limit, RabbitMQ 4.0 finds the policy changed every five seconds, and logs that for each queue.
+Not -1 (unlimited): RabbitMQ 4.0 would then log a policy change for every queue every five seconds.
 """
 
 DROPS = "(element(1, string:to_integer(rabbit_misc:version())) >= 4)"
-"""Whether the broker has a limit unless it is told one."""
+"""Erlang expression: whether the broker has a default delivery limit."""
 
 KEEP = f"""
 case {DROPS} of
@@ -36,7 +35,7 @@ case {DROPS} of
     Letters = <<"{NAME}">>,
     Exchange = rabbit_misc:r(Host, exchange, Letters),
     Queue = rabbit_misc:r(Host, queue, Letters),
-    % Messages that consumers refuse for good, or that are too old, go where they went before.
+    % Match only the delivery limit: rejected and expired messages are still discarded.
     Binding = {{binding, Exchange, <<>>, Queue,
       [{{<<"x-match">>, longstr, <<"all-with-x">>}}, {{<<"x-last-death-reason">>, longstr, <<"delivery_limit">>}}]}},
     Aside = {{<<"^(?!{NAME}$)">>, [{{<<"delivery-limit">>, {RETURNS}}}, {{<<"dead-letter-exchange">>, Letters}}]}},
@@ -55,7 +54,7 @@ case {DROPS} of
         true -> [];
         false ->
           case rabbit_amqqueue:declare(Queue, true, false, [{{<<"x-queue-type">>, longstr, <<"quorum">>}}], none, Me) of
-            {{new, _}} -> [<<"queue of dead letters">>];
+            {{new, _}} -> [<<"dead letter queue">>];
             {{existing, _}} -> [];
             WhyNot -> throw({{refused, io_lib:format("~0tp", [WhyNot])}})
           end
@@ -64,17 +63,17 @@ case {DROPS} of
         true -> [];
         _ ->
           {{ok, _}} = rabbit_exchange:declare(Exchange, headers, true, false, true, [], Me),
-          Must(rabbit_binding:add(Binding, Me)), [<<"way to the dead letters">>]
+          Must(rabbit_binding:add(Binding, Me)), [<<"dead letter exchange">>]
       end,
       case Same(rabbit_policy:lookup(Host, <<"{POLICY}">>), Aside) of
         true -> [];
-        false -> Set(set, Aside), [<<"limit of returns">>]
+        false -> Set(set, Aside), [<<"delivery limit">>]
       end,
       case Same(rabbit_policy:lookup_op(Host, <<"{POLICY}">>), Last) of
         true -> [];
-        false -> Set(set_op, Last), [<<"limit of returns of other policies">>]
+        false -> Set(set_op, Last), [<<"delivery limit of other policies">>]
       end
     ])
 end
 """
-"""Has it all in the virtual host ``Host``; a part of :data:`trivet.node.services.rabbitmq.definitions._APPLY`."""
+"""Sets all of this up in the virtual host ``Host``. Appended to ``definitions._APPLY``, whose variables it uses."""

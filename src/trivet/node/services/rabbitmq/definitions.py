@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the application finds in the cluster: its virtual host, its user, and how its queues are copied.
+"""Configure the application's virtual host, user and queue replication.
 
-Set on one member, all have it. Nothing is done where it is as it should be.
+Idempotent. Changes made on one member apply to the whole cluster.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from trivet.node.services.rabbitmq import dead_letters
 from trivet.node.services.rabbitmq.broker import Broker, binary
 
 SECONDS = 90.0
-"""A new virtual host is waited for on all nodes, by RabbitMQ for 45 s at most."""
+"""RabbitMQ waits up to 45 s for a new virtual host to start on all nodes."""
 MIRRORED = "classic_mirrored"
 QUEUE_TYPES = ("quorum", MIRRORED)
 POLICY = "trivet-mirrored"
@@ -20,11 +20,10 @@ POLICY = "trivet-mirrored"
 
 @dataclass(frozen=True)
 class Definitions:
-    """What is wanted.
+    """The desired configuration.
 
     Attributes:
-        queue_type: one of :data:`QUEUE_TYPES`: what a durable queue becomes whose application names no type.
-        password: of the user.
+        queue_type: the type of durable queues that are declared without one; one of :data:`QUEUE_TYPES`.
     """
 
     cluster: str
@@ -34,13 +33,9 @@ class Definitions:
     queue_type: str
 
     def apply(self, broker: Broker) -> list[str]:
-        """Bring the cluster of a broker to it. What was changed.
-
-        Raises:
-            NoAnswer, Refused: it does not answer, or does not do it.
-        """
-        said: list[str] = broker.evaluate(self._expression(), SECONDS)
-        return said
+        """Apply the configuration to the broker's cluster and return what changed."""
+        changed: list[str] = broker.evaluate(self._expression(), SECONDS)
+        return changed
 
     def _expression(self) -> str:
         mirrored = self.queue_type == MIRRORED
@@ -53,18 +48,14 @@ class Definitions:
             "Kind": "undefined" if mirrored else binary(self.queue_type),
             "Mirrored": "true" if mirrored else "false",
         }
-        given = "".join(f"{name} = {value},\n" for name, value in values.items())
-        return f"{given}{_APPLY} ++ {dead_letters.KEEP}"
+        bindings = "".join(f"{name} = {value},\n" for name, value in values.items())
+        return f"{bindings}{_APPLY} ++ {dead_letters.KEEP}"
 
 
 def set_limits(broker: Broker, memory_bytes: int, disk_bytes: int) -> list[str]:
-    """Give a running broker its limits of memory and disk. What was changed.
-
-    Raises:
-        NoAnswer, Refused: it does not answer.
-    """
-    said: list[str] = broker.evaluate(_LIMITS % {"memory": memory_bytes, "disk": disk_bytes}, SECONDS)
-    return said
+    """Set a running broker's memory and disk limits, and return what changed."""
+    changed: list[str] = broker.evaluate(_LIMITS % {"memory": memory_bytes, "disk": disk_bytes}, SECONDS)
+    return changed
 
 
 _LIMITS = """
@@ -72,15 +63,15 @@ Memory = {absolute, %(memory)d},
 lists:append([
   case vm_memory_monitor:get_vm_memory_high_watermark() of
     Memory -> [];
-    _ -> vm_memory_monitor:set_vm_memory_high_watermark(Memory), [<<"limit of memory">>]
+    _ -> vm_memory_monitor:set_vm_memory_high_watermark(Memory), [<<"memory limit">>]
   end,
   case rabbit_disk_monitor:get_disk_free_limit() of
     %(disk)d -> [];
-    _ -> rabbit_disk_monitor:set_disk_free_limit(%(disk)d), [<<"limit of free disk">>]
+    _ -> rabbit_disk_monitor:set_disk_free_limit(%(disk)d), [<<"free disk limit">>]
   end
 ])
 """
-# The acting user is the one that RabbitMQ's own command line has: it gets no permissions of its own.
+# Act as rmq-cli, like RabbitMQ's own command line: that user is not granted permissions on a new virtual host.
 _APPLY = """
 Me = <<"rmq-cli">>,
 Everything = <<".*">>,
@@ -89,7 +80,7 @@ Must = fun(ok) -> ok; ({_, Why}) -> throw({refused, io_lib:format("~0tp", [Why])
 lists:append([
   case rabbit_nodes:cluster_name() of
     Cluster -> [];
-    _ -> rabbit_nodes:set_cluster_name(Cluster, Me), [<<"name of the cluster">>]
+    _ -> rabbit_nodes:set_cluster_name(Cluster, Me), [<<"cluster name">>]
   end,
   case rabbit_vhost:exists(Host) of
     true -> [];
@@ -100,7 +91,7 @@ lists:append([
   case maps:get(default_queue_type, vhost:get_metadata(rabbit_vhost:lookup(Host)), undefined) of
     Kind -> [];
     _ ->
-      % The first is that of RabbitMQ 3.12 and later.
+      % update_metadata/3 exists in RabbitMQ 3.12 and later.
       case erlang:function_exported(rabbit_vhost, update_metadata, 3) of
         true -> ok = rabbit_vhost:update_metadata(Host, #{default_queue_type => Kind}, Me);
         false ->
@@ -108,7 +99,7 @@ lists:append([
             rabbit_vhost:update_metadata(Host, fun(Meta) -> Meta#{default_queue_type => Kind} end)
           end)
       end,
-      [<<"type of new queues">>]
+      [<<"default queue type">>]
   end,
   case rabbit_auth_backend_internal:exists(User) of
     false -> Must(rabbit_auth_backend_internal:add_user(User, Password, Me)), [<<"user">>];

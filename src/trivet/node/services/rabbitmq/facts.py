@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of its broker."""
+"""Facts about a node's RabbitMQ broker."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from trivet.node.health.facts import ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class Queues:
-    """Queues that something is wrong with: how many, and the names of the first of them."""
+    """The number of queues with a given problem, and the first few names."""
 
     count: int = 0
     names: tuple[str, ...] = ()
@@ -22,36 +22,36 @@ class Queues:
 
 @dataclass(frozen=True, kw_only=True)
 class RabbitmqFacts(ServiceFacts):
-    """The cluster as this node's broker sees it, and its copies of the queues."""
+    """The local broker's view of the cluster, and the state of its queue replicas."""
 
     NAME = "rabbitmq"
 
     unit: str = "unknown"
     up: bool = False
-    """Whether it serves. One that waits for its cluster, or sees no majority of it, runs and does not."""
+    """False while a running broker waits for its cluster or is paused in a minority."""
     members: tuple[str, ...] = ()
-    """The brokers of its cluster, by their Erlang names."""
+    """Erlang node names of the cluster members."""
     running: tuple[str, ...] = ()
-    """Those that it sees serve, itself among them."""
+    """The members that it sees running, including itself."""
     partitions: tuple[str, ...] = ()
-    """Those that it was cut off from, and has not been restarted since."""
+    """The members that it has been partitioned from since its last restart."""
     alarms: tuple[str, ...] = ()
-    """``memory``, ``disk`` or ``file_descriptor_limit``: publishers wait."""
+    """``memory``, ``disk`` or ``file_descriptor_limit``. Any alarm blocks publishers."""
     maintenance: bool = False
-    """Whether it has stepped aside: it takes no clients, and its copies do not run."""
+    """In maintenance mode, it accepts no clients and its replicas are stopped."""
     queues: int = 0
     leaders: int = 0
-    """Quorum queues whose leader is here."""
+    """Quorum queues led by this node."""
     dead_letters: int = 0
-    """Messages that came back too often, where the leader of their queue is here."""
+    """Messages in the dead letter queue. Counted only on the node that leads it."""
     not_member: Queues = Queues()
-    """Quorum queues without a copy here."""
+    """Quorum queues without a local replica."""
     stopped: Queues = Queues()
-    """Quorum queues whose copy here does not run."""
+    """Quorum queues with a stopped local replica."""
     leaderless: Queues = Queues()
-    """Quorum queues that have no leader, as far as this node knows."""
+    """Quorum queues with no leader known to this node."""
     unsynchronised: Queues = Queues()
-    """Classic mirrored queues, led here, that some other node has no whole copy of."""
+    """Classic mirrored queues led by this node that have an unsynchronized mirror."""
 
 
 FACTS = RabbitmqFacts

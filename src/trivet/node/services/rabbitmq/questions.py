@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The questions to a broker, in Erlang. Each is answered by the node itself, without asking the others."""
+"""Erlang expressions that query a broker."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from trivet.node.services.rabbitmq.dead_letters import NAME as DEAD_LETTERS
 
 _MIRRORED = "list_local_mirrored_classic_without_synchronised_mirrors"
 HAS_MIRRORS = f"erlang:function_exported(rabbit_amqqueue, {_MIRRORED}, 0)"
-"""Whether the broker has classic mirrored queues: RabbitMQ 4 has none, and no function of theirs."""
+"""Whether the broker supports classic mirrored queues. RabbitMQ 4 removed them and their functions."""
 SHOWN = 5
-"""So many queues are named of those that something is wrong with."""
+"""How many queue names are listed for each problem."""
 
 LOOK = (
     f'Shown = {SHOWN}, HasMirrors = {HAS_MIRRORS}, DeadLetters = <<"{DEAD_LETTERS}">>,'
@@ -17,8 +17,8 @@ LOOK = (
 Names = fun(Queues) -> [begin
     {resource, Host, _, Name} = amqqueue:get_name(Q), <<Host/binary, "/", Name/binary>>
   end || Q <- lists:sublist(Queues, Shown)] end,
-Told = fun(Queues) -> #{count => length(Queues), names => Names(Queues)} end,
-% A broker that boots for the first time has no file yet that says so.
+Summary = fun(Queues) -> #{count => length(Queues), names => Names(Queues)} end,
+% During its first boot, a broker has no cluster status file yet.
 Members = #{members => try rabbit_mnesia:cluster_nodes(all) catch _:_ -> [] end, up => rabbit:is_running()},
 case rabbit:is_running() of
   false -> Members;
@@ -42,19 +42,19 @@ case rabbit:is_running() of
       hosts => rabbit_vhost:list_names(),
       queues => length(All),
       leaders => length([Q || Q <- Mine, Replica(Q) =:= leader]),
-      % Who leads a queue counts its messages.
+      % Only a queue's leader has its message count.
       dead_letters => lists:sum([Count || Q <- Mine, Replica(Q) =:= leader,
         Name <- [amqqueue:get_name(Q)], element(4, Name) =:= DeadLetters,
         {_, _, _, Count, _} <- ets:lookup(queue_coarse_metrics, Name)]),
-      not_member => Told(Others),
-      stopped => Told([Q || Q <- Mine, not lists:member(Replica(Q), [leader, follower])]),
-      leaderless => Told([Q || Q <- Mine, ra_leaderboard:lookup_leader(RaName(Q)) =:= undefined]),
-      unsynchronised => Told([Q || Q <- Mirrored, length(amqqueue:get_sync_slave_pids(Q)) < length(Running) - 1])
+      not_member => Summary(Others),
+      stopped => Summary([Q || Q <- Mine, not lists:member(Replica(Q), [leader, follower])]),
+      leaderless => Summary([Q || Q <- Mine, ra_leaderboard:lookup_leader(RaName(Q)) =:= undefined]),
+      unsynchronised => Summary([Q || Q <- Mirrored, length(amqqueue:get_sync_slave_pids(Q)) < length(Running) - 1])
     }
 end
 """
 )
-"""How it stands: the cluster as this node sees it, its alarms, and its copies of the queues."""
+"""The local view of the cluster, the alarms and the queue replicas. Does not contact other nodes."""
 
 CRITICAL = f"""
 Named = fun(Queues) -> [begin
@@ -65,4 +65,4 @@ Named(rabbit_quorum_queue:list_with_minimum_quorum()) ++ case {HAS_MIRRORS} of
   false -> []
 end
 """
-"""The queues that would stop, or lose messages, without this node. Asks the others."""
+"""The queues that would stop or lose messages without this node. Contacts the other nodes."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A broker that does not run, does not answer or is outside of its cluster, and queues that lack a copy."""
+"""Detect and repair a broker that is stopped, hung or outside its cluster, and queues that lack a replica."""
 
 from __future__ import annotations
 
@@ -23,7 +23,6 @@ SERVICE = "rabbitmq"
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with this node's broker."""
     broker = view.own.of(RabbitmqFacts)
     yield from stopped(view, SERVICE, (UNIT,))
     yield from hung(view, SERVICE, (UNIT,), broker.error, serves)
@@ -33,18 +32,18 @@ def symptoms(view: View) -> Iterator[Symptom]:
     majority = 2 * len(peers) > len(view.config.members)
     if not broker.up:
         if majority:
-            yield _outside("paused", "does not serve, and the others do", DISTURBED_LOOKS, Remedy(KILL, (UNIT,)))
+            yield _outside("paused", "is not serving, although its peers are", DISTURBED_LOOKS, Remedy(KILL, (UNIT,)))
     elif majority and not peers & set(broker.members):
-        yield _outside("not joined", "is in no cluster with the others", OUTAGE_LOOKS, Remedy(JOIN))
+        yield _outside("not joined", "has not joined its peers' cluster", OUTAGE_LOOKS, Remedy(JOIN))
     elif set(broker.partitions) & peers:
-        reason = f"was cut off from {', '.join(broker.partitions)}, and has not been restarted since"
+        reason = f"was partitioned from {', '.join(broker.partitions)} and has not been restarted since"
         yield _outside("cut off", reason, OUTAGE_LOOKS, Remedy(KILL, (UNIT,)))
     else:
         yield from _inside(broker)
 
 
 def serves(facts: NodeFacts) -> bool:
-    """Whether a node's broker takes messages."""
+    """Return whether a node's broker accepts messages."""
     broker = facts.of(RabbitmqFacts)
     return broker.error is None and broker.up and not broker.maintenance
 
@@ -57,15 +56,15 @@ def _outside(problem: str, reason: str, looks: int, remedy: Remedy) -> Symptom:
 
 
 def _inside(broker: RabbitmqFacts) -> Iterator[Symptom]:
-    """A member that is not all that it should be; what is drained is not looked at."""
+    """Yield the problems of a broker that is in its cluster. Drained services never get here."""
     if broker.maintenance:
-        reason = "the broker has stepped aside, and takes no clients"
+        reason = "the broker is in maintenance mode and accepts no clients"
         yield Symptom(
             service=SERVICE, subject=UNIT, problem="aside", reason=reason, looks=DISTURBED_LOOKS,
             remedy=Remedy(TAKE_PART),
         )  # fmt: skip
     elif broker.not_member.count:
-        reason = f"queues without a copy here: {broker.not_member.count}"
+        reason = f"queues without a local replica: {broker.not_member.count}"
         yield Symptom(
             service=SERVICE, subject="queues", problem="no copy", reason=reason, looks=OUTAGE_LOOKS,
             remedy=Remedy(GROW),
@@ -79,27 +78,27 @@ def _member(config: NodeConfig) -> Member:
 def _join(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
         outcome = _member(config).start()
-    except (NoAnswer, Refused) as problem:
-        raise AgentError(str(problem)) from problem
+    except (NoAnswer, Refused) as error:
+        raise AgentError(str(error)) from error
     if outcome != "joined":
-        raise AgentError(f"the broker has data of a cluster of its own ({outcome}): a human decides what becomes of it")
+        raise AgentError(f"the broker has data from a separate cluster ({outcome}); resolve this manually")
     return "joined the cluster of the other brokers"
 
 
 def _grow(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
         grown = _member(config).grow()
-    except (NoAnswer, Refused) as problem:
-        raise AgentError(str(problem)) from problem
-    return f"took a copy of {len(grown)} queues"
+    except (NoAnswer, Refused) as error:
+        raise AgentError(str(error)) from error
+    return f"added a local replica to {len(grown)} queues"
 
 
 def _take_part(_arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
     try:
-        _member(config).take_part()
-    except (NoAnswer, Refused) as problem:
-        raise AgentError(str(problem)) from problem
-    return "the broker takes clients again"
+        _member(config).leave_maintenance()
+    except (NoAnswer, Refused) as error:
+        raise AgentError(str(error)) from error
+    return "the broker accepts clients again"
 
 
 def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""RabbitMQ: all brokers in one cluster, none paused or blocked, and each with a running copy of every queue."""
+"""Health rules for RabbitMQ: one cluster, no paused or blocked broker, and every queue replicated on every node."""
 
 from __future__ import annotations
 
@@ -16,24 +16,23 @@ SERVICE = "rabbitmq"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the brokers of all nodes."""
-    own: list[Finding] = []
+    node_findings: list[Finding] = []
     for node, facts in cluster.members():
-        own += _of_node(cluster, node, facts.of(RabbitmqFacts))
-    yield from own
+        node_findings += _of_node(cluster, node, facts.of(RabbitmqFacts))
+    yield from node_findings
     yield from _of_members(cluster)
     yield from _of_leaders(cluster)
     yield from _of_dead_letters(cluster)
-    yield from server_findings(cluster, SERVICE, (SERVICE,), own)
+    yield from server_findings(cluster, SERVICE, (SERVICE,), node_findings)
 
 
 def _of_node(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[Finding]:
-    if silent := cluster.silent(SERVICE, node, broker, UNIT, broker.unit):
-        yield silent
+    if unreachable := cluster.silent(SERVICE, node, broker, UNIT, broker.unit):
+        yield unreachable
     elif not broker.up:
-        # While it starts, its unit is activating.
+        # The unit is "activating" while the broker starts.
         state = State.BUSY if broker.unit in COMING_OR_GOING else State.BROKEN
-        reason = "does not serve: it waits for its cluster, or sees no majority of it"
+        reason = "is not serving: it is waiting for its cluster or cannot reach a majority"
         yield Finding(SERVICE, node, state, reason, cluster.logs(node, UNIT))
     else:
         yield from _of_serving(cluster, node, broker)
@@ -42,22 +41,22 @@ def _of_node(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[Fin
 def _of_serving(cluster: Cluster, node: str, broker: RabbitmqFacts) -> Iterator[Finding]:
     command = cluster.on(node, "trivet-agent rabbitmq state")
     if broker.maintenance:
-        again = cluster.on(node, "trivet-agent rabbitmq take-part")
-        yield Finding(SERVICE, node, State.BROKEN, "has stepped aside: it takes no clients", again)
+        resume_command = cluster.on(node, "trivet-agent rabbitmq take-part")
+        yield Finding(SERVICE, node, State.BROKEN, "is in maintenance mode and accepts no clients", resume_command)
         return
     if broker.partitions:
-        reason = f"was cut off from {listed(broker.partitions)}, and has not been restarted since"
+        reason = f"was partitioned from {listed(broker.partitions)} and has not been restarted since"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, f"systemctl restart {UNIT}"))
     if broker.alarms:
-        reason = f"publishers wait: alarm of {listed(broker.alarms)}"
+        reason = f"publishers are blocked by a resource alarm: {listed(broker.alarms)}"
         yield Finding(SERVICE, node, State.BROKEN, reason, cluster.on(node, "rabbitmq-diagnostics alarms"))
-    for state, queues, words in (
-        (State.BROKEN, broker.stopped, "does not run its copy of"),
-        (State.BUSY, broker.not_member, "has no copy yet of"),
-        (State.BUSY, broker.unsynchronised, "is the only one with all messages of"),
+    for state, queues, description in (
+        (State.BROKEN, broker.stopped, "is not running its replica of"),
+        (State.BUSY, broker.not_member, "does not yet have a replica of"),
+        (State.BUSY, broker.unsynchronised, "has unsynchronized mirrors for"),
     ):
         if queues.count:
-            yield Finding(SERVICE, node, state, f"{words} {_counted(queues)}", command)
+            yield Finding(SERVICE, node, state, f"{description} {_counted(queues)}", command)
 
 
 def _counted(queues: Queues) -> str:
@@ -65,7 +64,7 @@ def _counted(queues: Queues) -> str:
 
 
 def _of_members(cluster: Cluster) -> Iterator[Finding]:
-    """All have the same members, which are those that there should be, and each sees all serve."""
+    """Check that every broker lists exactly the expected members and sees all of them running."""
     expected = {broker_name(node.name) for node in cluster.expectation.nodes}
     views = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members() if _serves(facts.of(RabbitmqFacts))}
     for node, broker in views.items():
@@ -81,10 +80,14 @@ def _of_members(cluster: Cluster) -> Iterator[Finding]:
         for node in cluster.expectation.nodes
         if any(broker_name(node.name) in names for names in unseen.values())
     )
-    passing = frozenset(node for node, facts in cluster.members() if facts.of(RabbitmqFacts).unit in COMING_OR_GOING)
-    seen_by = [node for node, names in unseen.items() if names]
-    reason = f"{listed(absent)} does not serve as {listed(seen_by)} sees it"
-    yield Finding(SERVICE, None, cluster.absence(SERVICE, absent, passing), reason, cluster.logs(min(absent), UNIT))
+    transitioning = frozenset(
+        node for node, facts in cluster.members() if facts.of(RabbitmqFacts).unit in COMING_OR_GOING
+    )
+    reporters = [node for node, names in unseen.items() if names]
+    reason = f"{listed(absent)} is down according to {listed(reporters)}"
+    yield Finding(
+        SERVICE, None, cluster.absence(SERVICE, absent, transitioning), reason, cluster.logs(min(absent), UNIT)
+    )
 
 
 def _serves(broker: RabbitmqFacts) -> bool:
@@ -92,23 +95,23 @@ def _serves(broker: RabbitmqFacts) -> bool:
 
 
 def _of_leaders(cluster: Cluster) -> Iterator[Finding]:
-    """One look is enough: the one that misses most."""
+    """Report leaderless queues once, from the broker that sees the most."""
     views = {node: facts.of(RabbitmqFacts) for node, facts in cluster.members() if _serves(facts.of(RabbitmqFacts))}
-    taking_part = {node: broker for node, broker in views.items() if not broker.maintenance}
-    if not taking_part:
+    active = {node: broker for node, broker in views.items() if not broker.maintenance}
+    if not active:
         return
-    node = max(taking_part, key=lambda name: taking_part[name].leaderless.count)
-    if (queues := taking_part[node].leaderless).count:
-        reason = f"{_counted(queues)} without a leader: nobody can publish to them or read them"
+    node = max(active, key=lambda name: active[name].leaderless.count)
+    if (queues := active[node].leaderless).count:
+        reason = f"{_counted(queues)} without a leader: publishing and consuming are blocked"
         yield Finding(SERVICE, None, State.BROKEN, reason, cluster.on(node, "trivet-agent rabbitmq state"))
 
 
 def _of_dead_letters(cluster: Cluster) -> Iterator[Finding]:
-    """Messages that no consumer gets done. Nothing is lost, and no change has to wait for them."""
+    """Report dead letters. This is informational: no message is lost, and no change needs to wait."""
     counts = {node: facts.of(RabbitmqFacts).dead_letters for node, facts in cluster.members()}
     if count := max(counts.values(), default=0):
-        reason = f"{times(count, 'message')} came back {RETURNS} times: set aside in the queue {NAME}"
-        yield Finding(SERVICE, None, State.HEALTHY, reason, "bring them back: docs/how-to/options.md")
+        reason = f"{times(count, 'message')} moved to the queue {NAME} after {RETURNS} redeliveries"
+        yield Finding(SERVICE, None, State.HEALTHY, reason, "to requeue them, see docs/how-to/options.md")
 
 
 RULES = Rules(findings)

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Redis: a cache and the sessions, each with one primary, and Sentinel, which chooses it."""
+"""Redis: a cache instance and a session instance, each with one primary that Sentinel elects."""

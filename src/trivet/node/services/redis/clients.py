@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The clients of an instance of Redis: what each of them keeps, and how the instance closes those that keep nothing."""
+"""Inspect the client connections of a Redis instance, and close those that hold no state."""
 
 from __future__ import annotations
 
@@ -14,25 +14,25 @@ from trivet.node.specs.redis import INSTANCES
 
 SECONDS = 2.0
 IDLE_SECONDS = 1
-"""How long a client must have been idle, in Redis's whole seconds: between two of its commands."""
+"""Minimum idle time before a connection is closed. Redis counts whole seconds."""
 _TYPES = ("normal", "pubsub")
 _HARMLESS = frozenset("Nu")
-"""Flags of a client that waits for nothing and subscribes to nothing; ``u`` is one that came by a unix socket."""
+"""Flags of a client that is neither blocked nor subscribed; ``u`` marks a Unix socket connection."""
 _STATES = {
-    "b": "waits for a blocking command",
+    "b": "blocked in a command",
     "x": "in a transaction",
-    "P": "subscribes",
-    "O": "monitors",
+    "P": "subscribed",
+    "O": "monitoring",
 }
 
 
 def read(line: str) -> dict[str, str]:
-    """One line of ``CLIENT LIST``: ``name=value`` each."""
+    """Parse one line of ``CLIENT LIST``."""
     return dict(item.partition("=")[::2] for item in line.split())
 
 
 def is_free(client: Mapping[str, str]) -> bool:
-    """Whether the instance may close the connection without a loss: the client will make a new one."""
+    """Return whether Redis can close the connection without losing anything; the client will reconnect."""
     watches = client.get("cmd") == "watch" or client.get("watch", "0") != "0"
     unread = client.get("qbuf", "0") != "0"
     idle = int(client.get("idle", 0)) >= IDLE_SECONDS
@@ -40,49 +40,41 @@ def is_free(client: Mapping[str, str]) -> bool:
 
 
 def is_customer(client: Mapping[str, str]) -> bool:
-    """Whether it is neither a Sentinel nor the agent that asks."""
+    """Return whether the client is neither a Sentinel nor this agent."""
     return not client.get("name", "").startswith("sentinel-") and client.get("cmd") != "client|list"
 
 
 def words(client: Mapping[str, str], names: Mapping[str, str]) -> str:
-    """Who it is and what it keeps, for an operator.
-
-    Args:
-        names: nodes by address.
-    """
+    """Describe a client and its state. ``node_names`` maps addresses to node names."""
     address = client["addr"].rpartition(":")[0]
-    called = f" «{client['name']}»" if client.get("name") else ""
-    last = client.get("cmd", "").replace("|", " ").upper()
+    label = f" «{client['name']}»" if client.get("name") else ""
+    last_command = client.get("cmd", "").replace("|", " ").upper()
     return (
-        f"client{called} from {names.get(address, address)} (connection {client['id']}): {', '.join(_keeps(client))} "
-        f"for {client.get('idle', '?')} s, last command {last}"
+        f"client{label} from {names.get(address, address)} (connection {client['id']}): {', '.join(_keeps(client))} "
+        f"for {client.get('idle', '?')} s, last command {last_command}"
     )
 
 
 def _keeps(client: Mapping[str, str]) -> Iterator[str]:
-    found = [word for flag, word in _STATES.items() if flag in client["flags"]]
-    yield from found or ["idle"]
+    states = [label for flag, label in _STATES.items() if flag in client["flags"]]
+    yield from states or ["idle"]
 
 
 class InstanceClients:
-    """Whoever is connected to one instance of this node.
-
-    Raises (every method):
-        NoAnswer: the instance does not answer, or refuses the question.
-    """
+    """The connections of one local instance. Methods raise NoAnswer if the instance does not respond or fails."""
 
     def __init__(self, node: NodeConfig, instance: str) -> None:
         self._node = node
         self._port = node.terms[INSTANCES[instance]]
         self._names = {member.address: member.name for member in node.members}
 
-    def look(self) -> list[Seen]:
-        """The customers' connections now."""
+    def list_connections(self) -> list[Seen]:
+        """List the application's connections."""
         with self._client() as client:
             try:
                 lines = [line for kind in _TYPES for line in client.text("CLIENT", "LIST", "TYPE", kind).splitlines()]
-            except RedisRefusal as problem:
-                raise NoAnswer(str(problem)) from problem
+            except RedisRefusal as error:
+                raise NoAnswer(str(error)) from error
         return [
             Seen(
                 number=int(item["id"]),
@@ -94,8 +86,8 @@ class InstanceClients:
             if is_customer(item)
         ]
 
-    def end(self, numbers: Collection[int]) -> None:
-        """Close these connections; one that has ended meanwhile is none any more."""
+    def close_connections(self, numbers: Collection[int]) -> None:
+        """Close these connections, ignoring those that have already ended."""
         with self._client() as client:
             for number in numbers:
                 with contextlib.suppress(RedisRefusal):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The instances of Redis on this node and its Sentinel, asked in Redis's own protocol."""
+"""Collect facts from the local Redis instances and Sentinel."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ Reply = str | int | list["Reply"] | None
 
 
 class RedisRefusal(Exception):
-    """An error reply; its text begins with the error's name, such as ``NOQUORUM``."""
+    """An error reply. Its text starts with the error code, such as ``NOQUORUM``."""
 
 
 class RedisClient:
-    """A connection that speaks RESP 2, enough to ask questions.
+    """A minimal RESP2 client.
 
     Raises (every method):
-        NotRunning: the port refuses.
-        NoAnswer: no whole answer in time.
-        RedisRefusal: the server answered with an error.
+        NotRunning: the connection was refused.
+        NoAnswer: no complete reply arrived in time.
+        RedisReplyError: the server replied with an error.
     """
 
     def __init__(self, address: str, port: int, password: str, deadline: Deadline) -> None:
@@ -48,30 +48,30 @@ class RedisClient:
     def _authenticate(self, password: str) -> None:
         try:
             self.ask("AUTH", password)
-        except RedisRefusal as problem:
-            # A Sentinel may be without a password, and says so.
-            if "without any password configured" not in str(problem):
+        except RedisRefusal as error:
+            # A Sentinel may have no password.
+            if "without any password configured" not in str(error):
                 self._socket.close()
-                raise NoAnswer(f"{self._place}: {problem}") from problem
+                raise NoAnswer(f"{self._place}: {error}") from error
 
     def ask(self, *words: str) -> Reply:
         """Send one command and return its reply."""
         parts = [f"*{len(words)}\r\n".encode()]
-        for word in words:
-            data = word.encode()
+        for arg in words:
+            data = arg.encode()
             parts.append(b"$%d\r\n%s\r\n" % (len(data), data))
         try:
             self._socket.settimeout(self._deadline.call())
             self._socket.sendall(b"".join(parts))
             return self._reply()
-        except OSError as problem:
-            raise NoAnswer(f"{self._place}: {problem}") from problem
+        except OSError as error:
+            raise NoAnswer(f"{self._place}: {error}") from error
 
     def text(self, *words: str) -> str:
-        """Send a command whose reply is a text."""
+        """Send a command and return its string reply."""
         reply = self.ask(*words)
         if not isinstance(reply, str):
-            raise NoAnswer(f"{self._place}: {words[0]} answered {type(reply).__name__}")
+            raise NoAnswer(f"{self._place}: expected a string reply to {words[0]}, got {type(reply).__name__}")
         return reply
 
     def _reply(self) -> Reply:
@@ -88,7 +88,7 @@ class RedisClient:
             return None if length < 0 else self._exactly(length)
         if kind == "*":
             return None if int(rest) < 0 else [self._reply() for _ in range(int(rest))]
-        raise NoAnswer(f"{self._place}: does not speak Redis")
+        raise NoAnswer(f"{self._place}: invalid Redis protocol reply")
 
     def _line(self) -> str:
         while b"\r\n" not in self._buffer:
@@ -106,23 +106,20 @@ class RedisClient:
         self._socket.settimeout(self._deadline.call())
         chunk = self._socket.recv(65536)
         if not chunk:
-            raise NoAnswer(f"{self._place}: closed the connection")
+            raise NoAnswer(f"{self._place}: connection closed by the server")
         self._buffer += chunk
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> RedisFacts:
-    """Gather the facts of Redis and Sentinel on this node.
-
-    All at once: one that hangs must not use up the time of the others, nor be asked for so long that nothing is known.
-    """
-    questions: dict[str, Callable[[], RedisInstance | SentinelView]] = {}
+    """Query all instances and Sentinel concurrently, so that a hung one cannot use up the deadline of the others."""
+    queries: dict[str, Callable[[], RedisInstance | SentinelView]] = {}
     for name, port in INSTANCES.items():
-        questions[f"redis: instance {name}"] = partial(instance_facts, config, config.terms[port], deadline)
-        questions[f"redis: Sentinel of {name}"] = partial(sentinel_view, config, name, deadline)
-    answers = together(questions, deadline.left() - ASSEMBLY_SECONDS)
+        queries[f"redis: instance {name}"] = partial(instance_facts, config, config.terms[port], deadline)
+        queries[f"redis: Sentinel of {name}"] = partial(sentinel_view, config, name, deadline)
+    results = together(queries, deadline.left() - ASSEMBLY_SECONDS)
     return RedisFacts(
-        instances={name: _instance(answers[f"redis: instance {name}"]) for name in INSTANCES},
-        sentinels={name: _view(answers[f"redis: Sentinel of {name}"]) for name in INSTANCES},
+        instances={name: _instance(results[f"redis: instance {name}"]) for name in INSTANCES},
+        sentinels={name: _view(results[f"redis: Sentinel of {name}"]) for name in INSTANCES},
     )
 
 
@@ -135,41 +132,40 @@ def _view(answer: RedisInstance | SentinelView | NoAnswer) -> SentinelView:
 
 
 def instance_facts(config: NodeConfig, port: int, deadline: Deadline) -> RedisInstance:
-    """Ask one instance about itself."""
     try:
         with RedisClient(config.address, port, config.redis_password, deadline) as client:
             return parse_instance(client.text("INFO"))
-    except (NoAnswer, RedisRefusal) as problem:
-        return RedisInstance(error=str(problem), down=isinstance(problem, NotRunning))
+    except (NoAnswer, RedisRefusal) as error:
+        return RedisInstance(error=str(error), down=isinstance(error, NotRunning))
 
 
 def sentinel_view(config: NodeConfig, name: str, deadline: Deadline) -> SentinelView:
-    """Ask this node's Sentinel about one instance."""
+    """Query the local Sentinel about one instance."""
     try:
         with RedisClient(config.address, config.terms[SENTINEL_PORT], config.redis_password, deadline) as client:
             master = pairs_of(client.ask("SENTINEL", "MASTER", name))
             tilt = parse_info(client.text("INFO", "sentinel")).get("sentinel_tilt") == "1"
             return parse_sentinel(master, quorum_answer(client, name), tilt)
-    except (NoAnswer, RedisRefusal) as problem:
-        return SentinelView(error=str(problem), down=isinstance(problem, NotRunning))
+    except (NoAnswer, RedisRefusal) as error:
+        return SentinelView(error=str(error), down=isinstance(error, NotRunning))
 
 
 def quorum_answer(client: RedisClient, name: str) -> str:
-    """The verdict of ``SENTINEL CKQUORUM``, good or bad."""
+    """Return the reply to ``SENTINEL CKQUORUM``, even if it is an error."""
     try:
         return client.text("SENTINEL", "CKQUORUM", name)
-    except RedisRefusal as problem:
-        return str(problem)
+    except RedisRefusal as error:
+        return str(error)
 
 
 def parse_info(text: str) -> dict[str, str]:
-    """``INFO``: one ``name:value`` a line, ``#`` before a section's title."""
+    """Parse ``INFO`` output: ``name:value`` lines, with section titles after ``#``."""
     pairs = (line.partition(":") for line in text.splitlines() if ":" in line and not line.startswith("#"))
     return {name: value for name, _, value in pairs}
 
 
 def parse_instance(text: str) -> RedisInstance:
-    """Facts from an instance's ``INFO``."""
+    """Parse an instance's ``INFO`` output."""
     info = parse_info(text)
     role = info.get("role", "")
     offset = info.get("master_repl_offset" if role == "master" else "slave_repl_offset", "0")
@@ -189,7 +185,7 @@ def parse_instance(text: str) -> RedisInstance:
 
 
 def parse_replica(value: str) -> RedisReplica:
-    """One ``slaveN`` line: ``ip=…,port=…,state=online,offset=…,lag=…``."""
+    """Parse the value of a ``slaveN`` line: ``ip=…,port=…,state=online,offset=…,lag=…``."""
     parts = dict(item.split("=", 1) for item in value.split(",") if "=" in item)
     return RedisReplica(
         address=parts.get("ip", ""),
@@ -201,15 +197,15 @@ def parse_replica(value: str) -> RedisReplica:
 
 
 def pairs_of(reply: Reply) -> dict[str, str]:
-    """A flat list of names and values, as Sentinel answers."""
+    """Convert Sentinel's flat list of names and values to a dict."""
     if not isinstance(reply, list):
-        raise NoAnswer("Sentinel answered no list")
-    words = [str(item) for item in reply]
-    return dict(zip(words[::2], words[1::2], strict=False))
+        raise NoAnswer("expected a list reply from Sentinel")
+    values = [str(item) for item in reply]
+    return dict(zip(values[::2], values[1::2], strict=False))
 
 
 def parse_sentinel(master: Mapping[str, str], quorum: str, tilt: bool) -> SentinelView:
-    """Facts from ``SENTINEL MASTER``."""
+    """Parse the reply to ``SENTINEL MASTER``."""
     return SentinelView(
         address=master.get("ip", ""),
         port=int(master.get("port", 0)),

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``redis …``: hand the role of the primary over, without losing a write.
+"""``trivet-agent redis``: switch the primary over to a replica without losing a write.
 
-Sentinel must decide it, or it would take the new primary for a stray one. Left to itself it needs three of its ticks
-for that, of 50 to 100 ms each, before anything happens, while the proxies hold all clients. So a hand-over has two
-parts. By a nomination Sentinel chooses the replica and goes on to the state in which it waits for that one to become
-a primary; what it sends the replica to make it one is withheld. Then, with the clients held, the roles are changed
-within milliseconds. Sentinel sees what it waits for, and tells the others.
+Sentinel must initiate the switchover, or it would demote the new primary. On its own it needs three ticks of 50 to
+100 ms to start, during which the proxies would hold all clients. So a switchover has two phases:
 
-Redis's own ``FAILOVER`` would take up to a second: it waits for what the replica says that it has, which that one says
-once a second. Here both are asked.
+1. Nomination. Sentinel chooses a replica and waits for it to become the primary, but its promotion command is blocked.
+2. Promotion. With the clients on hold, the agent swaps the roles within milliseconds. Sentinel sees the promotion that
+   it was waiting for and notifies the other Sentinels.
+
+Redis's own ``FAILOVER`` takes up to a second, because replicas report their offset only once a second. The agent reads
+both offsets directly instead.
 """
 
 from __future__ import annotations
@@ -34,137 +35,137 @@ from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 STATUS_SECONDS = 5.0
 CALL_SECONDS = 2.0
 CATCH_UP_SECONDS = 1.5
-"""With the time that the proxies wait for what is in flight (``rotation.steps``) below the limit of a hold."""
+"""This plus the time for the proxies to finish in-flight requests must stay below the maximum hold."""
 FAILOVER_SECONDS = 30.0
 POLL_SECONDS = 0.05
 WATCH_POLL_SECONDS = 0.5
 HELD_POLL_SECONDS = 0.005
-"""While clients are held, a look more costs less than their time."""
+"""Poll quickly while clients are on hold."""
 FOLLOW_SECONDS = 3.0
 PAUSE_SECONDS = 30.0
-"""Longer than all orders of a hand-over together, and than Sentinel takes to have a stray primary follow."""
+"""Longer than all switchover commands together, and than Sentinel needs to demote a second primary."""
 CHOICE_SECONDS = 3.0
-"""Sentinel needs 0.2 s."""
+"""Sentinel normally needs 0.2 s."""
 CHOOSING = ("wait_start", "select_slave", "send_slaveof_noone")
-"""The states of a failover after which Sentinel promotes by itself."""
+"""Failover states in which Sentinel has yet to send its promotion command."""
 WITHHELD = "TRIVET.WITHHELD"
-"""What Sentinel is told that ``SLAVEOF`` is called: no Redis knows that, and refuses the whole transaction."""
+"""Sentinel's ``SLAVEOF`` is renamed to this unknown command, so Redis rejects the whole promotion transaction."""
 USABLE = 2 / 3
-"""Of Sentinel's failover timeout: how long a nomination may be used. In the rest Sentinel must see who is primary."""
+"""Share of Sentinel's failover timeout for which a nomination is valid. It needs the rest to see the promotion."""
 
 Found = TypeVar("Found")
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``redis …`` to the agent's command line."""
-    commands = subparsers.add_parser("redis", help="Redis and Sentinel").add_subparsers(required=True)
-    nominate = commands.add_parser("nominate", help="have Sentinel choose the next primary, and wait for `failover`")
+    commands = subparsers.add_parser("redis", help="manage Redis and Sentinel").add_subparsers(required=True)
+    nominate = commands.add_parser("nominate", help="have Sentinel choose the replica for `failover` to promote")
     nominate.add_argument("instance", choices=tuple(INSTANCES))
-    nominate.add_argument("--owner", required=True, help="who does (recorded)")
+    nominate.add_argument("--owner", required=True, help="owner to record for the nomination")
     nominate.add_argument("--timeout", type=float, default=FAILOVER_SECONDS, metavar="SECONDS")
     nominate.set_defaults(run=run_nominate)
-    failover = commands.add_parser("failover", help="make a replica the primary")
+    failover = commands.add_parser("failover", help="promote a replica to primary")
     failover.add_argument("instance", choices=tuple(INSTANCES))
-    failover.add_argument("--to", metavar="NODE", help="the nominated one; by default one is nominated first")
-    failover.add_argument("--owner", default="redis failover", help="who nominates (recorded)")
+    failover.add_argument("--to", metavar="NODE", help="the nominated replica (default: nominate one first)")
+    failover.add_argument("--owner", default="redis failover", help="owner to record for the nomination")
     failover.add_argument("--timeout", type=float, default=FAILOVER_SECONDS, metavar="SECONDS")
     failover.set_defaults(run=run_failover)
-    settled = commands.add_parser("settled", help="wait until Sentinel and every replica have taken a primary over")
+    settled = commands.add_parser("settled", help="wait until all Sentinels and replicas follow the new primary")
     settled.add_argument("instance", choices=tuple(INSTANCES))
     settled.add_argument("--primary", required=True, metavar="NODE")
     settled.add_argument("--timeout", type=float, default=FAILOVER_SECONDS, metavar="SECONDS")
     settled.set_defaults(run=run_settled)
-    commands.add_parser("status", help="the facts of this node").set_defaults(run=run_status)
-    watched = commands.add_parser("clients", help="who is connected, and whom a hand-over would cut")
-    watched.add_argument("instance", choices=tuple(INSTANCES))
-    watched.add_argument("--watch", type=float, default=0.0, metavar="SECONDS", help="let them end, at most so long")
-    watched.set_defaults(run=run_clients)
-    closing = commands.add_parser("close", help="close idle connections at the instance")
-    closing.add_argument("instance", choices=tuple(INSTANCES))
-    closing.add_argument("--up-to", type=int, required=True, metavar="NUMBER", help="of a connection; not later ones")
-    closing.add_argument("--wait", type=float, required=True, metavar="SECONDS", help="until they are idle, at most")
-    closing.set_defaults(run=run_close)
+    commands.add_parser("status", help="print the status on this node").set_defaults(run=run_status)
+    clients_parser = commands.add_parser("clients", help="list connections and those a switchover would interrupt")
+    clients_parser.add_argument("instance", choices=tuple(INSTANCES))
+    clients_parser.add_argument(
+        "--watch", type=float, default=0.0, metavar="SECONDS", help="time to wait for them to end"
+    )
+    clients_parser.set_defaults(run=run_clients)
+    close_parser = commands.add_parser("close", help="close idle connections")
+    close_parser.add_argument("instance", choices=tuple(INSTANCES))
+    close_parser.add_argument(
+        "--up-to", type=int, required=True, metavar="NUMBER", help="highest connection ID to close"
+    )
+    close_parser.add_argument(
+        "--wait", type=float, required=True, metavar="SECONDS", help="time to wait for them to idle"
+    )
+    close_parser.set_defaults(run=run_close)
 
 
 def run_status(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """The facts that the health verdict is made of."""
     return asdict(facts.collect(NodeConfig.from_mapping(config), Deadline(STATUS_SECONDS)))
 
 
 def run_clients(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Whoever stays connected, and who was never seen idle."""
+    """List the connections that stay open, and those never seen idle."""
     clients = InstanceClients(NodeConfig.from_mapping(config), args.instance)
     try:
-        return client_loops.answer(client_loops.watch(clients.look, args.watch, WATCH_POLL_SECONDS))
-    except NoAnswer as problem:
-        raise AgentError(f"{args.instance}: {problem}") from problem
+        return client_loops.answer(client_loops.watch(clients.list_connections, args.watch, WATCH_POLL_SECONDS))
+    except NoAnswer as error:
+        raise AgentError(f"{args.instance}: {error}") from error
 
 
 def run_close(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Close the connections up to one, each as soon as it is idle."""
+    """Close each connection up to the given ID as soon as it is idle."""
     clients = InstanceClients(NodeConfig.from_mapping(config), args.instance)
     try:
-        return client_loops.close(clients.look, clients.end, args.up_to, args.wait, POLL_SECONDS)
-    except NoAnswer as problem:
-        raise AgentError(f"{args.instance}: {problem}") from problem
+        return client_loops.close(
+            clients.list_connections, clients.close_connections, args.up_to, args.wait, POLL_SECONDS
+        )
+    except NoAnswer as error:
+        raise AgentError(f"{args.instance}: {error}") from error
 
 
 def run_nominate(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Nominate the next primary; nothing changes for the clients."""
     return Failover(NodeConfig.from_mapping(config), args.instance, args.timeout).nominate(args.owner)
 
 
 def run_failover(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Hand the primary over; call it while the proxies hold the backend."""
+    """Switch the primary over. Call this while the proxies hold the backend."""
     failover = Failover(NodeConfig.from_mapping(config), args.instance, args.timeout)
     return failover.run(args.to or failover.nominate(args.owner)["to"])
 
 
 def run_settled(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Wait for the end of a hand-over, which no client needs to wait for."""
+    """Wait for a switchover to propagate. Clients need not be on hold for this."""
     return Failover(NodeConfig.from_mapping(config), args.instance, args.timeout).settle(args.primary)
 
 
 def ask(config: NodeConfig, address: str, port: int, *words: str) -> facts.Reply:
-    """One question to an instance or a Sentinel.
-
-    Raises:
-        NoAnswer: there is none.
-        RedisRefusal: the answer is an error.
-    """
+    """Send one command to an instance or a Sentinel. Raise NoAnswer or RedisReplyError if it fails."""
     with RedisClient(address, port, config.redis_password, Deadline(CALL_SECONDS)) as client:
         return client.ask(*words)
 
 
 class RolesUnknown(AgentError):
-    """Which instance is the primary is not known: what the old one acknowledged now could be lost."""
+    """The current primary is unknown, so a write that the old primary accepts now could be lost."""
 
 
 def allow_promotions(config: NodeConfig, instance: str) -> None:
-    """Let this node's Sentinel promote replicas again. Harmless when it may.
+    """Unblock the local Sentinel's promotion command. Idempotent.
 
     Raises:
-        AgentError: it does not answer, or has not come to the end of a choice: it would promote while no client is
-            held. It goes on choosing, or gives up, within its failover timeout; `flags expire` tries again.
+        AgentError: Sentinel does not respond, or is still choosing a replica and would promote it while no client is on
+            hold. It finishes or aborts within its failover timeout, and `flags expire` retries.
     """
     sentinel = (config, config.address, config.terms[SENTINEL_PORT], "SENTINEL")
     try:
         state = facts.pairs_of(ask(*sentinel, "MASTER", instance)).get("failover-state")
         if state in CHOOSING:
-            raise AgentError(f"this node's Sentinel promotes no replica of {instance} until its {state} is over")
+            raise AgentError(f"cannot re-enable promotions for {instance}: the local Sentinel is in state {state}")
         ask(*sentinel, "SET", instance, "rename-command", "SLAVEOF", "SLAVEOF")
-    except (NoAnswer, RedisRefusal) as problem:
+    except (NoAnswer, RedisRefusal) as error:
         raise AgentError(
-            f"this node's Sentinel promotes no replica of {instance} until it answers: {problem}"
-        ) from problem
+            f"cannot re-enable promotions for {instance}: the local Sentinel is not responding: {error}"
+        ) from error
 
 
 class Failover:
-    """One hand-over of the primary of one instance, by this node's Sentinel.
+    """A switchover of one instance's primary, driven through the local Sentinel.
 
     Args:
-        seconds: how long Sentinel, and replicas that follow, may take.
-        flags: where nominations are noted.
+        seconds: timeout for each wait on Sentinel or the replicas.
+        flags: where nominations are recorded.
     """
 
     def __init__(self, config: NodeConfig, instance: str, seconds: float, flags: FlagFiles | None = None) -> None:
@@ -177,67 +178,60 @@ class Failover:
         self._flags = flags or FlagFiles(NOMINATION_DIRECTORY)
 
     def nominate(self, owner: str) -> dict[str, Any]:
-        """Have Sentinel choose the replica that `run` makes the primary. Nothing changes for the clients.
+        """Have Sentinel choose the replica that `run` will promote. Clients are not affected.
 
-        When nobody makes it one, Sentinel gives up by itself after its failover timeout, and begins no failover of its
-        own for another such time; the others may.
-
-        Raises:
-            AgentError: the Sentinels do not agree, this node's does not answer, refuses, does not trust its clock
-                (TILT) or does not choose in time; the primary has changed meanwhile.
+        If the replica is never promoted, Sentinel aborts after its failover timeout and starts no failover for the same
+        period again. The other Sentinels still can.
         """
         started = time.monotonic()
         primary = self._agreed_primary()
         if primary is None:
-            raise AgentError(f"the Sentinels do not agree on the primary of {self._instance}: not handed over")
+            raise AgentError(f"cannot switch over {self._instance}: the Sentinels disagree on the primary")
         self._refuse_tilt()
-        self._wait(lambda: not self._in_progress(), self._seconds, "a failover is still under way")
+        self._wait(lambda: not self._in_progress(), self._seconds, "the running failover did not finish")
         if self._agreed_primary() != primary:
-            raise AgentError(f"the primary of {self._instance} has changed meanwhile: not handed over")
-        usable = USABLE * int(self._master()["failover-timeout"]) / 1000
-        # The start of one before would count for one of the same owner.
+            raise AgentError(f"cannot switch over {self._instance}: the primary changed during the nomination")
+        valid_seconds = USABLE * int(self._master()["failover-timeout"]) / 1000
+        # Clear first: an earlier flag of the same owner would keep its start time.
         self._flags.clear(self._instance)
-        self._flags.set(self._instance, owner, usable)
+        self._flags.set(self._instance, owner, valid_seconds)
         try:
             self._withhold()
             self._sentinel("SENTINEL", "FAILOVER", self._instance)
-            # Once more: `flags expire` may just have undone a nomination of before. From here on it waits.
+            # Block again: `flags expire` may have just undone an earlier nomination. From now on it cannot.
             self._withhold()
-            # Past the tick in which it would have promoted.
-            self._wait(self._has_chosen, CHOICE_SECONDS, "Sentinel chose no replica")
+            # Wait until Sentinel is past the tick in which it sends the promotion.
+            self._wait(self._has_chosen, CHOICE_SECONDS, "Sentinel did not choose a replica")
         finally:
             allow_promotions(self._config, self._instance)
         new = self._nominee()
         if new is None:
-            raise AgentError(f"Sentinel does not say which replica of {self._instance} it chose")
+            raise AgentError(f"Sentinel did not report which replica of {self._instance} it chose")
         seconds = round(time.monotonic() - started, 3)
-        return {"instance": self._instance, "to": self._name(new), "usable_seconds": usable, "seconds": seconds}
+        return {"instance": self._instance, "to": self._name(new), "usable_seconds": valid_seconds, "seconds": seconds}
 
     def run(self, to: str) -> dict[str, Any]:
-        """Make the nominated replica the primary, until it has a replica. Clients are held meanwhile, so that is all.
+        """Promote the nominated node `to`, and wait until it has a replica.
 
-        Sentinel looks at what it chose once a second only, and tells the others after that: with the proxies held
-        this is waited for by `settle`, after their release.
-
-        Args:
-            to: the node that was nominated.
+        Clients are on hold, so this does not wait for Sentinel, which checks its candidate only once a second.
+        Call `settle` after releasing them.
 
         Raises:
-            AgentError: before anything was changed: it is not nominated, or no longer; it does not have all writes in
-                time; it refuses. After: no replica follows it.
-            RolesUnknown: it did not answer, or the old primary could not be made to follow. The old one's writes stay
-                paused for PAUSE_SECONDS, by when Sentinel has it follow.
+            AgentError: with nothing changed, the nomination is invalid, the replica did not catch up, or it rejected
+                the promotion. Also raised after the promotion if no replica connects.
+            UnknownPrimaryError: the new primary did not respond, or the old one could not be demoted. Writes stay
+                paused on the old one for PAUSE_SECONDS, by which time Sentinel has demoted it.
         """
         started = time.monotonic()
         old, new = self._nominated(to)
         with self._writes_paused(old):
-            problem = f"{to} does not have all writes"
-            self._wait(lambda: self._caught_up(old, new), CATCH_UP_SECONDS, problem, HELD_POLL_SECONDS)
-            # Sentinel may have given it up since.
+            message = f"{to} did not catch up"
+            self._wait(lambda: self._caught_up(old, new), CATCH_UP_SECONDS, message, HELD_POLL_SECONDS)
+            # Sentinel may have aborted the failover in the meantime.
             self._nominated(to)
             self._make_primary(new)
             self._have_follow(old, new)
-        self._wait(lambda: self._has_replica(new), self._seconds, f"no replica follows {new}", HELD_POLL_SECONDS)
+        self._wait(lambda: self._has_replica(new), self._seconds, f"no replica connected to {new}", HELD_POLL_SECONDS)
         self._flags.clear(self._instance)
         return {
             "instance": self._instance,
@@ -247,40 +241,28 @@ class Failover:
         }
 
     def settle(self, primary: str) -> dict[str, Any]:
-        """Wait until every Sentinel calls a node the primary and every instance follows it, and have them keep that.
-
-        Args:
-            primary: the node's name.
-
-        Raises:
-            AgentError: there is no such node, or they do not in time, or cannot write it down.
-        """
+        """Wait until all Sentinels and replicas follow the node named `primary`, then persist the roles."""
         started = time.monotonic()
         address = next((item.address for item in self._config.members if item.name == primary), None)
         if address is None:
-            raise AgentError(f"{primary} is no node of this environment")
-        self._wait(lambda: self._agreed_primary() == address, self._seconds, "the Sentinels do not agree")
-        self._wait(lambda: self._all_follow(address), self._seconds, f"not every replica follows {primary}")
+            raise AgentError(f"{primary} is not a node of this environment")
+        self._wait(lambda: self._agreed_primary() == address, self._seconds, "the Sentinels did not agree")
+        self._wait(lambda: self._all_follow(address), self._seconds, f"not all replicas followed {primary}")
         self._keep_roles()
         return {"instance": self._instance, "primary": primary, "seconds": round(time.monotonic() - started, 3)}
 
     def _nominated(self, to: str) -> tuple[str, str]:
-        """The addresses of the primary and of the node that was nominated.
-
-        Raises:
-            AgentError: it was not, or so long ago that Sentinel may give it up before it sees that it is the primary.
-        """
+        """Return the addresses of the primary and the nominee. Raise AgentError unless `to` has a valid nomination."""
         new = self._nominee()
         in_time = self._flags.get(self._instance) is not None and self._awaits_promotion()
         if new is None or self._name(new) != to or not in_time:
             raise AgentError(
-                f"{to} is not nominated as the primary of {self._instance}, or no longer: "
-                f"first `trivet-agent redis nominate {self._instance}`"
+                f"{to} is not nominated as the primary of {self._instance}, or the nomination has expired; "
+                f"run `trivet-agent redis nominate {self._instance}` first"
             )
         return self._master()["ip"], new
 
     def _caught_up(self, old: str, new: str) -> bool:
-        """Whether the new primary has all that the old one has."""
         primary, replica = self._instance_at(old), self._instance_at(new)
         if primary is None or replica is None or primary.role != "master":
             return False
@@ -288,99 +270,80 @@ class Failover:
 
     @contextlib.contextmanager
     def _writes_paused(self, primary: str) -> Iterator[None]:
-        """Hold back writes that do not come through a proxy, so that none is acknowledged and then lost.
+        """Pause writes, including those that bypass the proxies, so that none is acknowledged and then lost.
 
-        They stay held back, until the pause ends by itself, when it is not known which instance is the primary.
+        After an UnknownPrimaryError the pause is left to expire by itself.
         """
         self._say(primary, self._port, "CLIENT", "PAUSE", str(int(PAUSE_SECONDS * 1000)), "WRITE")
-        known = True
+        primary_known = True
         try:
             yield
         except RolesUnknown:
-            known = False
+            primary_known = False
             raise
         finally:
-            if known:
+            if primary_known:
                 self._ask(primary, self._port, "CLIENT", "UNPAUSE")
 
     def _make_primary(self, new: str) -> None:
-        """Make a replica the primary.
-
-        Raises:
-            AgentError: it refuses, and is none.
-            RolesUnknown: it does not answer: it may yet become one.
-        """
+        """Promote a replica. Raise UnknownPrimaryError if it does not respond, because it may still be promoted."""
         try:
             ask(self._config, new, self._port, "REPLICAOF", "NO", "ONE")
-        except RedisRefusal as problem:
-            raise AgentError(f"{self._instance}: {self._name(new)} does not become the primary: {problem}") from problem
-        except NoAnswer as problem:
+        except RedisRefusal as error:
+            raise AgentError(f"{self._instance}: cannot promote {self._name(new)}: {error}") from error
+        except NoAnswer as error:
             view = self._instance_at(new)
             if view is None or view.role != "master":
                 raise RolesUnknown(
-                    f"{self._instance}: {self._name(new)} did not answer when it was made the primary, and may become "
-                    f"it yet; writes are paused on the old one: {problem}"
-                ) from problem
+                    f"{self._instance}: {self._name(new)} did not respond to the promotion and may still become "
+                    f"the primary; writes are paused on the old primary: {error}"
+                ) from error
 
     def _have_follow(self, old: str, new: str) -> None:
-        """Have the old primary follow the new one, while its writes are paused.
-
-        Raises:
-            RolesUnknown: it does not: there are two primaries until Sentinel has it follow.
-        """
+        """Demote the old primary. If that fails, there are two primaries until Sentinel demotes it."""
         try:
             self._wait(
-                lambda: self._follows(old, new), FOLLOW_SECONDS, "the old primary does not follow", HELD_POLL_SECONDS
+                lambda: self._follows(old, new), FOLLOW_SECONDS, "the old primary was not demoted", HELD_POLL_SECONDS
             )
-        except AgentError as problem:
-            raise RolesUnknown(f"{problem}; its writes are paused") from problem
+        except AgentError as error:
+            raise RolesUnknown(f"{error}; its writes are paused") from error
 
     def _follows(self, old: str, new: str) -> bool:
-        """Order it, as often as it takes, and look whether it does."""
+        """Send ``REPLICAOF`` to the old primary and return whether it took effect."""
         self._ask(old, self._port, "REPLICAOF", new, str(self._port))
         view = self._instance_at(old)
         return view is not None and view.role == "slave" and view.primary_address == new
 
     def _withhold(self) -> None:
-        """Have this node's Sentinel send a command that no Redis knows in the place of the one that promotes."""
+        """Make the local Sentinel send an unknown command instead of ``SLAVEOF``."""
         self._sentinel("SENTINEL", "SET", self._instance, "rename-command", "SLAVEOF", WITHHELD)
 
     def _refuse_tilt(self) -> None:
-        """Refuse while Sentinel stands still, for 30 s after its clock jumped: it would go on when nobody expects it.
-
-        Raises:
-            AgentError: it does.
-        """
+        """Fail in TILT mode: Sentinel does nothing for 30 s after a clock jump, then would resume unexpectedly."""
         if facts.parse_info(str(self._sentinel("INFO", "sentinel"))).get("sentinel_tilt") == "1":
-            raise AgentError("this node's Sentinel is in TILT and does nothing for 30 s: not handed over")
+            raise AgentError("cannot switch over: the local Sentinel is in TILT mode, which lasts 30 s")
 
     def _master(self) -> dict[str, str]:
         reply = self._sentinel("SENTINEL", "MASTER", self._instance)
         try:
             return facts.pairs_of(reply)
-        except NoAnswer as problem:
-            raise AgentError(f"{self._instance}: {problem}") from problem
+        except NoAnswer as error:
+            raise AgentError(f"{self._instance}: {error}") from error
 
     def _in_progress(self) -> bool:
         return "failover_in_progress" in self._master()["flags"].split(",")
 
     def _has_chosen(self) -> bool:
-        """Whether Sentinel waits for the replica that it has chosen.
-
-        Raises:
-            AgentError: it gave up.
-        """
+        """Return whether Sentinel has chosen a replica. Raise AgentError if it aborted the failover."""
         if not self._in_progress():
-            raise AgentError(
-                f"Sentinel found no replica of {self._instance} that could be the primary: not handed over"
-            )
+            raise AgentError(f"cannot switch over {self._instance}: Sentinel found no replica that can be promoted")
         return self._awaits_promotion()
 
     def _awaits_promotion(self) -> bool:
         return self._master().get("failover-state") == "wait_promotion"
 
     def _nominee(self) -> str | None:
-        """The address of the replica that Sentinel has chosen."""
+        """Return the address of the replica that Sentinel has chosen."""
         replicas = self._sentinel("SENTINEL", "REPLICAS", self._instance)
         views = [facts.pairs_of(item) for item in replicas] if isinstance(replicas, list) else []
         return next((view["ip"] for view in views if "promoted" in view["flags"].split(",")), None)
@@ -390,7 +353,7 @@ class Failover:
         return view is not None and any(item.state == "online" for item in view.replicas)
 
     def _agreed_primary(self) -> str | None:
-        """The address that every Sentinel that answers calls the primary, if a majority answers; else None."""
+        """Return the primary's address if a majority of the Sentinels respond and all of those agree."""
         views = [
             self._ask(address, self._sentinel_port, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", self._instance)
             for address in self._addresses
@@ -401,7 +364,7 @@ class Failover:
         return primaries[0]
 
     def _all_follow(self, primary: str) -> bool:
-        """Whether every instance that answers follows the primary, in sync, and the primary has them all online."""
+        """Return whether every responding instance is an online, synced replica of the primary."""
         view = self._instance_at(primary)
         others = [self._instance_at(address) for address in self._addresses if address != primary]
         alive = [item for item in others if item is not None]
@@ -414,9 +377,9 @@ class Failover:
         )
 
     def _keep_roles(self) -> None:
-        """Have every instance write down its role, in which it starts when no Sentinel answers.
+        """Have every instance save its role, which it starts with when no Sentinel responds.
 
-        Sentinel has those do it that it makes a primary or a replica itself.
+        Sentinel does this only for the instances that it reconfigures itself.
         """
         for address in self._addresses:
             if self._instance_at(address) is not None:
@@ -427,24 +390,20 @@ class Failover:
         return facts.parse_instance(reply) if isinstance(reply, str) else None
 
     def _ask(self, address: str, port: int, *words: str) -> facts.Reply:
-        """One question; None when there is no answer."""
+        """Send a command; return None if it fails."""
         with contextlib.suppress(NoAnswer, RedisRefusal):
             return ask(self._config, address, port, *words)
         return None
 
     def _say(self, address: str, port: int, *words: str) -> facts.Reply:
-        """One order, or a question that must be answered.
-
-        Raises:
-            AgentError: it is not answered, or refused.
-        """
+        """Send a command; raise AgentError if it fails."""
         try:
             return ask(self._config, address, port, *words)
-        except (NoAnswer, RedisRefusal) as problem:
-            raise AgentError(f"{self._instance}: {' '.join(words[:2])}: {problem}") from problem
+        except (NoAnswer, RedisRefusal) as error:
+            raise AgentError(f"{self._instance}: {' '.join(words[:2])}: {error}") from error
 
     def _sentinel(self, *words: str) -> facts.Reply:
-        """One order to this node's Sentinel, or a question: the other ones do not know of its nomination."""
+        """Send a command to the local Sentinel, the only one that knows about the nomination."""
         return self._say(self._config.address, self._sentinel_port, *words)
 
     def _name(self, address: str) -> str:
@@ -453,15 +412,11 @@ class Failover:
     def _wait(
         self, look: Callable[[], Found | None], seconds: float, problem: str, poll: float = POLL_SECONDS
     ) -> Found:
-        """Look until something is found.
-
-        Raises:
-            AgentError: nothing was, in time.
-        """
-        end = time.monotonic() + seconds
+        """Poll until `check` returns a true value. On timeout, raise AgentError with `message`."""
+        deadline = time.monotonic() + seconds
         while True:
-            if found := look():
-                return found
-            if time.monotonic() >= end:
+            if result := look():
+                return result
+            if time.monotonic() >= deadline:
                 raise AgentError(f"{self._instance}: {problem} within {seconds:.0f} s")
             time.sleep(poll)

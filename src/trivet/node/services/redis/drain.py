@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No primary is drained: the proxies go on using it, since they have no other."""
+"""Prevent draining a Redis primary: the proxies would keep using it, because they have no alternative."""
 
 from __future__ import annotations
 
@@ -13,15 +13,10 @@ SECONDS = 3.0
 
 
 def refuse_primary(node: NodeConfig) -> None:
-    """Refuse to drain the Redis of a primary.
-
-    Raises:
-        AgentError: an instance here is the primary; names the command that hands it over.
-    """
-    found = collect(node, Deadline(SECONDS))
-    for name, instance in found.instances.items():
+    facts = collect(node, Deadline(SECONDS))
+    for name, instance in facts.instances.items():
         if instance.role == "master":
-            raise AgentError(f"{node.name} is the primary of {name}: first `trivet-agent redis failover {name}`")
+            raise AgentError(f"{node.name} is the primary of {name}; run `trivet-agent redis failover {name}` first")
 
 
 DRAIN = Drain(refuse_primary)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of its instances of Redis and its Sentinel."""
+"""Facts about a node's Redis instances and Sentinel."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from trivet.node.health.facts import ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class RedisReplica:
-    """A replica in its primary's list."""
+    """A replica as listed by its primary."""
 
     address: str
     port: int
@@ -25,7 +25,7 @@ class RedisInstance(ServiceFacts):
     """One Redis instance of this node."""
 
     role: str = ""
-    """``master`` or ``slave``, in Redis's own words."""
+    """``master`` or ``slave``, as Redis reports it."""
     loading: bool = False
     offset: int = 0
     """Replication offset: written (primary) or applied (replica), in bytes."""
@@ -38,18 +38,18 @@ class RedisInstance(ServiceFacts):
     max_memory: int = 0
     """Bytes; ``max_memory`` 0 means unlimited."""
     uncounted_memory: int = 0
-    """What of ``used_memory`` Redis leaves out when it compares it with ``max_memory``: buffers of replicas."""
+    """The part of ``used_memory`` that does not count toward ``max_memory``: replica buffers."""
 
     @property
     def memory_percent(self) -> float:
-        """How full the instance is, as Redis counts; 0 when it is unlimited."""
+        """Usage as Redis counts it for eviction; 0 if memory is unlimited."""
         counted = max(0, self.used_memory - self.uncounted_memory)
         return 100 * counted / self.max_memory if self.max_memory > 0 else 0.0
 
 
 @dataclass(frozen=True, kw_only=True)
 class SentinelView(ServiceFacts):
-    """What this node's Sentinel believes of one instance."""
+    """The local Sentinel's view of one instance."""
 
     address: str = ""
     port: int = 0
@@ -57,7 +57,7 @@ class SentinelView(ServiceFacts):
     failover_state: str = "none"
     other_sentinels: int = 0
     quorum: str = ""
-    """The answer to ``SENTINEL CKQUORUM``: begins with OK, or with the error's name."""
+    """The reply to ``SENTINEL CKQUORUM``. Starts with OK or an error code."""
     tilt: bool = False
 
 

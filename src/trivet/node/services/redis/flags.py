@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nominations of replicas, of which a Sentinel may have been kept from making one the primary."""
+"""Flags for switchover nominations, during which Sentinel's promotion command may be blocked."""
 
 from __future__ import annotations
 
@@ -10,13 +10,12 @@ from trivet.node.services.redis import command
 
 
 def look_nominations(_config: Config) -> list[Listed]:
-    """Nominations of replicas of Redis."""
-    what = "Sentinel has chosen the next primary of {}, and may have been kept from promoting it"
-    return look_files(FlagFiles(NOMINATION_DIRECTORY), "nomination", what)
+    description = "Sentinel has chosen the next primary of {}, and its promotion command may be blocked"
+    return look_files(FlagFiles(NOMINATION_DIRECTORY), "nomination", description)
 
 
 def undo_nomination(instance: str, config: Config) -> str:
-    """Let Sentinel promote again; it gives up by itself what nobody made a primary."""
+    """Unblock promotions and clear the flag. Sentinel aborts an unused nomination by itself."""
     command.allow_promotions(NodeConfig.from_mapping(config), instance)
     return "ended" if FlagFiles(NOMINATION_DIRECTORY).clear(instance) else "was gone already"
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Redis replica that cannot read its own files: they are set aside, and it takes a whole copy from its primary.
+"""Recover a Redis replica with corrupt data files: quarantine the files and resync from the primary.
 
-Only a copy is ever set aside: the instance must be down, its files damaged by Redis' own check, and another node the
-primary that the Sentinels name. Nothing is deleted but what was set aside before the last time.
+Files are moved only if the instance is stopped, Redis's own checker rejects them, and the Sentinels name another node
+as the primary. Nothing is deleted except the oldest quarantined sets.
 """
 
 from __future__ import annotations
@@ -23,13 +23,12 @@ from trivet.node.services.redis.facts import RedisInstance
 from trivet.node.specs.redis import ENGINE, INSTANCES
 
 HELPER = "/usr/local/lib/trivet/redis-node"
-"""Role redis: corrects the role that the instance has saved, as before each of its starts."""
+"""Installed by the redis role. Corrects the instance's saved role, as it does before every start."""
 DATA = ("appendonlydir", "dump.rdb")
-"""What an instance reads when it starts."""
+"""The files that an instance loads at startup."""
 ASIDE = "damaged"
-"""The folder in the instance's own where files are set aside, by the moment; Redis does not look into it."""
+"""Subdirectory of the data directory, with one timestamped set of files per recovery. Redis ignores it."""
 KEPT = 2
-"""How many sets of files are kept."""
 SYSTEMD_SECONDS = 60.0
 CHECK_SECONDS = 120.0
 COPY_SECONDS = 100.0
@@ -39,50 +38,43 @@ SPARE_BYTES = 64 * 2**20
 
 
 def take_anew(name: str, primary: str, config: NodeConfig, directory: Path = REDIS_DIRECTORY) -> str:
-    """Set the damaged files of an instance aside, start it, and wait until it has the primary's copy.
+    """Quarantine the instance's corrupt files, start it, and wait until it has resynced.
 
     Args:
         name: ``cache`` or ``session``.
-        primary: address of the node whose instance is the primary.
-
-    Raises:
-        AgentError: nothing was set aside, or the copy is not there in time.
+        primary: the primary's address.
     """
     if primary == config.address or primary not in {member.address for member in config.members}:
-        raise AgentError(f"{primary} is no other member: a primary's files are never set aside")
-    unit, home = f"redis-{name}", directory / name
+        raise AgentError(f"{primary} is not another cluster member; a primary's files are never moved")
+    unit, data_dir = f"redis-{name}", directory / name
     size = _primary_of(name, primary, config).used_memory
-    # It falls over and over: between two falls it must not read what is being moved.
+    # The unit is in a crash loop. Stop it so that it does not read the files while they are moved.
     run_command(["systemctl", "stop", unit], SYSTEMD_SECONDS)
-    moved = ""
+    quarantine_dir = ""
     try:
-        damage = damage_of(home, config.terms[ENGINE])
-        _refuse_a_primary(name, primary, home, config)
-        _refuse_without_room(home, size)
+        damage = damage_of(data_dir, config.terms[ENGINE])
+        _refuse_a_primary(name, primary, data_dir, config)
+        _refuse_without_room(data_dir, size)
         _primary_of(name, primary, config)
-        moved = set_aside(home)
+        quarantine_dir = set_aside(data_dir)
     finally:
         run_command(["systemctl", "start", "--no-block", unit], SYSTEMD_SECONDS)
     seconds = _wait_for_copy(name, primary, config)
-    return f"{damage}; set aside in {moved}; {name} has a whole copy of {primary} after {seconds:.0f} s"
+    return f"{damage}; moved the files to {quarantine_dir}; {name} resynced from {primary} in {seconds:.0f} s"
 
 
 def damage_of(home: Path, engine: str) -> str:
-    """What the engine's own check says of the files that the instance reads.
-
-    Raises:
-        AgentError: they are in order, so what fails is something else; or there is no word of the check on them.
-    """
-    for words in checks(home, engine):
+    """Describe the corruption that the engine's checker finds. Raise AgentError if it finds none or cannot run."""
+    for argv in checks(home, engine):
         try:
-            run_command(words, CHECK_SECONDS)
+            run_command(argv, CHECK_SECONDS)
         except ProgramFailed:
-            return f"{Path(words[-1]).name} is damaged"
-    raise AgentError(f"the files in {home} are in order: see journalctl -u redis-{home.name}")
+            return f"{Path(argv[-1]).name} is corrupt"
+    raise AgentError(f"the files in {home} are not corrupt; see journalctl -u redis-{home.name}")
 
 
 def checks(home: Path, engine: str) -> Iterator[list[str]]:
-    """The commands that check what is there: the append-only file, or without one the snapshot."""
+    """Yield the command that checks the append-only file or, if there is none, the snapshot."""
     manifests = sorted((home / "appendonlydir").glob("*.manifest"))
     if manifests:
         yield [f"{engine}-check-aof", str(manifests[0])]
@@ -91,76 +83,60 @@ def checks(home: Path, engine: str) -> Iterator[list[str]]:
 
 
 def set_aside(home: Path, kept: int = KEPT) -> str:
-    """Move the data into a folder of its own, and remove all but the last of those; returns the folder."""
-    place = home / ASIDE / time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    place.mkdir(parents=True)
+    """Move the data files to a new directory and return its path. Delete all but the newest `keep` directories."""
+    target = home / ASIDE / time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    target.mkdir(parents=True)
     for name in DATA:
         with contextlib.suppress(FileNotFoundError):
-            (home / name).rename(place / name)
+            (home / name).rename(target / name)
     for old in sorted((home / ASIDE).iterdir())[:-kept]:
         shutil.rmtree(old)
-    return str(place)
+    return str(target)
 
 
 def _refuse_a_primary(name: str, primary: str, home: Path, config: NodeConfig) -> None:
-    """Make sure that it will start as a replica of the primary: an empty instance that starts as one loses everything.
-
-    Raises:
-        AgentError: its saved role is another.
-    """
+    """Verify that the instance will start as a replica. An empty instance that starts as primary loses all data."""
     run_command([HELPER, "role", name], SYSTEMD_SECONDS)
-    wanted = f"replicaof {primary} {config.terms[INSTANCES[name]]}"
-    if not is_replica((home / "redis.conf").read_text(encoding="utf-8").splitlines(), wanted):
-        raise AgentError(f"{home / 'redis.conf'} does not say {wanted}: it may be a primary, nothing was set aside")
+    expected = f"replicaof {primary} {config.terms[INSTANCES[name]]}"
+    if not is_replica((home / "redis.conf").read_text(encoding="utf-8").splitlines(), expected):
+        raise AgentError(f"{home / 'redis.conf'} lacks '{expected}', so this may be a primary; no files were moved")
 
 
 def is_replica(lines: Iterable[str], wanted: str) -> bool:
-    """Whether the last word on the role in a configuration is this one."""
+    """Return whether the last role directive in a configuration is the expected one."""
     roles = [line.lower().split() for line in lines if line.lower().startswith(("replicaof ", "slaveof "))]
     return bool(roles) and ["replicaof", *roles[-1][1:]] == wanted.split()
 
 
 def _refuse_without_room(home: Path, size: int) -> None:
-    """What is set aside stays: make sure that the new copy has room beside it.
-
-    Raises:
-        AgentError: it has not.
-    """
+    """Verify that the disk can hold a new copy in addition to the quarantined files."""
     status = os.statvfs(home)
     free = status.f_bavail * status.f_frsize
     if free < size + SPARE_BYTES:
-        raise AgentError(f"{home} has {free // 2**20} MiB free, a copy needs {(size + SPARE_BYTES) // 2**20}")
+        raise AgentError(f"{home} has {free // 2**20} MiB free; a resync needs {(size + SPARE_BYTES) // 2**20} MiB")
 
 
 def _primary_of(name: str, primary: str, config: NodeConfig) -> RedisInstance:
-    """The instance of the primary, which answers and is one.
-
-    Raises:
-        AgentError: it does not, or is none.
-    """
+    """Return the primary's facts. Raise AgentError unless it is a responding primary that has loaded its data."""
     instance = _ask(name, primary, config)
     if instance is None or instance.role != "master" or instance.loading:
-        raise AgentError(f"{primary} is no primary of {name} that serves: nothing was set aside")
+        raise AgentError(f"{primary} is not a working primary of {name}; no files were moved")
     return instance
 
 
 def _wait_for_copy(name: str, primary: str, config: NodeConfig) -> float:
-    """Wait until the own instance has the primary's copy; returns how many seconds that took.
-
-    Raises:
-        AgentError: it has not, in time.
-    """
-    began = time.monotonic()
-    while (seconds := time.monotonic() - began) < COPY_SECONDS:
-        own = _ask(name, config.address, config)
-        if own and own.primary_address == primary and own.primary_link_up and not own.primary_sync_in_progress:
+    """Wait until the local instance has resynced, and return the elapsed seconds."""
+    started = time.monotonic()
+    while (seconds := time.monotonic() - started) < COPY_SECONDS:
+        local = _ask(name, config.address, config)
+        if local and local.primary_address == primary and local.primary_link_up and not local.primary_sync_in_progress:
             return seconds
         time.sleep(POLL_SECONDS)
-    raise AgentError(f"{name} has no whole copy of {primary} after {COPY_SECONDS:.0f} s")
+    raise AgentError(f"{name} did not resync from {primary} within {COPY_SECONDS:.0f} s")
 
 
 def _ask(name: str, address: str, config: NodeConfig) -> RedisInstance | None:
-    """What an instance says of itself; None when it does not answer."""
+    """Return an instance's facts, or None if it does not respond."""
     try:
         port = config.terms[INSTANCES[name]]
         with RedisClient(address, port, config.redis_password, Deadline(CALL_SECONDS)) as client:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An instance or a Sentinel that does not run or does not answer, and a second primary."""
+"""Detect and repair a stopped or hung Redis instance or Sentinel, and a second primary."""
 
 from __future__ import annotations
 
@@ -21,12 +21,11 @@ from trivet.node.specs.redis import INSTANCES, SENTINEL_PORT
 FOLLOW = "follow"
 """Make an instance a replica."""
 FRESH_COPY = "fresh copy"
-"""Set the damaged files of a replica aside, and have it take a whole copy from its primary."""
+"""Quarantine a replica's corrupt files and resync it from the primary."""
 CALL_SECONDS = 3.0
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with this node's instances and its Sentinel."""
     units = tuple(f"redis-{name}" for name in INSTANCES)
     yield from stopped(view, "redis", units)
     for name, unit in zip(INSTANCES, units, strict=True):
@@ -37,7 +36,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
                 service="redis",
                 subject=name,
                 problem="second primary",
-                reason=f"{name} calls itself primary here, and most Sentinels name {primary}",
+                reason=f"{name} is a primary on this node, but most Sentinels report {primary}",
                 looks=OUTAGE_LOOKS,
                 remedy=Remedy(FOLLOW, (name, primary)),
             )
@@ -49,12 +48,12 @@ def symptoms(view: View) -> Iterator[Symptom]:
 
 
 def _instance(facts: NodeFacts, name: str) -> RedisInstance:
-    missing = RedisInstance(error=facts.of(RedisFacts).error or "its facts are missing")
+    missing = RedisInstance(error=facts.of(RedisFacts).error or "no facts were collected")
     return facts.of(RedisFacts).instances.get(name, missing) if facts.of(RedisFacts).error is None else missing
 
 
 def _sentinel(facts: NodeFacts, name: str) -> SentinelView:
-    missing = SentinelView(error=facts.of(RedisFacts).error or "its facts are missing")
+    missing = SentinelView(error=facts.of(RedisFacts).error or "no facts were collected")
     return facts.of(RedisFacts).sentinels.get(name, missing) if facts.of(RedisFacts).error is None else missing
 
 
@@ -68,10 +67,7 @@ def _serves_sentinel(facts: NodeFacts) -> bool:
 
 
 def _other_primary(view: View, name: str) -> str | None:
-    """The address that this node's instance must follow: a majority of all Sentinels names it, and it is a primary.
-
-    None while a failover is under way, or the Sentinels do not say.
-    """
+    """If the local instance is wrongly a primary, return the address of the real one."""
     own = _instance(view.own, name)
     if own.error is not None or own.role != "master" or own.loading:
         return None
@@ -79,15 +75,17 @@ def _other_primary(view: View, name: str) -> str | None:
 
 
 def _named_primary(view: View, name: str) -> str | None:
-    """The address of another node that a majority of all Sentinels names as primary, and that is one."""
-    views = [said for facts in view.heard.values() if (said := _sentinel(facts, name)).error is None]
-    failing_over = any(said.tilt or said.failover_state not in ("none", "no-failover", "") for said in views)
-    failing_over |= any("failover_in_progress" in said.flags for said in views)
+    """Return another node's address if it is a primary and a majority of Sentinels agree. None during a failover."""
+    views = [sentinel for facts in view.heard.values() if (sentinel := _sentinel(facts, name)).error is None]
+    failing_over = any(
+        sentinel.tilt or sentinel.failover_state not in ("none", "no-failover", "") for sentinel in views
+    )
+    failing_over |= any("failover_in_progress" in sentinel.flags for sentinel in views)
     failing_over |= any(_instance(facts, name).failover_state != "no-failover" for facts in view.heard.values())
     if failing_over:
         return None
     for member in view.config.members:
-        votes = sum(said.address == member.address for said in views)
+        votes = sum(sentinel.address == member.address for sentinel in views)
         peer = view.peers.get(member.name)
         if peer is not None and votes * 2 > len(view.config.members) and _is_primary(peer, name):
             return member.address
@@ -106,13 +104,13 @@ def _follow(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, An
     try:
         with RedisClient(primary, port, config.redis_password, deadline) as client:
             if parse_instance(client.text("INFO")).role != "master":
-                raise AgentError(f"{primary} is no primary of {name} any more")
+                raise AgentError(f"{primary} is no longer the primary of {name}")
         with RedisClient(config.address, port, config.redis_password, deadline) as client:
             client.ask("REPLICAOF", primary, str(port))
             client.ask("CONFIG", "REWRITE")
-    except (NoAnswer, RedisRefusal) as problem:
-        raise AgentError(f"{name}: {problem}") from problem
-    return f"{name} follows {primary}"
+    except (NoAnswer, RedisRefusal) as error:
+        raise AgentError(f"{name}: {error}") from error
+    return f"{name} now replicates from {primary}"
 
 
 def _fresh_copy(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str, Any]) -> str:
@@ -121,19 +119,19 @@ def _fresh_copy(arguments: Sequence[str], config: NodeConfig, _data: Mapping[str
 
 
 def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:
-    """Instances that are neither primary nor replica here, and those of which not exactly one is primary."""
+    """Return the instances that have no role on this node, or that do not have exactly one primary."""
     missing = []
     for name in INSTANCES:
         primary, replica = f"redis_{name}_primary", f"redis_{name}_replica"
         primaries = [member.name for member in config.members if up.has(primary, member.name)]
-        alone = not up.has(primary, config.name) and not up.has(replica, config.name)
-        if alone or len(primaries) != 1:
+        has_no_role = not up.has(primary, config.name) and not up.has(replica, config.name)
+        if has_no_role or len(primaries) != 1:
             missing.append(f"redis-{name}")
     return tuple(missing)
 
 
 def _after_falls(view: View, unit: str) -> Remedy | None:
-    """A replica whose files are damaged has all it needs on its primary; nothing else that falls can be helped."""
+    """Resync a crash-looping replica from its primary. Other crash loops have no automatic repair."""
     name = unit.removeprefix("redis-")
     primary = _named_primary(view, name) if name in INSTANCES else None
     return None if primary is None else Remedy(FRESH_COPY, (name, primary))
@@ -142,15 +140,11 @@ def _after_falls(view: View, unit: str) -> Remedy | None:
 def _pulse(config: NodeConfig, deadline: Deadline) -> Mapping[str, Question]:
     if "redis-sentinel" not in config.units:
         return {}
-    return {"pulse of the Sentinel": lambda: () if sentinel_answers(config, deadline) else ("redis-sentinel",)}
+    return {"Sentinel liveness check": lambda: () if sentinel_answers(config, deadline) else ("redis-sentinel",)}
 
 
 def sentinel_answers(config: NodeConfig, deadline: Deadline) -> bool:
-    """Whether this node's Sentinel reacts; nobody else asks it all the time.
-
-    Raises:
-        NoAnswer: nobody listens, or there is no answer in time.
-    """
+    """Ping the local Sentinel, which nothing else checks continuously. Raise NoAnswer if it does not respond."""
     try:
         with RedisClient(config.address, config.terms[SENTINEL_PORT], config.redis_password, deadline) as client:
             return client.ask("PING") == "PONG"

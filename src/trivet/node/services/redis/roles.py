@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is the primary of an instance of Redis. Pure."""
+"""Determine the primary of a Redis instance. Pure."""
 
 from __future__ import annotations
 
@@ -7,11 +7,10 @@ from trivet.node.health.facts import ClusterFacts, answering
 from trivet.node.services.redis.facts import RedisFacts
 
 SESSIONS_FIRST = ("session", "cache")
-"""The order in which instances are handed over."""
 
 
 def redis_primaries(facts: ClusterFacts, instance: str) -> tuple[str, ...]:
-    """The nodes whose instance calls itself primary."""
+    """Return the nodes on which the instance has the primary role."""
     return tuple(
         name
         for name, node in answering(facts).items()
@@ -22,14 +21,14 @@ def redis_primaries(facts: ClusterFacts, instance: str) -> tuple[str, ...]:
 
 
 def redis_primary(facts: ClusterFacts, instance: str) -> str | None:
-    """The one primary of an instance, when no Sentinel that answers names another; else None."""
+    """Return the instance's only primary, or None if there is not exactly one or a Sentinel disagrees."""
     primaries = redis_primaries(facts, instance)
     if len(primaries) != 1:
         return None
     node = answering(facts)[primaries[0]]
-    believed = {
+    sentinel_primaries = {
         view.address
         for other in answering(facts).values()
         if (view := other.of(RedisFacts).sentinels.get(instance)) is not None and view.error is None
     }
-    return primaries[0] if believed <= {node.address} else None
+    return primaries[0] if sentinel_primaries <= {node.address} else None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Redis and Sentinel, per instance: one primary, replicas in sync, all Sentinels of one mind, a quorum."""
+"""Health rules for each Redis instance: one primary, synced replicas, and Sentinels that agree and have a quorum."""
 
 from __future__ import annotations
 
@@ -16,22 +16,21 @@ from trivet.node.services.redis.roles import redis_primaries
 
 SERVICE = "redis"
 _NEVER_EVICTS = ("session",)
-"""Instances that refuse writes when they are full (``noeviction``); a cache makes room for itself."""
-_NOT_ASKED = RedisInstance(error="its facts are missing")
-_NO_VIEW = SentinelView(error="its facts are missing")
+"""Instances that reject writes when full (``noeviction``). The cache evicts keys instead."""
+_NOT_ASKED = RedisInstance(error="no facts were collected")
+_NO_VIEW = SentinelView(error="no facts were collected")
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge Redis on all nodes."""
     for name in cluster.expectation.redis_instances:
-        judge = _Judge(cluster, name)
-        for finding in judge.findings():
+        checker = _Judge(cluster, name)
+        for finding in checker.findings():
             yield replace(finding, reason=f"{name}: {finding.reason}")
 
 
 @dataclass(frozen=True)
 class _Judge:
-    """The look at one instance on all nodes."""
+    """Checks one instance across all nodes."""
 
     cluster: Cluster
     name: str
@@ -54,7 +53,7 @@ class _Judge:
         return self.cluster.on(node, "trivet-agent redis status")
 
     def _failing_over(self) -> bool:
-        """A Sentinel moves the primary, or a primary hands over by itself."""
+        """Return whether a Sentinel failover or a Redis ``FAILOVER`` is in progress."""
         return any(
             "failover_in_progress" in _view_within(facts.of(RedisFacts), self.name).flags
             or _view_within(facts.of(RedisFacts), self.name).failover_state not in ("none", "no-failover", "")
@@ -71,10 +70,10 @@ class _Judge:
         return (primaries[0], members[primaries[0]]) if len(primaries) == 1 else None
 
     def _of_instance(self, node: str, instance: RedisInstance) -> Iterator[Finding]:
-        if silent := self.cluster.silent(SERVICE, node, instance, f"redis-{self.name}", "unknown"):
-            yield silent
+        if unreachable := self.cluster.silent(SERVICE, node, instance, f"redis-{self.name}", "unknown"):
+            yield unreachable
         elif instance.loading:
-            yield Finding(SERVICE, node, State.BUSY, "loads its data", self._command(node))
+            yield Finding(SERVICE, node, State.BUSY, "is loading its data", self._command(node))
         elif instance.role == "slave":
             yield from self._of_replica(node, instance)
         elif instance.role != "master":
@@ -82,28 +81,28 @@ class _Judge:
             yield Finding(SERVICE, node, State.BROKEN, reason, self._command(node))
 
     def _of_memory(self, node: str, instance: RedisInstance) -> Iterator[Finding]:
-        """Room for what must not be evicted; a replica is looked at too, as it may be the next primary."""
+        """Check the memory of an instance that cannot evict. Replicas are included, because they may be promoted."""
         limits = self.cluster.expectation.thresholds
         if self.name not in _NEVER_EVICTS or instance.memory_percent < limits.redis_filling_percent:
             return
-        percent, room = f"{instance.memory_percent:.1f} %", f"{instance.max_memory // 2**20} MiB"
-        # A live setting: a converge is not held up by a verdict as a rotation is.
+        percent, limit = f"{instance.memory_percent:.1f} %", f"{instance.max_memory // 2**20} MiB"
+        # Suggest a converge: the setting applies live, and unlike a rollout a converge runs while unhealthy.
         command = f"raise redis_{self.name}_maxmemory_mib, then: trivet converge {self.cluster.expectation.argument}"
         if instance.memory_percent > limits.redis_full_percent:
-            reason = f"{percent} of its {room} are used, and it evicts nothing: when it is full it refuses writes"
+            reason = f"uses {percent} of its {limit} and does not evict keys, so it will reject writes when full"
             yield Finding(SERVICE, node, State.BROKEN, reason, command)
         else:
-            yield Finding(SERVICE, node, State.HEALTHY, f"{percent} of its {room} are used", command)
+            yield Finding(SERVICE, node, State.HEALTHY, f"uses {percent} of its {limit}", command)
 
     def _of_replica(self, node: str, replica: RedisInstance) -> Iterator[Finding]:
         primary = self._primary()
         address = self.cluster.expectation.address_of(primary[0]) if primary else None
-        follows = self.cluster.expectation.node_at(replica.primary_address)
-        if primary and follows != primary[0]:
-            reason = f"replicates from {follows or replica.primary_address}, while {primary[0]} is primary"
+        upstream = self.cluster.expectation.node_at(replica.primary_address)
+        if primary and upstream != primary[0]:
+            reason = f"replicates from {upstream or replica.primary_address}, but the primary is {primary[0]}"
             yield Finding(SERVICE, node, self._unless_failing_over(), reason, self._command(node))
         elif replica.primary_sync_in_progress:
-            yield Finding(SERVICE, node, State.BUSY, "copies all data from its primary", self._command(node))
+            yield Finding(SERVICE, node, State.BUSY, "is running a full resync from its primary", self._command(node))
         elif not replica.primary_link_up:
             reason = f"has no link to its primary {address or replica.primary_address}"
             yield Finding(SERVICE, node, self._unless_failing_over(), reason, self._command(node))
@@ -117,9 +116,9 @@ class _Judge:
             None,
         )
         if listing is None:
-            yield Finding(SERVICE, node, State.BUSY, "is not in its primary's list yet", self._command(node))
+            yield Finding(SERVICE, node, State.BUSY, "is not listed by its primary yet", self._command(node))
         elif listing.state != "online":
-            reason = f"is {listing.state} in its primary's list"
+            reason = f"is listed as {listing.state} by its primary"
             yield Finding(SERVICE, node, State.BUSY, reason, self._command(node))
         elif (
             listing.lag_seconds > limits.replica_lag_seconds
@@ -130,27 +129,27 @@ class _Judge:
             yield Finding(SERVICE, node, State.BUSY, reason, self._command(node))
 
     def _of_sentinel(self, node: str, view: SentinelView) -> Iterator[Finding]:
-        if silent := self.cluster.silent(SERVICE, node, view, "redis-sentinel", "unknown"):
-            yield silent
+        if unreachable := self.cluster.silent(SERVICE, node, view, "redis-sentinel", "unknown"):
+            yield unreachable
             return
         command = self._command(node)
         if view.tilt:
-            yield Finding(SERVICE, node, State.BUSY, "its Sentinel is in TILT and only watches", command)
+            yield Finding(SERVICE, node, State.BUSY, "its Sentinel is in TILT mode and cannot fail over", command)
         if not view.quorum.startswith("OK"):
-            reason = f"its Sentinel has no quorum: {view.quorum or 'no answer'}"
+            reason = f"its Sentinel has no quorum: {view.quorum or 'no response'}"
             yield Finding(SERVICE, node, State.BROKEN, reason, command)
         others = self.cluster.expectation.count - 1
         if view.other_sentinels != others:
-            reason = f"its Sentinel knows {view.other_sentinels} of {others} others"
+            reason = f"its Sentinel knows {view.other_sentinels} of {others} other Sentinels"
             yield Finding(SERVICE, node, State.BROKEN, reason, command)
         down = [flag for flag in view.flags if flag in ("s_down", "o_down", "disconnected")]
         if down:
-            reason = f"its Sentinel holds the primary for down ({listed(down)})"
+            reason = f"its Sentinel considers the primary down ({listed(down)})"
             yield Finding(SERVICE, node, self._unless_failing_over(), reason, command)
         primary = self._primary()
-        believed = self.cluster.expectation.node_at(view.address)
-        if primary and believed != primary[0]:
-            reason = f"its Sentinel names {believed or view.address}, while {primary[0]} is primary"
+        reported = self.cluster.expectation.node_at(view.address)
+        if primary and reported != primary[0]:
+            reason = f"its Sentinel reports {reported or view.address}, but the primary is {primary[0]}"
             yield Finding(SERVICE, node, self._unless_failing_over(), reason, command)
 
     def _of_primaries(self) -> Iterator[Finding]:
@@ -159,25 +158,25 @@ class _Judge:
         if self._failing_over():
             yield Finding(SERVICE, None, State.BUSY, "a failover is in progress")
         if len(primaries) > 1:
-            reason = f"{len(primaries)} nodes call themselves primary: {listed(primaries)}"
+            reason = f"{len(primaries)} nodes have the primary role: {listed(primaries)}"
             yield Finding(SERVICE, None, self._unless_failing_over(), reason, self._command(primaries[0]))
         elif not primaries and members:
             instances = [_within(facts.of(RedisFacts), self.name) for facts in members.values()]
-            unseen = any(instance.error is not None and not instance.down for instance in instances)
-            state = State.UNKNOWN if unseen else self._unless_failing_over()
+            any_unknown = any(instance.error is not None and not instance.down for instance in instances)
+            state = State.UNKNOWN if any_unknown else self._unless_failing_over()
             yield Finding(SERVICE, None, state, "no node is primary", self._command(next(iter(members))))
         if primaries and self._with_sentinel():
-            believed = {
+            reported = {
                 view.address
                 for facts in members.values()
                 if (view := _view_within(facts.of(RedisFacts), self.name)).error is None
             }
-            if len(believed) > 1:
-                reason = f"the Sentinels do not agree on the primary ({listed(frozenset(believed))})"
+            if len(reported) > 1:
+                reason = f"the Sentinels disagree on the primary ({listed(frozenset(reported))})"
                 yield Finding(SERVICE, None, self._unless_failing_over(), reason, self._command(primaries[0]))
 
     def _of_proxies(self) -> Iterator[Finding]:
-        """Every HAProxy must send to the primary, and to nobody else."""
+        """Check that every HAProxy routes to the primary only."""
         primary = self._primary()
         if primary is None:
             return
@@ -192,13 +191,13 @@ class _Judge:
             targets = {name for name, server in statuses.items() if server.usable}
             if targets == {primary[0]}:
                 continue
-            reason = f"its HAProxy sends to {listed(frozenset(targets)) or 'nobody'}, not to {primary[0]} alone"
+            reason = f"its HAProxy routes to {listed(frozenset(targets)) or 'no node'} instead of only {primary[0]}"
             command = self.cluster.on(node, "trivet-agent proxy states")
             yield Finding(SERVICE, node, self._unless_failing_over(), reason, command)
 
 
 def _within(facts: RedisFacts, name: str) -> RedisInstance:
-    """An instance's facts; when all of Redis could not be asked, that is the instance's error too."""
+    """Return an instance's facts, inheriting the error if Redis could not be queried at all."""
     if facts.error is not None:
         return RedisInstance(error=facts.error, down=facts.down)
     return facts.instances.get(name, _NOT_ASKED)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The search engine's cluster as this node's member sees it; Elasticsearch and OpenSearch answer alike."""
+"""Collect the local search node's view of the cluster. Works for both Elasticsearch and OpenSearch."""
 
 from __future__ import annotations
 
@@ -18,26 +18,25 @@ from trivet.node.specs.search import ENGINE, HTTP_PORT
 
 
 def collect(config: NodeConfig, deadline: Deadline) -> SearchFacts:
-    """Gather the facts of the search engine on this node."""
     unit = unit_state(f"{config.terms[ENGINE]}.service", deadline)
     try:
         root = _get(config, "/", deadline)
-        # local: the question is what this member knows, also while it finds no cluster manager.
+        # With local=true, the node responds even while it cannot find a cluster manager.
         health = _get(config, "/_cluster/health?local=true&level=indices", deadline)
         settings = _get(config, "/_cluster/settings?flat_settings=true&local=true", deadline)
         facts = parse(root, health, settings, unit)
         return _explained(facts, config, deadline) if _is_stuck(facts) else facts
-    except NoAnswer as problem:
-        return SearchFacts(error=str(problem), down=isinstance(problem, NotRunning), unit=unit)
+    except NoAnswer as error:
+        return SearchFacts(error=str(error), down=isinstance(error, NotRunning), unit=unit)
 
 
 def _is_stuck(facts: SearchFacts) -> bool:
-    """Whether shards are unassigned, and nothing that is under way explains it."""
+    """Return whether shards are unassigned with no delayed allocation or initialization to explain it."""
     return facts.unassigned_shards > 0 and facts.nodes > 1 and not (facts.delayed_shards or facts.initializing_shards)
 
 
 def _explained(facts: SearchFacts, config: NodeConfig, deadline: Deadline) -> SearchFacts:
-    """Ask the cluster why it places a shard nowhere; as they are when it has no time for that, or another reason."""
+    """Add the cluster's explanation of an unassigned shard to the facts, if it gives one in time."""
     try:
         explanation = _get(config, "/_cluster/allocation/explain", deadline)
     except NoAnswer:
@@ -46,24 +45,21 @@ def _explained(facts: SearchFacts, config: NodeConfig, deadline: Deadline) -> Se
 
 
 def full_nodes_in(explanation: Mapping[str, Any]) -> tuple[str, ...]:
-    """The nodes that the explanation of an allocation excludes for their disk."""
+    """Return the nodes that an allocation explanation excludes because of disk usage."""
     return tuple(sorted(node for node, deciders in _refusals(explanation).items() if "disk_threshold" in deciders))
 
 
 def older_nodes_in(explanation: Mapping[str, Any]) -> tuple[str, ...]:
-    """The nodes that wait for their upgrade, where that alone keeps a replica from being placed.
-
-    No node takes a copy of a shard from a newer one.
-    """
-    refusals = _refusals(explanation)
-    only_that = all(deciders and deciders <= {"node_version", "same_shard"} for deciders in refusals.values())
-    if explanation.get("primary") is not False or not only_that:
+    """Return the nodes that reject a replica only because they run an older version than its primary."""
+    rejections = _refusals(explanation)
+    only_version = all(deciders and deciders <= {"node_version", "same_shard"} for deciders in rejections.values())
+    if explanation.get("primary") is not False or not only_version:
         return ()
-    return tuple(sorted(node for node, deciders in refusals.items() if "node_version" in deciders))
+    return tuple(sorted(node for node, deciders in rejections.items() if "node_version" in deciders))
 
 
 def _refusals(explanation: Mapping[str, Any]) -> dict[str, set[str]]:
-    """By node, the rules of the engine that keep the shard from it."""
+    """Map each node to the allocation deciders that reject the shard."""
     return {
         str(node.get("node_name")): {
             str(decider.get("decider")) for decider in node.get("deciders", []) if decider.get("decision") == "NO"
@@ -75,18 +71,18 @@ def _refusals(explanation: Mapping[str, Any]) -> dict[str, set[str]]:
 def _get(config: NodeConfig, path: str, deadline: Deadline) -> dict[str, Any]:
     response = http_get(config.address, config.terms[HTTP_PORT], path, deadline)
     if response.status != 200:
-        raise NoAnswer(f"{path} answered {response.status}")
+        raise NoAnswer(f"{path} returned HTTP {response.status}")
     try:
         data = json.loads(response.body)
-    except ValueError as problem:
-        raise NoAnswer(f"{path} answered no JSON") from problem
+    except ValueError as error:
+        raise NoAnswer(f"{path} returned invalid JSON") from error
     if not isinstance(data, dict):
-        raise NoAnswer(f"{path} answered no object")
+        raise NoAnswer(f"{path} did not return a JSON object")
     return data
 
 
 def parse(root: Mapping[str, Any], health: Mapping[str, Any], settings: Mapping[str, Any], unit: str) -> SearchFacts:
-    """Facts from the three answers."""
+    """Build the facts from the root, cluster health and cluster settings responses."""
     allocation, flag = allocation_of(settings)
     return SearchFacts(
         unit=unit,
@@ -111,7 +107,7 @@ def parse(root: Mapping[str, Any], health: Mapping[str, Any], settings: Mapping[
 
 
 def allocation_of(settings: Mapping[str, Any]) -> tuple[str, Flag | None]:
-    """Which shards may be placed anew, and who limited it; from the flat settings of the cluster."""
+    """Return the shard allocation setting and the flag of its owner, from the cluster's flat settings."""
     layers = [settings.get(layer, {}) for layer in ("transient", "persistent")]
     allocation = next((str(layer[SEARCH_ALLOCATION]) for layer in layers if layer.get(SEARCH_ALLOCATION)), "all")
     text = layers[-1].get(SEARCH_ALLOCATION_FLAG)

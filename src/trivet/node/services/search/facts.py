@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of its search engine."""
+"""Facts about a node's search engine."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from trivet.node.health.facts import Flag, ServiceFacts
 
 @dataclass(frozen=True, kw_only=True)
 class SearchFacts(ServiceFacts):
-    """The cluster as this node of the search engine sees it."""
+    """The local search node's view of the cluster."""
 
     NAME = "search"
 
     unit: str = "unknown"
     status: str = ""
-    """green, yellow or red; empty while the node has found no cluster."""
+    """green, yellow or red; empty until the node has joined a cluster."""
     cluster_uuid: str = ""
     node_name: str = ""
     version: str = ""
@@ -27,19 +27,19 @@ class SearchFacts(ServiceFacts):
     delayed_shards: int = 0
     pending_tasks: int = 0
     full_nodes: tuple[str, ...] = ()
-    """Nodes that get no copy of an unassigned shard, because their disk is above a watermark."""
+    """Nodes that reject an unassigned shard because their disk usage is above a watermark."""
     older_nodes: tuple[str, ...] = ()
-    """Nodes that get no copy of an unassigned shard before their upgrade, and nothing else is in its way."""
+    """Nodes that reject an unassigned shard only because they have not been upgraded yet."""
     single_copies: tuple[str, ...] = ()
-    """Indices without a replica, those of the engine left out."""
+    """Indices configured without replicas, excluding system indices."""
     allocation: str = "all"
     """``cluster.routing.allocation.enable``: all, primaries, new_primaries, none."""
     allocation_flag: Flag | None = None
-    """Who limited the allocation; None when nobody did, or without saying so."""
+    """The owner of the allocation limit; None if there is no limit or no recorded owner."""
 
     @property
     def in_cluster(self) -> bool:
-        """Whether the engine answered, and has found a cluster."""
+        """Whether the engine responded and has joined a cluster."""
         return self.error is None and bool(self.status) and self.cluster_uuid not in ("", "_na_")
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The limit of the search cluster's allocation."""
+"""The flag for a limit on the search cluster's shard allocation."""
 
 from __future__ import annotations
 
@@ -9,28 +9,26 @@ from trivet.node.services.search import command
 
 
 def look_allocation(config: Config) -> list[Listed]:
-    """The limit of the search cluster's allocation."""
-    which, flag = command.allocation(config)
-    if which == "all":
+    setting, flag = command.allocation(config)
+    if setting == "all":
         return []
-    what = f"the search cluster places only {which.replace('_', ' ')} anew"
+    description = f"shard allocation in the search cluster is limited to {setting.replace('_', ' ')}"
     return [
         Listed(
             kind="allocation",
-            subject=which,
+            subject=setting,
             owner=flag.owner if flag else UNKNOWN_OWNER,
             since=flag.since if flag else None,
             expires=flag.expires if flag else None,
-            what=what,
+            what=description,
             scope=CLUSTER,
         )
     ]
 
 
 def undo_allocation(_which: str, config: Config) -> str:
-    """Let the search cluster place every shard again."""
     command.allow_all(config)
-    return "all again"
+    return "allocation enabled for all shards"
 
 
 FLAGS = {"allocation": FlagKind(look_allocation, undo_allocation)}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A search engine that does not run or does not answer, and shards that stay unassigned."""
+"""Detect and repair a stopped or hung search engine, and shards that stay unassigned."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ RETRY_ALLOCATION = "retry allocation"
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with this node's engine, or with the cluster's shards."""
     engine = view.config.terms[ENGINE]
     search = view.own.of(SearchFacts)
     yield from stopped(view, "search", (engine,))
@@ -33,7 +32,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
             service="search",
             subject="shards",
             problem="unassigned",
-            reason=f"shards stay unassigned with all nodes there: {search.unassigned_shards}",
+            reason=f"unassigned shards although all nodes are present: {search.unassigned_shards}",
             looks=DISTURBED_LOOKS,
             remedy=Remedy(RETRY_ALLOCATION),
             cluster_wide=True,
@@ -41,7 +40,7 @@ def symptoms(view: View) -> Iterator[Symptom]:
 
 
 def _allocation(view: View) -> Iterator[Symptom]:
-    """A limit that nobody owns; one with an owner ends by itself, by ``flags expire``."""
+    """Report an allocation limit without an owner. ``flags expire`` removes those that have one."""
     flag = view.own.of(SearchFacts).allocation_flag
     if flag is not None and flag.expires is not None:
         return
@@ -49,7 +48,7 @@ def _allocation(view: View) -> Iterator[Symptom]:
         service="search",
         subject="allocation",
         problem="limited",
-        reason=f"allocation of shards is limited to {view.own.of(SearchFacts).allocation}, by nobody who says so",
+        reason=f"shard allocation is limited to {view.own.of(SearchFacts).allocation} with no recorded owner",
         looks=DISTURBED_LOOKS,
         remedy=Remedy(ALLOW_ALLOCATION),
         cluster_wide=True,
@@ -57,25 +56,25 @@ def _allocation(view: View) -> Iterator[Symptom]:
 
 
 def _stuck_shards(view: View) -> bool:
-    """Whether shards wait that the cluster has given up on (``index.allocation.max_retries``), and nothing moves."""
+    """Return whether the cluster has stopped trying to assign shards (``index.allocation.max_retries``)."""
     search = view.own.of(SearchFacts)
     moving = search.initializing_shards or search.relocating_shards or search.delayed_shards or search.pending_tasks
     return bool(search.unassigned_shards and search.nodes == len(view.config.members) and not moving)
 
 
 def _allow_allocation(_arguments: Sequence[str], _config: NodeConfig, data: Mapping[str, Any]) -> str:
-    which, flag = command.allocation(data)
-    if which == "all":
-        return "it was all already"
+    setting, flag = command.allocation(data)
+    if setting == "all":
+        return "shard allocation was already enabled"
     if flag is not None and flag.expires is not None:
-        raise AgentError(f"{flag.owner} has limited the allocation meanwhile")
+        raise AgentError(f"{flag.owner} has limited shard allocation in the meantime")
     command.allow_all(data)
-    return f"allocation of shards: all, instead of {which}"
+    return f"changed shard allocation from {setting} to all"
 
 
 def _retry_allocation(_arguments: Sequence[str], _config: NodeConfig, data: Mapping[str, Any]) -> str:
     command.request(data, "POST", "/_cluster/reroute?retry_failed=true&metric=none")
-    return "the cluster tries again to place its shards"
+    return "retrying failed shard allocations"
 
 
 def _unserved(config: NodeConfig, up: Up) -> tuple[str, ...]:

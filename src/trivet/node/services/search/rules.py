@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Search: all nodes in one cluster, green, allocation enabled."""
+"""Health rules for search: all nodes in one green cluster, with shard allocation enabled."""
 
 from __future__ import annotations
 
@@ -15,18 +15,17 @@ SERVICE = "search"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge the search engine of all nodes."""
-    looked_at = (_of_node(cluster, node, facts.of(SearchFacts)) for node, facts in cluster.members())
-    own = [finding for finding in looked_at if finding is not None]
-    yield from own
+    results = (_of_node(cluster, node, facts.of(SearchFacts)) for node, facts in cluster.members())
+    node_findings = [finding for finding in results if finding is not None]
+    yield from node_findings
     yield from _of_cluster(cluster)
-    yield from server_findings(cluster, SERVICE, ("search",), own)
+    yield from server_findings(cluster, SERVICE, ("search",), node_findings)
 
 
 def _of_node(cluster: Cluster, node: str, search: SearchFacts) -> Finding | None:
     unit = cluster.terms[ENGINE]
     if search.error is None and not search.in_cluster:
-        return Finding(SERVICE, node, State.BROKEN, "has found no cluster", cluster.logs(node, unit))
+        return Finding(SERVICE, node, State.BROKEN, "has not joined a cluster", cluster.logs(node, unit))
     return cluster.silent(SERVICE, node, search, unit, search.unit)
 
 
@@ -37,7 +36,7 @@ def _of_cluster(cluster: Cluster) -> Iterator[Finding]:
         parts = ", ".join(f"{node}: {uuid}" for node, uuid in uuids.items())
         yield Finding(SERVICE, None, State.BROKEN, f"there is more than one cluster ({parts})")
     yield from _of_size(cluster, views)
-    # One look at the shards is enough: the one that sees most trouble.
+    # Report shard problems once, from the node with the worst view.
     if views:
         node = max(views, key=lambda name: _trouble(views[name]))
         yield from _of_shards(cluster, node, views[node])
@@ -47,21 +46,21 @@ def _of_cluster(cluster: Cluster) -> Iterator[Finding]:
 
 def _of_size(cluster: Cluster, views: dict[str, SearchFacts]) -> Iterator[Finding]:
     expected = cluster.expectation.count
-    wrong = {node: search.nodes for node, search in views.items() if search.nodes != expected}
-    if not wrong:
+    wrong_sizes = {node: search.nodes for node, search in views.items() if search.nodes != expected}
+    if not wrong_sizes:
         return
     absent = frozenset(node.name for node in cluster.expectation.nodes) - views.keys()
-    passing = frozenset(
+    transitioning = frozenset(
         node
         for node, facts in cluster.members()
         if facts.of(SearchFacts).error is not None and facts.of(SearchFacts).unit in COMING_OR_GOING
     )
-    counted = ", ".join(f"{node} counts {count}" for node, count in wrong.items())
-    reason = f"the cluster should have {times(expected, 'node')}: {counted}"
+    size_summary = ", ".join(f"{node} sees {count}" for node, count in wrong_sizes.items())
+    reason = f"the cluster should have {times(expected, 'node')}: {size_summary}"
     if absent:
-        reason += f"; absent: {listed(absent)}"
-    command = _curl(cluster, next(iter(wrong)), "_cat/nodes?v")
-    yield Finding(SERVICE, None, cluster.absence(SERVICE, absent, passing), reason, command)
+        reason += f"; missing: {listed(absent)}"
+    command = _curl(cluster, next(iter(wrong_sizes)), "_cat/nodes?v")
+    yield Finding(SERVICE, None, cluster.absence(SERVICE, absent, transitioning), reason, command)
 
 
 def _trouble(search: SearchFacts) -> tuple[int, int, int, int]:
@@ -80,49 +79,49 @@ def _of_shards(cluster: Cluster, node: str, search: SearchFacts) -> Iterator[Fin
     elif search.status == "green":
         return
     elif search.status == "yellow" and cluster.expectation.count == 1:
-        reason = f"is yellow: {times(search.unassigned_shards, 'replica')} cannot be placed on one node"
+        reason = f"is yellow: {times(search.unassigned_shards, 'replica')} cannot be assigned in a single-node cluster"
         yield Finding(SERVICE, None, State.HEALTHY, reason)
     elif search.full_nodes:
-        why = f"the disk of {listed(search.full_nodes)} is above the engine's watermark"
-        reason = f"is {search.status}: {times(search.unassigned_shards, 'shard')} unassigned, since {why}"
+        cause = f"the disk of {listed(search.full_nodes)} is above the engine's watermark"
+        reason = f"is {search.status}: {times(search.unassigned_shards, 'shard')} unassigned because {cause}"
         yield Finding(SERVICE, None, State.BROKEN, reason, cluster.on(search.full_nodes[0], "df -h /var/lib"))
     elif search.status == "yellow" and search.older_nodes and not search.pending_tasks:
-        # No reason to halt an upgrade, which alone ends it: the node with the only copy has had its turn.
-        unplaced = times(search.unassigned_shards, "replica")
-        reason = f"is yellow: {unplaced} unplaced until the upgrade of {listed(search.older_nodes)}"
+        # Must not halt the upgrade, which is what resolves this. The node with the only copy is already upgraded.
+        unassigned = times(search.unassigned_shards, "replica")
+        reason = f"is yellow: {unassigned} unassigned until the upgrade of {listed(search.older_nodes)}"
         yield Finding(SERVICE, None, State.HEALTHY, reason, command)
     elif search.status == "yellow" and _will_be_assigned(cluster, search):
-        reason = f"is yellow: {times(search.unassigned_shards, 'replica')} wait to be assigned"
+        reason = f"is yellow: {times(search.unassigned_shards, 'replica')} waiting to be assigned"
         yield Finding(SERVICE, None, State.BUSY, reason, command)
     else:
-        reason = f"is {search.status or 'in no state'}: {times(search.unassigned_shards, 'shard')} unassigned"
+        reason = f"is {search.status or 'in an unknown state'}: {times(search.unassigned_shards, 'shard')} unassigned"
         explain = _curl(cluster, node, "_cluster/allocation/explain?pretty")
         yield Finding(SERVICE, None, State.BROKEN, reason, explain)
 
 
 def _will_be_assigned(cluster: Cluster, search: SearchFacts) -> bool:
-    """Replicas wait for work that is queued, for a node that is expected back, or for the end of a drain."""
-    waits = bool(search.delayed_shards or search.pending_tasks)
-    return waits or search.nodes < cluster.expectation.count or bool(cluster.drained(SERVICE))
+    """Return whether replicas are only waiting for pending tasks, a returning node or the end of a drain."""
+    pending = bool(search.delayed_shards or search.pending_tasks)
+    return pending or search.nodes < cluster.expectation.count or bool(cluster.drained(SERVICE))
 
 
 def _of_allocation(cluster: Cluster, search: SearchFacts) -> Iterator[Finding]:
     if search.allocation == "all":
         return
     drained = cluster.drained(SERVICE)
-    by = f" while {listed(drained)} is drained" if drained else ", and no node is drained"
-    reason = f"allocation of shards is limited to {search.allocation}{by}"
+    drain_detail = f" while {listed(drained)} is drained" if drained else ", and no node is drained"
+    reason = f"shard allocation is limited to {search.allocation}{drain_detail}"
     command = None if drained else cluster.clean_command
     if search.allocation_flag is not None:
-        words, command = cluster.flag_words(search.allocation_flag, "limited")
-        reason = f"{reason}; {words}"
+        flag_description, command = cluster.flag_words(search.allocation_flag, "limited")
+        reason = f"{reason}; {flag_description}"
     yield Finding(SERVICE, None, State.BUSY if drained else State.BROKEN, reason, command)
 
 
 def _of_copies(cluster: Cluster, node: str, search: SearchFacts) -> Iterator[Finding]:
-    """Indices that end with their node: the template gives one more copy, but whoever made them may have said none."""
+    """Report indices without replicas. The index template adds one, but the creator of an index can override that."""
     if cluster.expectation.count > 1 and search.single_copies:
-        reason = f"lost with its node, since it has no replica: {listed(search.single_copies)}"
+        reason = f"indices without a replica are lost if their node fails: {listed(search.single_copies)}"
         yield Finding(SERVICE, None, State.HEALTHY, reason, _curl(cluster, node, "_cat/indices?v"))
 
 

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Solr: one node at a time has the turn, and runs the server on the cores of the shared volume."""
+"""Solr: the node that holds the leader lock runs the server, with the cores on the shared volume."""

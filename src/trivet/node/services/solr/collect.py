@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the keeper of Solr has written down; systemd removes it when the keeper ends."""
+"""Read the Solr supervisor's state file, which systemd removes when the supervisor exits."""
 
 from __future__ import annotations
 
@@ -14,11 +14,10 @@ from trivet.node.specs.solr import STATE_FILE
 
 
 def collect(_config: NodeConfig, _deadline: Deadline) -> SolrFacts:
-    """Gather the facts of Solr on this node."""
     try:
         facts: SolrFacts = decode(SolrFacts, json.loads(STATE_FILE.default.read_bytes()))
     except FileNotFoundError:
-        return SolrFacts(error=f"there is no {STATE_FILE.default}", down=True)
+        return SolrFacts(error=f"{STATE_FILE.default} does not exist", down=True)
     return facts
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``solr …``: keeps Solr on this node, and gives it the cores of a project."""
+"""``trivet-agent solr``: supervise the local Solr and configure a project's cores."""
 
 from __future__ import annotations
 
@@ -17,33 +17,32 @@ from trivet.node.services.solr.volume import URL, Volume, as_solr
 from trivet.node.specs.solr import PROGRAMS, VERSION
 
 SETTLE_SECONDS = 2.5
-"""For so long the active node may remember a file of the shared volume as it was."""
+"""How long the active node may cache an old version of a file on the shared volume."""
 
 
 def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]) -> None:
-    """Add ``solr …`` to the agent's command line."""
-    commands = subparsers.add_parser("solr", help="Solr").add_subparsers(required=True)
-    commands.add_parser("keep", help="run Solr whenever this node has the turn").set_defaults(run=run_keep)
+    commands = subparsers.add_parser("solr", help="manage Solr").add_subparsers(required=True)
+    commands.add_parser("keep", help="run Solr while this node holds the leader lock").set_defaults(run=run_keep)
     commands.add_parser("status", help="wait for the active node, and list its cores").set_defaults(run=run_status)
-    configure = commands.add_parser("configure", help="create or reload the cores that standard input describes")
+    configure = commands.add_parser("configure", help="create or reload the cores given as JSON on standard input")
     configure.set_defaults(run=run_configure)
 
 
 def run_keep(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Until systemd says stop."""
+    """Run the supervisor until systemd stops it."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     Keeper(NodeConfig.from_mapping(config)).run()
     return {}
 
 
 def run_status(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """By way of this node's HAProxy, as an application asks."""
+    """Query Solr through the local HAProxy, as the application does."""
     serving, failed = cores.status(URL)
     return {"cores": serving, "failed": failed}
 
 
 def run_configure(_args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Harmless when they are so."""
+    """Create or reload the cores. Idempotent."""
     node = NodeConfig.from_mapping(config)
     default = cores.default_of(PROGRAMS.default / node.terms[VERSION])
     return {"changed": as_solr(cores.configure, Volume(node).home, URL, default, json.load(sys.stdin), SETTLE_SECONDS)}

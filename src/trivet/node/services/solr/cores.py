@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Gives a running Solr the cores of a project.
+"""Configure a project's cores on a running Solr.
 
-It imports nothing of Trivet: the container of a branch environment runs this file alone, as
-``cores.py HOME URL PROGRAM`` with the cores on standard input.
+This module must not import from Trivet: branch environments run it as a standalone script,
+``cores.py HOME URL PROGRAM``, with the cores on standard input.
 """
 
 from __future__ import annotations
@@ -20,57 +20,53 @@ from typing import Any
 from urllib.parse import urlencode, urlsplit
 
 GIVEN = "trivet.json"
-"""In the folder of a core: checksum and properties of what it was last given."""
+"""In each core's directory: the checksum and properties that were last applied."""
 FORMAT = 1
-"""Of that file. It is not in ``health/formats.py``, because this module runs alone."""
+"""Format version of that file. Not in ``health/formats.py``, because this module is standalone."""
 OWN_PROPERTIES = ("config", "schema")
-"""What CREATE takes by their own names."""
+"""Properties that CREATE accepts without the ``property.`` prefix."""
 ANSWER_SECONDS = 240.0
 
 Core = Mapping[str, Any]
-"""``files`` (Base64 by path; none for Solr's ``_default``), ``properties``, and the ``key`` that names it in a file."""
+"""``files`` (Base64 by path; empty to use ``_default``), ``properties``, and ``key`` (its project file setting)."""
 
 
 class SolrError(RuntimeError):
-    """Solr did not answer, or refused."""
+    """Solr did not respond, or returned an error."""
 
 
 def ask(url: str, path: str, seconds: float = ANSWER_SECONDS, **parameters: str) -> dict[str, Any]:
-    """Solr's answer.
-
-    Raises:
-        SolrError: there is none, or it is an error; in Solr's words.
-    """
+    """Send a request and return the JSON response. Raise SolrError with Solr's root cause if it fails."""
     connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=seconds)
     try:
         connection.request("GET", f"/solr/{path}?{urlencode({**parameters, 'wt': 'json'})}")
-        answer = connection.getresponse()
-        if "json" not in answer.getheader("Content-Type", ""):
-            raise SolrError(f"Solr does not answer at {url}: {answer.status} {answer.reason}")
-        said: dict[str, Any] = json.load(answer)
-    except (OSError, ValueError, http.client.HTTPException) as problem:
-        raise SolrError(f"Solr does not answer at {url}: {problem}") from problem
+        response = connection.getresponse()
+        if "json" not in response.getheader("Content-Type", ""):
+            raise SolrError(f"Solr is not responding at {url}: {response.status} {response.reason}")
+        body: dict[str, Any] = json.load(response)
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        raise SolrError(f"Solr is not responding at {url}: {error}") from error
     finally:
         connection.close()
-    if "error" in said:
-        causes = [line for line in said["error"].get("trace", "").splitlines() if line.startswith("Caused by: ")]
-        raise SolrError(causes[-1].split(": ", 2)[-1] if causes else str(said["error"].get("msg")))
-    return said
+    if "error" in body:
+        causes = [line for line in body["error"].get("trace", "").splitlines() if line.startswith("Caused by: ")]
+        raise SolrError(causes[-1].split(": ", 2)[-1] if causes else str(body["error"].get("msg")))
+    return body
 
 
 def status(url: str, seconds: float = ANSWER_SECONDS) -> tuple[list[str], dict[str, str]]:
-    """The cores that serve, and why others could not be loaded."""
-    said = ask(url, "admin/cores", seconds, action="STATUS", indexInfo="false")
-    return sorted(said["status"]), dict(said["initFailures"])
+    """Return the loaded cores, and the error of each core that failed to load."""
+    body = ask(url, "admin/cores", seconds, action="STATUS", indexInfo="false")
+    return sorted(body["status"]), dict(body["initFailures"])
 
 
 def count(home: Path) -> int:
-    """How many cores a server finds at its start."""
+    """Count the cores that the server will discover at startup."""
     return len(list(home.glob("*/core.properties")))
 
 
 def has_started(url: str, expected: int, seconds: float = ANSWER_SECONDS) -> bool:
-    """Whether the server has tried to load so many cores. It answers earlier, and lists none that it still loads."""
+    """Return whether `expected` cores have loaded or failed. Solr responds earlier, omitting cores still loading."""
     try:
         serving, failed = status(url, seconds)
     except SolrError:
@@ -79,53 +75,55 @@ def has_started(url: str, expected: int, seconds: float = ANSWER_SECONDS) -> boo
 
 
 def configure(home: Path, url: str, default: Path, cores: Mapping[str, Core], settle_seconds: float = 0.0) -> list[str]:
-    """Create the cores that are missing, and reload those whose configuration has changed; their names.
+    """Create missing cores, reload those with a changed configuration, and return their names.
 
-    Others are left alone, with what the Schema API has written. No index is ever removed.
+    Unchanged cores keep any changes made through the Schema API. Indexes are never deleted.
 
     Args:
-        default: Solr's configuration ``_default``.
-        settle_seconds: until the server sees what was written here.
+        default: the path of Solr's ``_default`` configset.
+        settle_seconds: how long until the server sees files written on this node.
 
     Raises:
-        SolrError: one is refused; it has its configuration of before then.
+        SolrError: Solr rejected a core. Its previous configuration has been restored.
     """
     changed = []
     for name, core in cores.items():
-        folder = home / name
+        directory = home / name
         digest = hashlib.sha256(json.dumps([core["files"], core["properties"]], sort_keys=True).encode()).hexdigest()
-        given = json.loads((folder / GIVEN).read_bytes()) if (folder / GIVEN).exists() else {}
-        if given.get("format", 1) != FORMAT:
-            raise SolrError(f"{folder / GIVEN}: a later Trivet made it (format {given['format']}): use that one")
-        serves = name in status(url)[0]
-        # One that is there is of a run that was broken off, and is the last good one.
-        conf, before = folder / "conf", folder / "conf.before"
-        if serves and given.get("digest") == digest and not before.exists():
+        applied = json.loads((directory / GIVEN).read_bytes()) if (directory / GIVEN).exists() else {}
+        if applied.get("format", 1) != FORMAT:
+            raise SolrError(
+                f"{directory / GIVEN} was written by a newer Trivet (format {applied['format']}); upgrade Trivet"
+            )
+        is_loaded = name in status(url)[0]
+        # An existing conf.before is from an interrupted run, and holds the last good configuration.
+        conf, previous = directory / "conf", directory / "conf.before"
+        if is_loaded and applied.get("digest") == digest and not previous.exists():
             continue
-        if conf.exists() and not before.exists():
-            conf.rename(before)
+        if conf.exists() and not previous.exists():
+            conf.rename(previous)
         _write(conf, core["files"], default)
         time.sleep(settle_seconds)
-        reloads = serves and given.get("properties") == core["properties"]
+        reloads = is_loaded and applied.get("properties") == core["properties"]
         try:
-            _load(url, folder, core["properties"], reloads=reloads)
-        except SolrError as problem:
-            _take_back(url, folder, given, settle_seconds, reloads=reloads)
-            raise SolrError(f"{core['key']}: Solr refuses the core {name}: {problem}") from problem
-        (folder / f"{GIVEN}.new").write_text(json.dumps({"digest": digest, "properties": core["properties"]}))
-        (folder / f"{GIVEN}.new").replace(folder / GIVEN)
-        _remove(before)
+            _load(url, directory, core["properties"], reloads=reloads)
+        except SolrError as error:
+            _take_back(url, directory, applied, settle_seconds, reloads=reloads)
+            raise SolrError(f"{core['key']}: Solr rejected the core {name}: {error}") from error
+        (directory / f"{GIVEN}.new").write_text(json.dumps({"digest": digest, "properties": core["properties"]}))
+        (directory / f"{GIVEN}.new").replace(directory / GIVEN)
+        _remove(previous)
         changed.append(name)
     return changed
 
 
 def _remove(folder: Path) -> None:
-    """By way of another name: what is left of one that was broken off must not pass for a configuration."""
-    gone = folder.with_name("conf.removed")
-    if gone.exists():
-        shutil.rmtree(gone)
+    """Rename, then delete, so that an interrupted deletion cannot leave a partial configuration in place."""
+    renamed = folder.with_name("conf.removed")
+    if renamed.exists():
+        shutil.rmtree(renamed)
     if folder.exists():
-        shutil.rmtree(folder.rename(gone))
+        shutil.rmtree(folder.rename(renamed))
 
 
 def _write(conf: Path, files: Mapping[str, str], default: Path) -> None:
@@ -138,13 +136,13 @@ def _write(conf: Path, files: Mapping[str, str], default: Path) -> None:
 
 
 def _load(url: str, folder: Path, properties: Mapping[str, str], *, reloads: bool) -> None:
-    """A reload costs no request; other properties need the core anew."""
+    """Reload the core, which drops no requests, or recreate it, which changed properties require."""
     if reloads:
         ask(url, "admin/cores", action="RELOAD", core=folder.name)
         return
     _unload(url, folder)
-    named = {key if key in OWN_PROPERTIES else f"property.{key}": value for key, value in properties.items()}
-    ask(url, "admin/cores", ANSWER_SECONDS, action="CREATE", name=folder.name, **named)
+    parameters = {key if key in OWN_PROPERTIES else f"property.{key}": value for key, value in properties.items()}
+    ask(url, "admin/cores", ANSWER_SECONDS, action="CREATE", name=folder.name, **parameters)
 
 
 def _unload(url: str, folder: Path) -> None:
@@ -166,7 +164,7 @@ def _take_back(url: str, folder: Path, given: Mapping[str, Any], settle_seconds:
 
 
 def default_of(program: Path) -> Path:
-    """The configuration ``_default`` of an installed Solr."""
+    """Return the path of the ``_default`` configset in a Solr installation."""
     return program / "server/solr/configsets/_default/conf"
 
 
@@ -176,5 +174,5 @@ if __name__ == "__main__":
         time.sleep(0.2)
     try:
         configure(Path(sys.argv[1]), sys.argv[2], default_of(Path(sys.argv[3])), json.load(sys.stdin))
-    except SolrError as refused:
-        sys.exit(str(refused))
+    except SolrError as failure:
+        sys.exit(str(failure))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node says of its Solr."""
+"""Facts about a node's Solr."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ STANDBY, STARTING, ACTIVE, LEAVING = "standby", "starting", "active", "leaving"
 
 @dataclass(frozen=True, kw_only=True)
 class SolrFacts(ServiceFacts):
-    """What its keeper says."""
+    """The state that the supervisor reports."""
 
     NAME = "solr"
 
     role: str = STANDBY
     failure: str = ""
-    """Why its last turn ended, or could not begin."""
+    """Why the node last failed to become or stay active."""
     failed_cores: tuple[str, ...] = ()
 
 

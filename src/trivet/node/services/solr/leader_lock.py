@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which node may run Solr: the one that made the file with the highest number, for as long as it writes to it.
+"""Leader election for Solr: the node that created the highest-numbered lock file leads while it sends heartbeats.
 
-No lock of GlusterFS decides this: a node that was cut off loses its locks unawares, and writes on when it is back.
-Only one node can create a file, and only with a majority of the bricks.
+GlusterFS locks are not used: a partitioned node loses them without noticing, and keeps writing when it reconnects.
+Exclusive file creation is safe, because it succeeds on only one node and needs a majority of the bricks.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from pathlib import Path
 
 BEAT_SECONDS = 2.0
 FENCE_SECONDS = 20.0
-"""Without a beat for so long the server is killed. Above the time for which a lost node stalls the volume."""
+"""The server is killed after this long without a heartbeat. Longer than a failed node stalls the volume."""
 LOST_SECONDS = 30.0
-"""Without a beat for so long another node takes over."""
+"""Another node takes over after this long without a heartbeat."""
 KEPT = 20
 FREE = "-"
 
@@ -26,10 +26,10 @@ def _last(folder: Path) -> int:
 
 
 class Turn:
-    """The turn of this node. It beats in a thread, since the volume may hang.
+    """A held leader lock. Heartbeats run in a thread, because the volume may hang.
 
     Raises:
-        FileExistsError: another node was quicker.
+        FileExistsError: another node acquired the lock first.
     """
 
     def __init__(self, folder: Path, number: int, node: str) -> None:
@@ -37,20 +37,20 @@ class Turn:
         self._beaten = time.monotonic()
         self._lost = False
         self._over = threading.Event()
-        # Kept open: when the volume is mounted anew it fails, as the server's files do.
+        # Keep the file open, so that a remount of the volume invalidates it along with the server's files.
         self._file = os.open(folder / str(number), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644)
         self._beat(node)
         self._thread = threading.Thread(target=self._keep, daemon=True)
         self._thread.start()
 
     @property
-    def holds(self) -> bool:
-        """Whether no other node can have taken over. Once false it stays so. Never waits."""
+    def is_held(self) -> bool:
+        """Whether no other node can have taken over. Once false, it stays false. Never blocks."""
         self._lost = self._lost or time.monotonic() - self._beaten > FENCE_SECONDS
         return not self._lost
 
     def _beat(self, word: str) -> None:
-        began = time.monotonic()
+        started = time.monotonic()
         try:
             os.pwrite(self._file, f"{word} {time.time_ns()}".ljust(300).encode(), 0)
             os.fsync(self._file)
@@ -58,24 +58,24 @@ class Turn:
                 self._lost = True
         except OSError:
             self._lost = True
-        if self.holds:
-            self._beaten = began
+        if self.is_held:
+            self._beaten = started
 
     def _keep(self) -> None:
         while not self._over.wait(BEAT_SECONDS):
-            if self.holds:
+            if self.is_held:
                 self._beat(self._node)
         self._beat(FREE)
         os.close(self._file)
 
-    def end(self) -> None:
-        """Let the next node begin at once. The server must have ended."""
+    def release(self) -> None:
+        """Release the lock so that another node can take over immediately. The server must have exited."""
         self._over.set()
         self._thread.join(FENCE_SECONDS)
 
 
 class Queue:
-    """Waits for the turn. Time is measured on this node alone."""
+    """Acquires the leader lock. Uses only the local clock."""
 
     def __init__(self, folder: Path, node: str) -> None:
         self._folder, self._node = folder, node
@@ -83,16 +83,16 @@ class Queue:
         self._since = 0.0
 
     def take(self) -> Turn | None:
-        """The turn, if it is free, was this node's before a crash, or is of a node that is lost.
+        """Acquire the lock if it is free, expired, or was held by this node before a crash. Otherwise return None.
 
         Raises:
-            OSError: the volume does not answer.
+            OSError: the volume is not responding.
         """
         number = _last(self._folder)
-        said = (self._folder / str(number)).read_text(encoding="utf-8") if number else FREE
-        if (number, said) != self._seen:
-            self._seen, self._since = (number, said), time.monotonic()
-        if said.partition(" ")[0] not in (FREE, self._node) and time.monotonic() - self._since < LOST_SECONDS:
+        content = (self._folder / str(number)).read_text(encoding="utf-8") if number else FREE
+        if (number, content) != self._seen:
+            self._seen, self._since = (number, content), time.monotonic()
+        if content.partition(" ")[0] not in (FREE, self._node) and time.monotonic() - self._since < LOST_SECONDS:
             return None
         (self._folder / str(number - KEPT)).unlink(missing_ok=True)
         try:

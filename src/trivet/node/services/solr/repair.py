@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A keeper of Solr that does not run. A server that ends or hangs is the keeper's own matter."""
+"""Detect a stopped Solr supervisor. The supervisor itself handles a server that exits or hangs."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from trivet.node.specs.solr import ENABLED, UNIT
 
 
 def symptoms(view: View) -> Iterator[Symptom]:
-    """What is wrong with this node's Solr."""
     if view.config.terms[ENABLED]:
         yield from stopped(view, "solr", (UNIT,))
 

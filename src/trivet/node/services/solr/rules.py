@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Solr: one node is active, with all its cores, and the others are ready to take over."""
+"""Health rules for Solr: one active node with all cores loaded, and the others on standby."""
 
 from __future__ import annotations
 
@@ -14,21 +14,20 @@ SERVICE = "solr"
 
 
 def findings(cluster: Cluster) -> Iterator[Finding]:
-    """Judge Solr on all nodes."""
-    said = {node: facts.of(SolrFacts) for node, facts in cluster.members()}
-    served = any(own.role == ACTIVE for own in said.values())
+    by_node = {node: facts.of(SolrFacts) for node, facts in cluster.members()}
+    any_active = any(solr.role == ACTIVE for solr in by_node.values())
     for node, facts in cluster.members():
-        own, logs = said[node], cluster.logs(node, UNIT)
-        if silent := cluster.silent(SERVICE, node, own, UNIT, facts.host.units.get(UNIT, "unknown")):
-            yield silent
-        elif own.failed_cores:
-            yield Finding(SERVICE, node, State.BROKEN, f"cannot load the core {listed(own.failed_cores)}", logs)
-        elif own.failure and not served:
-            yield Finding(SERVICE, node, State.BROKEN, f"does not serve: {own.failure}", logs)
-        elif own.role in (STARTING, LEAVING):
-            yield Finding(SERVICE, node, State.BUSY, f"is {own.role}; requests wait", logs)
-    if not served:
-        yield Finding(SERVICE, None, State.BUSY, "no node is active; one that is not drained takes over")
+        solr, logs = by_node[node], cluster.logs(node, UNIT)
+        if unreachable := cluster.silent(SERVICE, node, solr, UNIT, facts.host.units.get(UNIT, "unknown")):
+            yield unreachable
+        elif solr.failed_cores:
+            yield Finding(SERVICE, node, State.BROKEN, f"cannot load the core {listed(solr.failed_cores)}", logs)
+        elif solr.failure and not any_active:
+            yield Finding(SERVICE, node, State.BROKEN, f"is not serving: {solr.failure}", logs)
+        elif solr.role in (STARTING, LEAVING):
+            yield Finding(SERVICE, node, State.BUSY, f"is {solr.role}; requests are on hold", logs)
+    if not any_active:
+        yield Finding(SERVICE, None, State.BUSY, "no node is active; a node that is not drained will take over")
 
 
 RULES = Rules(findings)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs on every node: waits for the turn, runs Solr during it, and hands over without cutting a request."""
+"""Runs on every node: acquire the leader lock, run Solr while holding it, and switch over without failing requests."""
 
 from __future__ import annotations
 
@@ -32,24 +32,22 @@ LOOK_SECONDS = 3.0
 START_SECONDS = 600.0
 SILENT_SECONDS = 60.0
 NOTICED_SECONDS = 2.5
-"""Until every HAProxy has found the ready port closed."""
+"""Time for every HAProxy to notice that the ready port is closed."""
 IN_FLIGHT_SECONDS = 30.0
 STOP_SECONDS = 120.0
 PAUSE_SECONDS = 5.0
-"""After a failure, so that another node tries first."""
+"""Delay after a failure, so that another node tries first."""
 CHATTY_LOGGER = "org.apache.solr.servlet.HttpSolrCall"
-"""It has a level of its own, and would write a line for each look."""
+"""This logger has its own level and would log every health check."""
 
 log = logging.getLogger(__name__)
 
 
 class Failed(RuntimeError):
-    """The server cannot go on on this node."""
+    """Solr cannot keep running on this node."""
 
 
 class Keeper:
-    """Solr on this node."""
-
     def __init__(self, config: NodeConfig) -> None:
         self._config = config
         self._volume = Volume(config)
@@ -59,17 +57,17 @@ class Keeper:
         self._restored = False
 
     def run(self) -> None:
-        """Until SIGTERM."""
+        """Run until SIGTERM."""
         signal.signal(signal.SIGTERM, lambda *_: setattr(self, "_ending", True))
-        queue = Queue(self._volume.turns, self._config.name)
+        candidate = Queue(self._volume.locks, self._config.name)
         self._say(self._facts)
         while not self._ending:
             try:
-                self._volume.ready()
-                if not self._is_drained() and (turn := queue.take()):
-                    self._have(turn)
-            except (OSError, Failed) as problem:
-                self._say(SolrFacts(failure=str(problem)))
+                self._volume.prepare()
+                if not self._is_drained() and (lock := candidate.take()):
+                    self._have(lock)
+            except (OSError, Failed) as error:
+                self._say(SolrFacts(failure=str(error)))
                 time.sleep(PAUSE_SECONDS)
             time.sleep(WAIT_SECONDS)
 
@@ -85,15 +83,15 @@ class Keeper:
         replace_file(solr.STATE_FILE.default, json.dumps(asdict(facts)), sync=False)
 
     def _have(self, turn: Turn) -> None:
-        """While the server runs this thread does not touch the volume: it must be free to kill."""
+        """Run Solr while holding the lock. This thread must not block on the volume, so that it can kill Solr."""
         with contextlib.ExitStack() as stack:
-            stack.callback(turn.end)
+            stack.callback(turn.release)
             self._say(replace(self._facts, role=STARTING))
-            if turn.holds:
-                self._volume.open_home()
+            if turn.is_held:
+                self._volume.prepare_home()
             expected = cores.count(self._volume.home)
-            if not turn.holds:
-                raise Failed("it lost its turn on the shared volume")
+            if not turn.is_held:
+                raise Failed("lost the leader lock on the shared volume")
             server = stack.enter_context(self._start())
             stack.callback(server.kill)
             self._restored = False
@@ -104,21 +102,21 @@ class Keeper:
             self._say(SolrFacts(role=LEAVING))
             _during(turn, server, NOTICED_SECONDS, lambda: False)
             _during(turn, server, IN_FLIGHT_SECONDS, lambda: not has_clients(solr.PORT.default))
-            # It commits what it has acknowledged.
+            # On SIGTERM, Solr commits all acknowledged updates.
             server.terminate()
             _during(turn, None, STOP_SECONDS, lambda: server.poll() is not None)
         self._say(SolrFacts(role=STANDBY))
 
     def _start(self) -> subprocess.Popen[bytes]:
         program = solr.PROGRAMS.default / self._config.terms[solr.VERSION]
-        own = {
+        overrides = {
             "SOLR_HOME": str(self._volume.home),
             "SOLR_JETTY_HOST": self._config.address,
             "SOLR_PORT": str(solr.PORT.default),
         }
         return subprocess.Popen(
             [program / "bin/solr", "start", "-f"],
-            env={**solr.ENVIRONMENT, **os.environ, **own},
+            env={**solr.ENVIRONMENT, **os.environ, **overrides},
             user=solr.UID,
             group=solr.UID,
             extra_groups=[],
@@ -136,13 +134,13 @@ class Keeper:
     def _has_started(self, expected: int) -> bool:
         if not cores.has_started(self._url, expected, LOOK_SECONDS):
             return False
-        # A Solr that logs too much is better than none.
+        # Failing to lower the log level is not a reason to stop Solr.
         with contextlib.suppress(cores.SolrError):
             cores.ask(self._url, "admin/info/logging", LOOK_SECONDS, set=f"{CHATTY_LOGGER}:WARN")
         return self._look()
 
     def _look(self) -> bool:
-        """Whether the server answers."""
+        """Update the state file from the cores' status, and return whether the server responded."""
         try:
             failed = cores.status(self._url, LOOK_SECONDS)[1]
         except cores.SolrError:
@@ -155,31 +153,31 @@ class Keeper:
             return
         with socket.create_server((self._config.address, solr.READY_PORT.default), backlog=1024) as ready:
 
-            def is_over() -> bool:
+            def should_stop() -> bool:
                 while select.select([ready], [], [], 0)[0]:
                     ready.accept()[0].close()
                 return self._is_to_leave()
 
-            answered = time.monotonic()
-            while not _during(turn, server, LOOK_SECONDS, is_over):
+            last_response = time.monotonic()
+            while not _during(turn, server, LOOK_SECONDS, should_stop):
                 if self._look():
-                    answered = time.monotonic()
-                elif time.monotonic() - answered > SILENT_SECONDS:
-                    raise Failed(f"Solr did not answer for {SILENT_SECONDS:.0f} s")
+                    last_response = time.monotonic()
+                elif time.monotonic() - last_response > SILENT_SECONDS:
+                    raise Failed(f"Solr did not respond for {SILENT_SECONDS:.0f} s")
 
 
 def _during(turn: Turn, server: subprocess.Popen[bytes] | None, seconds: float, done: Callable[[], bool]) -> bool:
-    """Wait until something is so; whether it was in time.
+    """Wait for a condition and return whether it was met in time.
 
     Raises:
-        Failed: the turn is lost, or a server that should run has ended.
+        SupervisorError: the lock was lost, or `server` exited.
     """
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        if not turn.holds:
-            raise Failed("it lost its turn on the shared volume")
+    deadline = time.monotonic() + seconds
+    while time.monotonic() < deadline:
+        if not turn.is_held:
+            raise Failed("lost the leader lock on the shared volume")
         if server is not None and server.poll() is not None:
-            raise Failed(f"Solr ended with exit code {server.returncode}")
+            raise Failed(f"Solr exited with code {server.returncode}")
         if done():
             return True
         time.sleep(TICK_SECONDS)
@@ -187,8 +185,8 @@ def _during(turn: Turn, server: subprocess.Popen[bytes] | None, seconds: float, 
 
 
 def has_clients(port: int) -> bool:
-    """Whether a connection to a port of this node is established. HAProxy opens one for each request."""
+    """Return whether a port of this node has an established connection. HAProxy opens one per request."""
     tables = (path for path in (Path("/proc/net/tcp"), Path("/proc/net/tcp6")) if path.exists())
     rows = (line.split() for path in tables for line in path.read_text(encoding="ascii").splitlines()[1:])
-    # Those that applications keep to this node's HAProxy have the same port, on 127.0.0.1.
+    # Ignore 127.0.0.1, where applications connect to the local HAProxy on the same port number.
     return any(row[3] == "01" and row[1].endswith(f":{port:04X}") and "0100007F:" not in row[1] for row in rows)

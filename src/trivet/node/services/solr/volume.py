@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Solr's folders on the shared volume, and the copy of its cores for a backup and from one."""
+"""Solr's directories on the shared volume, and the backup and restore of its cores."""
 
 from __future__ import annotations
 
@@ -29,27 +29,23 @@ Result = TypeVar("Result")
 
 
 class Volume:
-    """The folders. Root owns them, and Solr's account what is in ``home`` and ``copy``."""
+    """Solr's directories. Root owns them, and the Solr user owns the contents of ``home`` and ``copy``."""
 
     def __init__(self, config: NodeConfig) -> None:
         self.mount = config.terms[MOUNT]
         self.live, self.copy = self.mount / LIVE, self.mount / COPY
-        self.turns, self.home = self.live / "turns", self.live / "home"
+        self.locks, self.home = self.live / "turns", self.live / "home"
         self.restored, self.before = self.live / "restored", self.live / "before"
 
-    def ready(self) -> None:
-        """Have them.
-
-        Raises:
-            OSError: the volume is not mounted, or does not answer.
-        """
+    def prepare(self) -> None:
+        """Create the lock directory. Raise OSError if the volume is not mounted or not responding."""
         if not is_mounted(self.mount):
             raise OSError(f"{self.mount} is not mounted")
-        if not self.turns.is_dir():
-            self.turns.mkdir(parents=True, exist_ok=True)
+        if not self.locks.is_dir():
+            self.locks.mkdir(parents=True, exist_ok=True)
 
-    def open_home(self) -> None:
-        """Have the home of a server that is about to start: the restored one, where one waits."""
+    def prepare_home(self) -> None:
+        """Prepare the Solr home before a start, swapping in a restored one if there is one."""
         if self.restored.exists():
             if self.home.exists():
                 shutil.rmtree(self.before, ignore_errors=True)
@@ -64,7 +60,7 @@ def _own_folder(path: Path) -> None:
 
 
 def as_solr(work: Callable[..., Result], *arguments: Any) -> Result:
-    """Do something as Solr's account: root must not follow a link that the server has laid."""
+    """Call a function as the Solr user, so that root never follows a symlink that the server created."""
     with ProcessPoolExecutor(1, multiprocessing.get_context("fork"), initializer=_become_solr) as pool:
         return pool.submit(work, *arguments).result()
 
@@ -77,19 +73,19 @@ def _become_solr() -> None:
 
 @contextlib.contextmanager
 def copied(config: NodeConfig) -> Iterator[str]:
-    """Have all cores at a commit of this moment in the folder of the copy; gives what went wrong, if anything did."""
+    """Commit all cores and snapshot them into the ``copy`` directory. Yield an error message, empty on success."""
     volume, problem = Volume(config), ""
     try:
         for name in cores.status(URL)[0]:
             cores.ask(URL, f"{name}/update", commit="true", openSearcher="false")
-    except cores.SolrError as refused:
-        problem = f"it has the last commit only: {refused}"
+    except cores.SolrError as error:
+        problem = f"commit failed, so the copy has only the previous commit: {error}"
     try:
         shutil.rmtree(volume.copy, ignore_errors=True)
         _own_folder(volume.copy)
         as_solr(copy_cores, volume.home, volume.copy)
-    except OSError as failed:
-        problem = str(failed)
+    except OSError as error:
+        problem = str(error)
         shutil.rmtree(volume.copy, ignore_errors=True)
     try:
         yield problem
@@ -98,7 +94,7 @@ def copied(config: NodeConfig) -> Iterator[str]:
 
 
 def copy_cores(source: Path, target: Path) -> None:
-    """Copy a home of Solr while it is written. An index takes no room: Lucene changes no file, so links do."""
+    """Copy a live Solr home. Lucene never modifies a file, so indexes are hard-linked and use no extra space."""
     target.mkdir(exist_ok=True)
     names = [path.name for path in source.iterdir()]
     if any(name.startswith(COMMIT) for name in names):
@@ -112,11 +108,11 @@ def copy_cores(source: Path, target: Path) -> None:
 
 
 def _link_commit(index: Path, target: Path) -> None:
-    """Lucene removes the file of a commit before its segments: while that can be linked, they were all there."""
+    """Link the segments, then the commit file. Lucene deletes a commit before its segments, so none can be missing."""
     linked: set[str] = set()
     for _ in range(TRIES):
         commits = [path.name for path in index.iterdir() if path.name.startswith(COMMIT)]
-        # Listed again: the first list may have been begun before the commit's segments were written.
+        # List again: the first listing may have started before the commit's segments were written.
         for name in {path.name for path in index.iterdir() if path.name.startswith("_")} - linked:
             with contextlib.suppress(FileNotFoundError):
                 os.link(index / name, target / name)
@@ -125,27 +121,29 @@ def _link_commit(index: Path, target: Path) -> None:
             last = max(commits, key=lambda name: int(name.removeprefix(COMMIT), 36))
             os.link(index / last, target / last)
             return
-    raise OSError(f"{index} had a new commit at each of {TRIES} tries")
+    raise OSError(f"cannot copy {index}: a new commit interrupted each of {TRIES} attempts")
 
 
 def take_restored(config: NodeConfig) -> dict[str, str]:
-    """Have Solr start anew with the copy that a restore has brought; where its cores of before are kept.
+    """Restart Solr with the restored cores, and return where the previous cores are kept.
 
     Raises:
-        AgentError: no node takes it.
+        AgentError: no node loads them in time.
     """
     volume = Volume(config)
-    volume.ready()
+    volume.prepare()
     shutil.rmtree(volume.restored, ignore_errors=True)
     volume.copy.rename(volume.restored)
-    end = time.monotonic() + RESTORE_SECONDS
+    deadline = time.monotonic() + RESTORE_SECONDS
     while volume.restored.exists():
-        if time.monotonic() > end:
-            raise AgentError(f"no Solr has taken {volume.restored} yet; the next one does: journalctl -u {UNIT}")
+        if time.monotonic() > deadline:
+            raise AgentError(
+                f"no node has loaded {volume.restored} yet; the next Solr start will; see journalctl -u {UNIT}"
+            )
         time.sleep(1.0)
-    # A start may take longer than one request is held.
+    # Startup can take longer than HAProxy holds one request.
     while not cores.has_started(URL, 0):
-        if time.monotonic() > end:
-            raise AgentError(f"the cores are restored, and Solr does not answer: journalctl -u {UNIT}")
+        if time.monotonic() > deadline:
+            raise AgentError(f"the cores are restored, but Solr is not responding; see journalctl -u {UNIT}")
         time.sleep(1.0)
     return {"kept": str(volume.before)}
