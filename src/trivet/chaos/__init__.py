@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The failure suite: a lab is broken on purpose, in every way, with customers beside it."""
+"""Chaos tests: inject faults into a lab under load, and measure the impact and the recovery."""
 
 from __future__ import annotations
 

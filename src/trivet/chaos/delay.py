@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Latency of what a node sends, by :mod:`trivet.chaos.relay`: it needs no packet scheduler of the kernel."""
+"""Delay a node's outgoing packets with :mod:`trivet.chaos.relay`, which needs no kernel packet scheduler."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from trivet.chaos.scenario import FaultInjector
 from trivet.machines.lab import chaos_device
 
 LONGEST_SECONDS = 300
-"""After these the relay ends by itself, whatever became of the suite."""
+"""The relay exits after this time even if the test run was killed."""
 
 
 def delay_begins(ground: FaultInjector, node: str, milliseconds: int) -> None:
-    """Everything that a node sends arrives that much later, at clients too. Replaces an earlier delay."""
+    """Delay everything that a node sends, including to clients. Replaces an existing delay."""
     delay_ends(ground, node)
     port, address = ground.port(node), ground.hardware_address(node)
     program = [sys.executable, "-I", "-S", relay.__file__]
-    words = [
+    arguments = [
         ground.bridge,
         port,
         address,
@@ -27,20 +27,20 @@ def delay_begins(ground: FaultInjector, node: str, milliseconds: int) -> None:
         str(milliseconds),
         str(LONGEST_SECONDS),
     ]
-    ground.host([*program, *words])
+    ground.host([*program, *arguments])
 
 
 def delay_ends(ground: FaultInjector, node: str) -> None:
-    """Take it back; harmless when there is none, or when the node does not run."""
+    """Remove the delay. Safe to call if there is none, or if the node is stopped."""
     ground.allowed(["nft", "delete", "table", "netdev", ground.table])
-    # The process that has the device open ends with it.
+    # Deleting the device also ends the relay process.
     if ground.allowed(["ip", "link", "delete", chaos_device(ground.bridge)]):
         address = ground.hardware_address(node)
         ground.allowed(["bridge", "fdb", "delete", address, "dev", ground.port(node), "master"])
 
 
 def delay_obstacle(ground: FaultInjector) -> str | None:
-    """Why this machine cannot delay packets."""
+    """Return why this machine cannot delay packets, or None."""
     if ground.allowed(["test", "-c", "/dev/net/tun"]):
         return None
-    return "the machine has no /dev/net/tun, by which the packets of a node are delayed"
+    return "this machine has no /dev/net/tun, which is needed to delay packets"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a suite works with, so that tests may give it a lab that is none."""
+"""The dependencies of a chaos run, which unit tests replace with fakes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from trivet.chaos.scenario import FaultInjector
 
 
 class Clock(Protocol):
-    """Epoch seconds, and waiting."""
+    """The part of the ``time`` module that a run uses."""
 
     def time(self) -> float: ...
 
@@ -24,15 +24,15 @@ class Clock(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """Seconds.
+    """Durations of a scenario's phases, in seconds.
 
     Attributes:
-        before: of load before the injection.
-        after: of load after the lab is healthy again.
-        stable: that the verdict must be healthy until it counts.
-        healthy: within which the lab must be healthy before a scenario.
-        mended: within which it must be after the suite did what a human would.
-        poll: between two looks at what is known.
+        before: load before the injection.
+        after: load after the lab has recovered.
+        stable: how long the lab must stay healthy to count as recovered.
+        healthy: timeout for the lab to be healthy before a scenario.
+        mended: timeout for the lab to be healthy after a manual repair.
+        poll: interval between checks of the observer's results.
     """
 
     before: float = 8.0
@@ -45,16 +45,15 @@ class Pace:
 
 @dataclass(frozen=True, slots=True)
 class Parts:
-    """What a suite works with.
+    """The collaborators of a chaos run.
 
     Attributes:
-        ground: the lab to break.
-        homes: the node at which each URL of the load is at home.
-        eyes: begins to look; a context.
-        load: makes the customers of a scenario, by its name.
-        record: where a killed suite leaves its note.
-        come_home: brings gateway addresses back that an earlier failure has moved: what strikes a node must strike its
-            address too.
+        ground: injects the faults.
+        homes: the home node of each probe URL.
+        eyes: creates an observer.
+        load: creates the load for a scenario, given its name.
+        record: stores the active fault, so that it can be reverted after a killed run.
+        come_home: moves gateway addresses back to their home nodes, so that a node's fault also affects its address.
     """
 
     ground: FaultInjector

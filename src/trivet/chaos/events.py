@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the failure suite tells while it goes on: one class for each kind of event."""
+"""Progress events of a chaos run."""
 
 from __future__ import annotations
 
@@ -12,11 +12,7 @@ from trivet.chaos.result import ScenarioResult
 
 @dataclass(frozen=True, slots=True)
 class ScenarioBegan(Event):
-    """A scenario begins.
-
-    Attributes:
-        place: which one of how many.
-    """
+    """A scenario has started. ``place`` is its position in the run, such as ``3/12``."""
 
     kind: ClassVar[str] = "scenario"
     scenario: str
@@ -26,11 +22,7 @@ class ScenarioBegan(Event):
 
 @dataclass(frozen=True, slots=True)
 class Injecting(Event):
-    """Something is broken now.
-
-    Attributes:
-        struck: names of the nodes that it strikes.
-    """
+    """A fault is being injected on the nodes in ``struck``."""
 
     kind: ClassVar[str] = "injecting"
     scenario: str
@@ -39,7 +31,7 @@ class Injecting(Event):
 
 @dataclass(frozen=True, slots=True)
 class Undone(Event):
-    """What was broken is undone, so many seconds after it was."""
+    """The fault was reverted, ``seconds`` after its injection."""
 
     kind: ClassVar[str] = "undone"
     scenario: str
@@ -48,7 +40,7 @@ class Undone(Event):
 
 @dataclass(frozen=True, slots=True)
 class ManualRepair(Event):
-    """The lab did not recover in time: what a human would do is done."""
+    """The lab did not recover in time, so the scenario's manual repair is being applied."""
 
     kind: ClassVar[str] = "mending"
     scenario: str
@@ -57,11 +49,7 @@ class ManualRepair(Event):
 
 @dataclass(frozen=True, slots=True)
 class SuiteNoted(Event):
-    """Something that an operator should know.
-
-    Attributes:
-        scenario: None when it is about none.
-    """
+    """A message for the operator. ``scenario`` is None if it concerns the whole run."""
 
     kind: ClassVar[str] = "note"
     text: str
@@ -70,11 +58,11 @@ class SuiteNoted(Event):
 
 @dataclass(frozen=True, slots=True)
 class RowMade(Event):
-    """A scenario ended, and this is its row."""
+    """A scenario has finished."""
 
     kind: ClassVar[str] = "row"
     row: ScenarioResult
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON data: the row's own keys."""
+        """Return the result's fields at the top level, next to ``event``."""
         return {"event": self.kind, **self.row.to_dict()}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The hand that breaks things: Incus and the lab's machine, past Trivet."""
+"""Inject faults through Incus and the lab host, bypassing Trivet."""
 
 from __future__ import annotations
 
@@ -21,25 +21,21 @@ INTERFACE = "eth0"
 POWER_SECONDS = 120.0
 RESCAN_SECONDS = 180
 STORAGE = Path("/var/lib/incus/storage-pools") / POOL
-"""The btrfs file system of the labs, on which every node is a subvolume."""
+"""The btrfs file system that holds every lab node as a subvolume."""
 FORGET = f"systemctl stop trivet-heal; rm -f {HEAL_MEMORY_FILE.default}; systemctl start trivet-heal"
 
 
 def referenced_bytes(shown: str, number: str) -> int:
-    """What a subvolume holds, as its quota counts it, from the output of ``btrfs qgroup show --raw``.
-
-    Raises:
-        GridError: it is not there.
-    """
+    """Return a subvolume's referenced bytes from the output of ``btrfs qgroup show --raw``."""
     for line in shown.splitlines():
-        words = line.split()
-        if words and words[0] == f"0/{number}":
-            return int(words[1])
-    raise GridError(f"btrfs does not say what subvolume {number} holds", f"btrfs qgroup show {STORAGE}")
+        fields = line.split()
+        if fields and fields[0] == f"0/{number}":
+            return int(fields[1])
+    raise GridError(f"btrfs reported no usage for subvolume {number}", f"btrfs qgroup show {STORAGE}")
 
 
 class LabGround:
-    """A lab on this machine; see :class:`trivet.chaos.scenario.FaultInjector`."""
+    """Implements :class:`trivet.chaos.scenario.FaultInjector` for a lab on this machine."""
 
     def __init__(self, state: LabState, terms: SettingValues) -> None:
         self._state = state
@@ -83,26 +79,26 @@ class LabGround:
         return instances.listed()[node].memory_mib
 
     def limit_disk(self, node: str, room_mib: int | None) -> None:
-        # Past Incus, and by the pool: a full subvolume, which Incus asks, may refuse even to be given room (seen).
+        # Set the limit on the pool directly. Incus goes through the subvolume, which may reject that when full.
         subvolume = str(STORAGE / "containers" / node)
-        number = run(["btrfs", "inspect-internal", "rootid", subvolume]).strip()
+        subvolume_id = run(["btrfs", "inspect-internal", "rootid", subvolume]).strip()
         limit = "none"
         if room_mib is not None:
-            # Incus does so only for an instance with a limit of its own.
+            # Incus enables quotas only for an instance that has a disk limit.
             run(["btrfs", "quota", "enable", str(STORAGE)])
-            # Counts that btrfs calls inconsistent (images and snapshots that went make them so) hold nobody back.
+            # btrfs does not enforce limits while its counts are inconsistent, as after deleting images or snapshots.
             run(["btrfs", "quota", "rescan", "-w", str(STORAGE)], timeout=RESCAN_SECONDS)
-            shown = run(["btrfs", "qgroup", "show", "--raw", "--sync", "-f", subvolume])
-            limit = str(referenced_bytes(shown, number) + room_mib * 2**20)
-        run(["btrfs", "qgroup", "limit", limit, f"0/{number}", str(STORAGE)])
+            output = run(["btrfs", "qgroup", "show", "--raw", "--sync", "-f", subvolume])
+            limit = str(referenced_bytes(output, subvolume_id) + room_mib * 2**20)
+        run(["btrfs", "qgroup", "limit", limit, f"0/{subvolume_id}", str(STORAGE)])
 
     def power_off(self, nodes: Sequence[str]) -> None:
         _at_once(lambda node: instances.stop(node, force=True), nodes)
 
     def power_on(self, nodes: Sequence[str]) -> None:
-        known = instances.listed()
-        off = [node for node in nodes if known[node].state != "Running"]
-        _at_once(lambda node: run(["incus", "start", node], timeout=POWER_SECONDS), off)
+        by_name = instances.listed()
+        stopped = [node for node in nodes if by_name[node].state != "Running"]
+        _at_once(lambda node: run(["incus", "start", node], timeout=POWER_SECONDS), stopped)
 
     def _network(self, node: str) -> dict[str, Any]:
         state = json.loads(run(["incus", "query", f"/1.0/instances/{node}/state"]))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether something is a lab: whatever is not must never be broken on purpose. Touches nothing."""
+"""Verify that an environment is a lab, so that faults are never injected anywhere else. Read-only."""
 
 from __future__ import annotations
 
@@ -11,23 +11,23 @@ NODES = 3
 
 
 def lab_of(environment: Environment) -> LabState:
-    """The lab that an environment is.
+    """Return the lab behind an environment.
 
-    An inventory is a lab when the lab of the name that it gives is on this machine, the inventory is the lab's own, and
-    every node is one of the lab's containers. That somebody set the variable is not enough.
+    Setting ``trivet_lab`` is not enough: the lab must exist on this machine, the inventory must be the lab's own, and
+    every node must be one of its containers.
 
     Raises:
-        InputError: it is none, has not three nodes, or is behind a balancer.
+        InputError: the environment is not a lab, does not have three nodes, or is behind a load balancer.
     """
     name = environment.variables.get("trivet_lab")
     if not name:
-        raise _refusal(environment, "its inventory is not a lab's")
+        raise _refusal(environment, "its inventory does not belong to a lab")
     try:
         state = LabState.load(str(name))
     except GridError as error:
         raise _refusal(environment, error.message) from error
     if environment.inventory.resolve() != state.inventory.resolve():
-        raise _refusal(environment, f"it names lab {name}, whose inventory is {state.inventory}")
+        raise _refusal(environment, f"it refers to lab {name}, but that lab's inventory is {state.inventory}")
     if environment.provider != "incus":
         raise _refusal(environment, f"its provider is {environment.provider}")
     containers = {(node.name, node.address) for node in state.machines}
@@ -36,12 +36,12 @@ def lab_of(environment: Environment) -> LabState:
             raise _refusal(environment, f"{node.name} is not one of the containers of lab {name}")
     if len(environment.nodes) != NODES:
         raise InputError(
-            f"{environment.label} has {len(environment.nodes)} node; the failure suite needs three",
+            f"{environment.label} has {len(environment.nodes)} node; chaos tests need three",
             f"trivet lab up {environment.label} --like production",
         )
     if environment.balancer:
         raise InputError(
-            f"{environment.label} is behind a balancer; the goals of the failure suite are those of gateway addresses",
+            f"{environment.label} is behind a load balancer; chaos tests need gateway addresses",
             "trivet lab up NAME, without --balancer",
         )
     return state
@@ -49,6 +49,6 @@ def lab_of(environment: Environment) -> LabState:
 
 def _refusal(environment: Environment, reason: str) -> InputError:
     return InputError(
-        f"{environment.label} is refused: trivet test chaos breaks what it is given, and takes labs only; {reason}",
+        f"trivet test chaos is destructive and runs only on labs, not on {environment.label}: {reason}",
         "trivet lab up",
     )

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is seen of a lab while a scenario runs: verdicts one after the other, and what each node's detectors say.
+"""Observe a lab during a scenario, with periodic health checks and each node's failure detectors.
 
-A verdict costs every node a third of a second of a CPU, so that one is asked for every few seconds. What must be
-noticed within half a second is watched by one sleeping process on each node (:mod:`trivet.chaos.watcher`).
+A health check costs each node a third of a CPU second, so it runs only every few seconds. Events that must be timed to
+half a second come from a lightweight process on each node (:mod:`trivet.chaos.watcher`).
 """
 
 from __future__ import annotations
@@ -29,14 +29,14 @@ VERDICT_SECONDS = 2.5
 APART_SECONDS = 0.2
 AGAIN_SECONDS = 2.0
 LONGEST_SECONDS = 1800
-"""A watcher that was forgotten ends by itself."""
+"""An orphaned watcher exits after this time."""
 WATCHED = (str(HAPROXY_SOCKET.default), str(EVENTS_DIRECTORY / NEWEST))
 MOST_SIGHTINGS = 2000
 ENDING_SECONDS = 25.0
 
 
 class Observer(Protocol):
-    """A context that looks from its beginning to its end."""
+    """A context manager that observes the lab while it is open."""
 
     def __enter__(self) -> Self: ...
 
@@ -44,18 +44,18 @@ class Observer(Protocol):
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None: ...
 
-    def looks(self) -> list[Look]:
-        """The verdicts until now, the oldest first."""
+    def health_samples(self) -> list[Look]:
+        """Return the health samples so far, oldest first."""
 
-    def sightings(self) -> list[Sighting]:
-        """What the detectors of the nodes said until now."""
+    def detector_events(self) -> list[Sighting]:
+        """Return the events from the nodes' detectors so far."""
 
     def facts(self) -> ClusterFacts:
-        """The facts of the latest verdict; empty before the first."""
+        """Return the facts of the latest health check; empty before the first."""
 
 
 class LabEyes:
-    """The eyes on a lab: a thread that asks for verdicts, and for each node a process that watches."""
+    """Observes a real lab, with one thread for health checks and one watcher process per node."""
 
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes
@@ -82,10 +82,10 @@ class LabEyes:
         for thread in self._threads:
             thread.join(timeout=ENDING_SECONDS)
 
-    def looks(self) -> list[Look]:
+    def health_samples(self) -> list[Look]:
         return list(self._looks)
 
-    def sightings(self) -> list[Sighting]:
+    def detector_events(self) -> list[Sighting]:
         return list(self._sightings)
 
     def facts(self) -> ClusterFacts:
@@ -93,19 +93,19 @@ class LabEyes:
 
     def _judge(self) -> None:
         while not self._ended.is_set():
-            asked = time.time()
+            started = time.time()
             observation = observe(self._nodes, pause_seconds=APART_SECONDS)
             self._facts = observation.facts
-            self._looks.append(look_of(observation.verdict, asked, time.time()))
+            self._looks.append(look_of(observation.verdict, started, time.time()))
             self._ended.wait(VERDICT_SECONDS)
 
     def _watch(self, node: str) -> None:
-        """Have a watcher on the node; one that ended with its machine is started again."""
+        """Run a watcher on the node, and restart it if it exits, as when the node loses power."""
         while not self._ended.is_set():
             process = _watcher(node)
             self._watchers[node] = process
             if self._ended.is_set():
-                # The end may have come between the question above and the entry: then nobody else closes it.
+                # __exit__ may have run before the process was registered, and then would not close it.
                 _close(process)
             assert process.stdout is not None
             for line in process.stdout:
@@ -116,18 +116,18 @@ class LabEyes:
 
 
 def look_of(verdict: HealthReport, asked: float, answered: float) -> Look:
-    """A verdict in words: each finding that is not healthy, with the command that it names."""
-    words = []
+    """Summarize a health report as one line per problem, including its suggested command."""
+    problems = []
     for finding in verdict.problems:
         text = f"{finding.state}: {finding.node or 'cluster'}: {finding.service}: {finding.reason}"
-        words.append(f"{text}; next: {finding.next_command}" if finding.next_command else text)
-    return Look(asked, answered, verdict.state is State.HEALTHY, tuple(words))
+        problems.append(f"{text}; next: {finding.next_command}" if finding.next_command else text)
+    return Look(asked, answered, verdict.state is State.HEALTHY, tuple(problems))
 
 
 def _watcher(node: str) -> subprocess.Popen[str]:
     source = Path(watcher.__file__).read_text(encoding="utf-8")
     program = ["python3", "-I", "-S", "-c", source, node, str(LONGEST_SECONDS), *WATCHED]
-    # A session of its own, so that Ctrl-C reaches the suite alone; the watcher ends with its standard input.
+    # In its own session, so that Ctrl-C reaches only the test run. The watcher exits when its standard input closes.
     return subprocess.Popen(
         ["incus", "exec", node, "--", *program],
         stdin=subprocess.PIPE,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is broken at the moment, on disk: whoever kills the suite leaves a note of what is to be undone."""
+"""Record the active fault on disk, so that it can be reverted even if the run is killed."""
 
 from __future__ import annotations
 
@@ -15,41 +15,36 @@ from trivet.errors import InputError
 
 
 class Record:
-    """The note in a lab's folder."""
+    """The fault record and the run lock in a lab's directory."""
 
     def __init__(self, directory: Path) -> None:
         self._file = directory / "chaos.json"
         self._lock = directory / "chaos.lock"
 
-    def note(self, scenario: str, aim: Targets) -> None:
-        """Say what is about to be broken; on disk before it is."""
+    def save(self, scenario: str, aim: Targets) -> None:
+        """Durably record a fault. Call this before injecting it."""
         with self._file.open("w", encoding="utf-8") as stream:
             json.dump({"scenario": scenario, "victims": aim.victims, "others": aim.others}, stream)
             stream.flush()
             os.fsync(stream.fileno())
 
-    def found(self) -> tuple[str, Targets] | None:
-        """What was broken and not undone; None of nothing, or of a note that was torn before anything was broken."""
+    def load(self) -> tuple[str, Targets] | None:
+        """Return the unreverted fault, or None. A truncated record means that nothing was injected yet."""
         try:
-            note = json.loads(self._file.read_text(encoding="utf-8"))
-            return note["scenario"], Targets(tuple(note["victims"]), tuple(note["others"]))
+            data = json.loads(self._file.read_text(encoding="utf-8"))
+            return data["scenario"], Targets(tuple(data["victims"]), tuple(data["others"]))
         except (FileNotFoundError, ValueError, KeyError, TypeError):
             return None
 
     def clear(self) -> None:
-        """It is undone."""
         self._file.unlink(missing_ok=True)
 
     @contextmanager
-    def alone(self) -> Iterator[None]:
-        """Keep a second suite from the lab.
-
-        Raises:
-            InputError: one runs.
-        """
+    def lock(self) -> Iterator[None]:
+        """Lock the lab against other chaos runs. Raise InputError if one is running."""
         with self._lock.open("w") as lock:
             try:
                 fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError as error:
-                raise InputError(f"another trivet test chaos runs on the lab of {self._file.parent}") from error
+                raise InputError(f"trivet test chaos is already running on the lab in {self._file.parent}") from error
             yield

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`relay.py BRIDGE PORT HARDWARE_ADDRESS TAP TABLE MILLISECONDS SECONDS`: what a node sends arrives later.
+"""`relay.py BRIDGE PORT HARDWARE_ADDRESS TAP TABLE MILLISECONDS SECONDS`: delay a node's outgoing packets.
 
-For kernels without sch_netem. What comes in at the node's port of the bridge is forwarded by nftables (family netdev)
-to a TAP device, waits here, and enters the bridge by that device. Returns when this is in force; a process in the
-background does the waiting, until the device is removed or the seconds are over, and takes the rule back when it ends.
+For kernels without sch_netem. An nftables netdev rule forwards frames from the node's bridge port to a TAP device, and
+this program writes them back to the bridge after the delay. It returns once the delay is active. A background process
+relays until the device is deleted or SECONDS have passed, and then removes the rule.
 
-Standard library alone; run by its path.
+Run as a script; uses only the standard library.
 """
 
 from __future__ import annotations
@@ -25,37 +25,37 @@ IFF_TAP = 0x0002
 IFF_NO_PI = 0x1000
 LARGEST_FRAME = 65536
 MOST_WAITING = 100_000
-"""Frames; what comes beyond is lost, as at a full queue."""
+"""Frames beyond this many are dropped, as by a full queue."""
 
 
 def open_tap(name: str) -> int:
-    """A TAP device of that name, which lives as long as the file descriptor."""
+    """Create a TAP device that exists as long as the returned file descriptor is open."""
     device = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
     fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH", name.encode(), IFF_TAP | IFF_NO_PI))
     return device
 
 
 def plug_in(bridge: str, port: str, address: str, tap: str, table: str) -> None:
-    """Put the TAP device between the port and its bridge, for one direction."""
+    """Insert the TAP device between the port and its bridge, in one direction."""
     run("ip", "link", "set", tap, "master", bridge, "up")
-    # The bridge is to send nothing out here: the device is an entrance only, and the node stays where it is.
-    silent = ("learning", "flood", "mcast_flood", "bcast_flood")
-    run("bridge", "link", "set", "dev", tap, *(word for option in silent for word in (option, "off")))
+    # The bridge must never send to the TAP device, and must keep the node's address on its real port.
+    disabled_options = ("learning", "flood", "mcast_flood", "bcast_flood")
+    run("bridge", "link", "set", "dev", tap, *(word for option in disabled_options for word in (option, "off")))
     run("bridge", "fdb", "replace", address, "dev", port, "master", "static")
     chain = f'chain ingress {{ type filter hook ingress device "{port}" priority 0; fwd to "{tap}"; }}'
     run("nft", f"table netdev {table} {{ {chain}; }}")
 
 
 def relay(device: int, delay: float, ends: float) -> None:
-    """Give every frame back after the delay, in order, until the device is gone or the time (monotonic) is over."""
+    """Write each frame back after the delay, in order, until the device is deleted or the deadline passes."""
     waiting: deque[tuple[float, bytes]] = deque()
     while (now := time.monotonic()) < ends:
         while waiting and waiting[0][0] <= now:
             frame = waiting.popleft()[1]
             with contextlib.suppress(BlockingIOError):
                 os.write(device, frame)
-        patience = min(1.0, waiting[0][0] - now) if waiting else 1.0
-        if not select.select([device], [], [], max(0.0, patience))[0]:
+        timeout = min(1.0, waiting[0][0] - now) if waiting else 1.0
+        if not select.select([device], [], [], max(0.0, timeout))[0]:
             continue
         with contextlib.suppress(BlockingIOError):
             while len(waiting) < MOST_WAITING:
@@ -63,12 +63,11 @@ def relay(device: int, delay: float, ends: float) -> None:
 
 
 def run(*command: str) -> None:
-    """A program that must succeed."""
     subprocess.run(command, check=True, timeout=10, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
 
 
 def main(bridge: str, port: str, address: str, tap: str, table: str, milliseconds: str, seconds: str) -> None:
-    """Set it up, then go into the background."""
+    """Set up the relay and fork into the background."""
     device = open_tap(tap)
     plug_in(bridge, port, address, tap, table)
     if os.fork():

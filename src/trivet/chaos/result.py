@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The row that a scenario leaves: what customers saw, what was noticed when, and whether a human was needed. Pure."""
+"""A scenario's result: the impact on clients, detection and recovery times, and whether it needed an operator. Pure."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from trivet.node.health import formats
 from trivet.probe import FailureKind, ProbeReport
 
 ORDER_FAILURES = frozenset({FailureKind.ORDER_LOST, FailureKind.ORDER_DUPLICATE})
-"""Found when the load had ended: the request itself had been answered well."""
+"""Failures that order verification finds afterwards. The request itself succeeded."""
 
 
 @dataclass(frozen=True, slots=True)
 class Customers:
-    """What the probe saw, over its whole run; seconds.
+    """What the probe measured over its whole run. Times are in seconds.
 
     Attributes:
-        longest_gap: longest time without an answer on any address.
-        other_gap: the longest on an address whose home was not struck.
-        home_gap: the longest on the address whose home was struck; None when not exactly one node was.
-        order_gap: the longest between two orders that were due one after the other and accepted.
-        orders_again: from the undoing until an order was due that was accepted.
-        orders_acknowledged: None when the probe's contract has no orders: no goal about them is judged then.
-        orders_lost: acknowledged and then missing on some node; None when not every node could be asked.
+        longest_gap: the longest time without a response from any address.
+        other_gap: the longest gap on an address of a node that was not targeted.
+        home_gap: the longest gap on the target node's address; None unless exactly one node was targeted.
+        order_gap: the longest time between two consecutive accepted orders.
+        orders_again: the time from reverting the fault to the first accepted order.
+        orders_acknowledged: None if the workload places no orders. Order goals are then ignored.
+        orders_lost: acknowledged orders that are missing on some node; None if a node could not be checked.
     """
 
     requests: int
@@ -47,24 +47,25 @@ class Customers:
 
     @property
     def failed(self) -> int:
-        """Requests that were not answered as they must be."""
         return self.failed_reads + self.failed_writes
 
 
 @dataclass(frozen=True, slots=True)
 class ScenarioResult:
-    """What became of one scenario.
+    """The result of one scenario.
 
     Attributes:
-        at: when it began, in UTC.
-        skipped: why it was not run.
-        detected_after: seconds from the injection until the first detector said so; None when none did.
-        recovered_after: seconds until the verdict was healthy, from the injection when it was so ``alone``, otherwise
-            from the undoing; None when it was not in time.
-        human_needed: the suite had to do more than to undo its own injection.
-        said: what the verdict said when the time was over, with the commands that it names.
-        left: not even then it became healthy.
-        missed: what was not as the goal wants it.
+        at: the start time, in UTC.
+        struck: the target nodes.
+        skipped: why the scenario was not run.
+        detected_after: seconds from the injection to the first detection; None if it was never detected.
+        recovered_after: seconds until the lab was healthy; None on timeout.
+        alone: the lab recovered without the fault being reverted. If so, ``recovered_after`` counts from the
+            injection, otherwise from the revert.
+        human_needed: reverting the fault was not enough, and a manual repair was applied.
+        said: the problems reported at the timeout, with their suggested commands.
+        left: the lab was still unhealthy after the manual repair.
+        missed: the ways in which the goal was missed.
     """
 
     scenario: str
@@ -87,20 +88,16 @@ class ScenarioResult:
 
     @property
     def ok(self) -> bool:
-        """Everything was as the goal wants it, or the lab cannot have the scenario."""
+        """Whether the goal was met or the scenario was skipped."""
         return not self.missed
 
     def to_dict(self) -> dict[str, Any]:
-        """As JSON-able values; ``ok`` is added for readers without this class."""
+        """Return the fields as JSON data, plus ``ok``."""
         return {"ok": self.ok, **asdict(self)}
 
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> Self:
-        """The inverse of :meth:`to_dict`.
-
-        Raises:
-            TypeError: it is another thing.
-        """
+        """Parse the output of :meth:`to_dict`. Raise TypeError for invalid data."""
         values = formats.known_keys(cls, data)
         for name in ("struck", "said", "missed"):
             values[name] = tuple(values.get(name, ()))
@@ -110,12 +107,11 @@ class ScenarioResult:
 
 
 def skipped_row(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
-    """The row of a scenario that the lab cannot have."""
     return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, skipped=reason)
 
 
 def unbroken_row(scenario: Scenario, at: str, reason: str) -> ScenarioResult:
-    """The row of a scenario that broke nothing: its goal is missed, whatever customers saw."""
+    """Return the failed result of a scenario in which the injection had no effect."""
     return ScenarioResult(scenario.name, scenario.group, scenario.sentence, str(scenario.goal), at, missed=(reason,))
 
 
@@ -130,8 +126,8 @@ def row_of(
     *,
     left: bool = False,
 ) -> ScenarioResult:
-    """The row of a scenario that was run."""
-    human = recovered is None
+    """Return the result of a scenario that ran."""
+    needs_operator = recovered is None
     return ScenarioResult(
         scenario.name,
         scenario.group,
@@ -144,26 +140,26 @@ def row_of(
         recovered_after=_tenths(recovered.seconds if recovered else None),
         alone=recovered is not None and recovered.alone,
         customers=customers,
-        human_needed=human,
+        human_needed=needs_operator,
         human_expected=scenario.human,
         said=tuple(said),
         left=left,
-        missed=(*missed(scenario.goal, customers), *_unexpected(scenario, human, said)),
+        missed=(*missed(scenario.goal, customers), *_unexpected(scenario, needs_operator, said)),
     )
 
 
 def customers_of(
     report: ProbeReport, homes: Mapping[str, str], struck: Sequence[str], orders: Sequence[float]
 ) -> Customers:
-    """What the probe's report says of customers.
+    """Compute the client impact from the probe's report.
 
     Args:
-        homes: the node at which each URL of the probe is at home.
-        orders: when the acknowledged orders were due, in seconds from the probe's start.
+        homes: the home node of each probe URL.
+        orders: the scheduled times of acknowledged orders, in seconds from the probe's start.
     """
     marks = {mark.phase: mark.at for mark in report.marks}
-    others = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] not in struck]
-    own = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] in struck]
+    other_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] not in struck]
+    target_gaps = [gap.seconds for url, gap in report.gateway_gaps.items() if homes[url] in struck]
     writes, reads = 0, 0
     kinds: dict[str, int] = {}
     for request, figures in report.kinds.items():
@@ -171,7 +167,7 @@ def customers_of(
         writes += sum(failed.values()) if request in report.contract.writes else 0
         reads += 0 if request in report.contract.writes else sum(failed.values())
         kinds = {kind: kinds.get(kind, 0) + failed.get(kind, 0) for kind in {**kinds, **failed}}
-    found = report.orders
+    order_report = report.orders
     return Customers(
         requests=report.total.requests,
         failed_before=report.phases["before"].failures,
@@ -179,34 +175,34 @@ def customers_of(
         failed_writes=writes,
         failures_by_kind=kinds,
         longest_gap=report.longest_gap.seconds,
-        other_gap=max(others, default=None),
-        home_gap=own[0] if len(own) == 1 else None,
-        order_gap=_longest_between(orders) if found else None,
-        orders_again=_after(orders, marks.get("undone")) if found else None,
-        orders_acknowledged=found.acknowledged if found else None,
-        orders_lost=found.missing if found and found.verified else None,
-        orders_double=found.duplicates if found and found.verified else None,
+        other_gap=max(other_gaps, default=None),
+        home_gap=target_gaps[0] if len(target_gaps) == 1 else None,
+        order_gap=_longest_between(orders) if order_report else None,
+        orders_again=_after(orders, marks.get("undone")) if order_report else None,
+        orders_acknowledged=order_report.acknowledged if order_report else None,
+        orders_lost=order_report.missing if order_report and order_report.verified else None,
+        orders_double=order_report.duplicates if order_report and order_report.verified else None,
     )
 
 
 def missed(goal: Goal, customers: Customers) -> tuple[str, ...]:
-    """What customers saw that the goal does not allow."""
+    """List the ways in which the client impact violates the goal."""
     problems = []
-    ordered = customers.orders_acknowledged is not None
-    if ordered and customers.orders_lost is None:
-        problems.append("the orders could not be looked up on every node")
+    has_orders = customers.orders_acknowledged is not None
+    if has_orders and customers.orders_lost is None:
+        problems.append("the orders could not be verified on every node")
     elif customers.orders_lost:
         problems.append(f"{customers.orders_lost} acknowledged orders lost")
     if customers.orders_double:
-        problems.append(f"{customers.orders_double} orders made twice")
+        problems.append(f"{customers.orders_double} duplicate orders")
     if goal.failed is not None and customers.failed > goal.failed:
         problems.append(f"{customers.failed} failed requests instead of {goal.failed}")
     for name, limit, seconds in (
         ("longest gap", goal.gap, customers.longest_gap),
         ("longest gap on the other addresses", goal.other_gap, customers.other_gap),
-        ("longest gap on its own address", goal.home_gap, customers.home_gap),
-        ("longest time without an order", goal.order_gap if ordered else None, customers.order_gap),
-        ("orders accepted again after", goal.orders_again if ordered else None, customers.orders_again),
+        ("longest gap on the target's address", goal.home_gap, customers.home_gap),
+        ("longest time without an order", goal.order_gap if has_orders else None, customers.order_gap),
+        ("orders accepted again after", goal.orders_again if has_orders else None, customers.orders_again),
     ):
         if limit is not None and (seconds is None or seconds > limit):
             problems.append(f"{name} {'never' if seconds is None else f'{seconds:.1f} s'} instead of {limit:g} s")
@@ -216,20 +212,20 @@ def missed(goal: Goal, customers: Customers) -> tuple[str, ...]:
 def _unexpected(scenario: Scenario, human: bool, said: Sequence[str]) -> tuple[str, ...]:
     if human and not scenario.human:
         return (f"not healthy within {scenario.limit:g} s",)
-    if human and not any("next: " in words for words in said):
-        return ("the verdict names no command for the human",)
+    if human and not any("next: " in problem for problem in said):
+        return ("the health report suggests no command for the operator",)
     return ()
 
 
 def _longest_between(moments: Sequence[float]) -> float:
     ordered = sorted(moments)
-    return round(max((later - sooner for sooner, later in pairwise(ordered)), default=0.0), 3)
+    return round(max((later - earlier for earlier, later in pairwise(ordered)), default=0.0), 3)
 
 
 def _after(moments: Sequence[float], since: float | None) -> float | None:
     if since is None:
         return None
-    first = min((moment for moment in moments if moment >= since), default=None)
+    first = min((timestamp for timestamp in moments if timestamp >= since), default=None)
     return None if first is None else round(first - since, 3)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The failure suite on a lab of this machine: from an environment to rows, a JSON file and a Markdown table."""
+"""Run chaos tests on a local lab, and write the results as JSON and Markdown."""
 
 from __future__ import annotations
 
@@ -30,14 +30,14 @@ from trivet.probe import entrances
 from trivet.results import ResultKind, leave
 
 OWNER = "chaos"
-"""Recorded with the hand-over of a gateway address that is brought home."""
+"""The owner recorded when a gateway address is moved back to its home node."""
 REPAIRS = "agent@"
-"""How the owner of the lease begins when an agent repairs something."""
+"""Prefix of the lease owner during an agent's automatic repair."""
 
 
 @dataclass(frozen=True, slots=True)
 class ChaosReport:
-    """The rows of this run, and the files that have them beside those of earlier runs."""
+    """The results of this run, and the files that merge them with those of earlier runs."""
 
     rows: tuple[ScenarioResult, ...]
     json: Path
@@ -45,7 +45,7 @@ class ChaosReport:
 
     @property
     def ok(self) -> bool:
-        """Every row is as its goal wants it."""
+        """Whether every scenario met its goal or was skipped."""
         return all(row.ok for row in self.rows)
 
 
@@ -58,33 +58,33 @@ def run_chaos(
     output: Path | None = None,
     listener: Listener = unheard,
 ) -> ChaosReport:
-    """Break a lab in the ways of the scenarios, one after the other, with customers beside it.
+    """Run chaos scenarios on a lab, one at a time, under client load.
 
-    The files are written anew after each scenario; rows of earlier runs in them stay.
+    The result files are updated after each scenario. They keep earlier results of other scenarios.
 
     Args:
         rate: requests per second.
-        contract: what the customers ask; None: what the lab's application names, else the demo.
-        output: the JSON file; the table goes beside it as ``.md``. By default both go to the state folder.
+        contract: the probe workload. None selects the one that the lab's application configures, or the demo.
+        output: the JSON file. The Markdown table gets the same name with ``.md``. Default: the state directory.
 
     Raises:
-        InputError: the environment is no lab; nothing was touched.
-        LeaseHeld: somebody is changing the lab.
-        ChaosHalted: the lab is not healthy before or after a scenario.
+        InputError: the environment is not a lab. Nothing was changed.
+        LeaseHeld: another change is running on the lab.
+        ChaosHalted: the lab is unhealthy before or after a scenario.
     """
     state = lab_of(environment)
-    folder = environment_directory(environment.label) / "chaos"
-    path = (output or folder / "scenarios.json").with_suffix(".json")
-    known = table.read_rows(path)
+    directory = environment_directory(environment.label) / "chaos"
+    path = (output or directory / "scenarios.json").with_suffix(".json")
+    earlier_rows = table.read_rows(path)
     order = [scenario.name for scenario in catalogue()]
     rows: list[ScenarioResult] = []
-    written = path.with_suffix(".md")
+    markdown_path = path.with_suffix(".md")
     record = Record(state.directory)
-    with record.alone(), Nodes(environment) as nodes:
+    with record.lock(), Nodes(environment) as nodes:
         urls = entrances(environment.public_addresses, environment.domain)
 
         def load(name: str) -> ProbeLoad:
-            events = folder / f"{time.strftime('%Y%m%d-%H%M%S')}-{name}.jsonl"
+            events = directory / f"{time.strftime('%Y%m%d-%H%M%S')}-{name}.jsonl"
             return ProbeLoad(environment, urls, rate, events, contract)
 
         suite = Suite(environment.label, _parts(state, urls, nodes, record, load), listener)
@@ -92,9 +92,9 @@ def run_chaos(
         _refuse_changes(nodes)
         for row in suite.run(scenarios):
             rows.append(row)
-            written = table.write(path, table.merged(known, rows, order), state.name)
+            markdown_path = table.write(path, table.merged(earlier_rows, rows, order), state.name)
     leave(ResultKind.CHAOS, {"rate_per_second": rate, "rows": [row.to_dict() for row in rows]})
-    return ChaosReport(tuple(rows), path, written)
+    return ChaosReport(tuple(rows), path, markdown_path)
 
 
 def _parts(
@@ -107,17 +107,14 @@ def _parts(
         eyes=lambda: LabEyes(nodes),
         load=load,
         record=record,
-        come_home=GatewayMove(nodes, OWNER, lambda _words: None).bring_home,
+        come_home=GatewayMove(nodes, OWNER, lambda _message: None).bring_home,
     )
 
 
 def _refuse_changes(nodes: Nodes) -> None:
-    """Nobody else may be changing the lab; the agents' own repairs are what is being tried.
+    """Raise LeaseHeld if a change other than an automatic repair is running.
 
-    A node that does not answer is no reason: the first scenario waits until the lab is healthy.
-
-    Raises:
-        LeaseHeld: somebody is.
+    Unreachable nodes are skipped, because the first scenario waits for a healthy lab anyway.
     """
     for node in nodes.environment.nodes:
         try:
@@ -125,4 +122,4 @@ def _refuse_changes(nodes: Nodes) -> None:
         except RemoteError:
             continue
         if lease and not str(lease["owner"]).startswith(REPAIRS):
-            raise LeaseHeld(f"{lease['owner']} holds the lease of {node.name} for: {lease['purpose']}")
+            raise LeaseHeld(f"{lease['owner']} holds the lease on {node.name} for: {lease['purpose']}")

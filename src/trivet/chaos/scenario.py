@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a scenario is: data, and two small acts."""
+"""The definition of a chaos scenario, and the interface through which it injects faults."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from trivet.node.specs.contract import SettingValues
 
 
 class Where(StrEnum):
-    """Which nodes a scenario strikes, by what they hold when it begins."""
+    """Selects a scenario's target nodes by their roles at its start."""
 
     QUIET = "the node that holds fewest roles"
     WRITER = "the database writer"
@@ -26,87 +26,87 @@ class Where(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Targets:
-    """The nodes that a scenario strikes, and those that it does not; both in the order of their ids."""
+    """The nodes that a scenario targets, and the other nodes. Both are ordered by node ID."""
 
     victims: tuple[str, ...]
     others: tuple[str, ...]
 
     @property
     def victim(self) -> str:
-        """The first, and mostly the only one, that is struck."""
+        """The first target, which is usually the only one."""
         return self.victims[0]
 
 
 class FaultInjector(Protocol):
-    """What the acts may do to a lab, past Trivet. Everything is bounded in time and raises GridError."""
+    """Operations on a lab that bypass Trivet. Each has a timeout and raises GridError on failure."""
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """The service nodes, by their ids."""
+        """The service nodes, ordered by node ID."""
 
     @property
     def terms(self) -> SettingValues:
-        """Ports, paths and names of the services of the lab's environment."""
+        """The ports, paths and names of the lab's services."""
 
     @property
     def table(self) -> str:
-        """Name of the nftables tables that are the suite's own."""
+        """The name of the nftables tables reserved for chaos tests."""
 
     @property
     def bridge(self) -> str:
-        """The lab's bridge."""
+        """The name of the lab's network bridge."""
 
     def on(self, node: str, script: str, *, seconds: float = 60.0) -> str:
-        """Standard output of a shell script on a node; it must succeed."""
+        """Run a shell script on a node and return its standard output."""
 
     def host(self, command: Sequence[str], *, stdin: str | None = None) -> str:
-        """Standard output of a program on the lab's machine; it must succeed."""
+        """Run a command on the lab host and return its standard output."""
 
     def allowed(self, command: Sequence[str]) -> bool:
-        """Whether a program on the lab's machine succeeds; that it fails is no error."""
+        """Run a command on the lab host and return whether it succeeded, without raising."""
 
     def agents_forget(self) -> None:
-        """Have the agents forget earlier incidents: their patience is for what fails again and again by itself."""
+        """Clear the agents' incident history, so that earlier scenarios do not count toward their repair backoff."""
 
     def port(self, node: str) -> str:
-        """The port of the lab's bridge that a node is plugged into."""
+        """Return the bridge port that a node is attached to."""
 
     def hardware_address(self, node: str) -> str:
-        """The hardware address of a node's interface on the bridge."""
+        """Return the MAC address of a node's interface on the bridge."""
 
     def memory_mib(self, node: str) -> int:
-        """The node's memory."""
+        """Return the node's memory size."""
 
     def limit_disk(self, node: str, room_mib: int | None) -> None:
-        """Leave the node's root disk so much room beyond what it holds, or take the bound away."""
+        """Limit the node's root disk to its current usage plus ``room_mib``. None removes the limit."""
 
     def power_off(self, nodes: Sequence[str]) -> None:
-        """Cut the power of nodes, of all at the same time."""
+        """Cut the power of the nodes simultaneously."""
 
     def power_on(self, nodes: Sequence[str]) -> None:
-        """Start nodes, all at the same time; does not wait for what runs in them. Harmless when they run."""
+        """Start the stopped nodes simultaneously, without waiting for their services."""
 
 
 Act = Callable[[FaultInjector, Targets], None]
-"""Something done to the lab. To undo must be harmless when the injection was cut off half-way, and twice."""
+"""An action on the lab. An undo action must be idempotent, and safe after a partial injection."""
 
 
 def possible(_ground: FaultInjector) -> str | None:
-    """Nothing stands in the way."""
+    """Return no skip reason: the scenario can run on every lab."""
     return None
 
 
 @dataclass(frozen=True, slots=True)
 class Goal:
-    """What a scenario is to keep to; a limit that is None is not part of it. No acknowledged order may ever be lost.
+    """The limits that a scenario must meet; None means no limit. Losing an acknowledged order always fails.
 
     Attributes:
-        failed: most failed requests.
-        gap: longest time without any answer, in seconds.
-        other_gap: the same on each address whose home is not the node that was struck.
-        home_gap: the same on the address whose home is the node that was struck.
-        order_gap: longest time without an order accepted.
-        orders_again: seconds after the undoing until an order is accepted again.
+        failed: the maximum number of failed requests.
+        gap: the maximum seconds without a response from any address.
+        other_gap: the same for each address of a node that is not targeted.
+        home_gap: the same for the target node's address.
+        order_gap: the maximum seconds without an accepted order.
+        orders_again: the maximum seconds from reverting the fault to the next accepted order.
     """
 
     failed: int | None = None
@@ -117,36 +117,36 @@ class Goal:
     orders_again: float | None = None
 
     def __str__(self) -> str:
-        words = ["0 orders lost"]
+        limits = ["0 orders lost"]
         if self.failed is not None:
-            words.append(f"{self.failed} failed")
+            limits.append(f"{self.failed} failed")
         if self.gap is not None:
-            words.append(f"gap ≤ {self.gap:g} s")
+            limits.append(f"gap ≤ {self.gap:g} s")
         if self.other_gap is not None:
-            words.append(f"gap on the other addresses ≤ {self.other_gap:g} s")
+            limits.append(f"gap on the other addresses ≤ {self.other_gap:g} s")
         if self.home_gap is not None:
-            words.append(f"gap on its own ≤ {self.home_gap:g} s")
+            limits.append(f"gap on the target's address ≤ {self.home_gap:g} s")
         if self.order_gap is not None:
-            words.append(f"without orders ≤ {self.order_gap:g} s")
+            limits.append(f"order gap ≤ {self.order_gap:g} s")
         if self.orders_again is not None:
-            words.append(f"orders again ≤ {self.orders_again:g} s")
-        return ", ".join(words)
+            limits.append(f"orders resume in ≤ {self.orders_again:g} s")
+        return ", ".join(limits)
 
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """A failure, made on purpose.
+    """A fault to inject, and the expected outcome.
 
     Attributes:
-        group: the module in :mod:`trivet.chaos.scenarios` that has it, or asks the services for it.
-        sentence: what is broken, in words.
-        inject: breaks it.
-        undo: takes the injection back; None when there is nothing to take back, or that is for the agents to do.
-        lasts: seconds from the injection until it is undone, and until a healthy verdict counts.
-        limit: seconds from the undoing (without one: the injection) within which the verdict must be healthy.
-        mend: what a human would do when it is not, so that the next scenario finds a healthy lab.
-        human: the rule fails closed: a human is expected.
-        obstacle: says why this lab cannot have the scenario, or None.
+        group: the module in :mod:`trivet.chaos.scenarios` that provides it.
+        sentence: a description of the fault.
+        inject: injects the fault.
+        undo: reverts the fault; None if there is nothing to revert or the agents must repair it.
+        lasts: seconds from the injection until the fault is reverted and a healthy status counts.
+        limit: seconds allowed after that for the lab to become healthy.
+        mend: the manual repair to apply after that timeout, so that the next scenario starts on a healthy lab.
+        human: the system is designed to fail closed here, so a manual repair is expected.
+        obstacle: returns why the scenario cannot run on this lab, or None.
     """
 
     name: str

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One scenario, once: customers, a failure, its undoing, a healthy lab again, a row."""
+"""Run one scenario: start the load, inject the fault, revert it, wait for recovery and build the result."""
 
 from __future__ import annotations
 
@@ -20,15 +20,11 @@ from trivet.errors import ChaosHalted, TrivetError
 from trivet.signals import shielded
 
 WORDS = 3
-"""Findings that an error names; the row has them all."""
+"""The result lists all problems; an error message lists only this many."""
 
 
 class Trial:
-    """Runs a scenario on a lab; see :meth:`run`.
-
-    Args:
-        lab: its name, for the commands that errors name.
-    """
+    """One run of a scenario. ``lab`` is the lab's name, used in error messages."""
 
     def __init__(self, lab: str, scenario: Scenario, parts: Parts, listener: Listener) -> None:
         self._lab = lab
@@ -38,33 +34,34 @@ class Trial:
         self._at = moment()
 
     def run(self) -> ScenarioResult:
-        """The row. What was broken is undone, however this ends.
+        """Run the scenario. The fault is reverted even after an exception.
 
         Raises:
-            ChaosHalted: the lab is not healthy to begin with.
+            ChaosHalted: the lab is unhealthy before the injection.
         """
-        parts = self._parts
-        with parts.eyes() as eyes:
-            if self._settled(eyes, parts.pace.healthy) is None:
+        dependencies = self._parts
+        with dependencies.eyes() as observer:
+            if self._settled(observer, dependencies.pace.healthy) is None:
+                summary = in_short(said(observer.health_samples()))
                 raise ChaosHalted(
-                    f"{self._lab} is not healthy before {self._scenario.name}: {in_short(said(eyes.looks()))}",
+                    f"{self._lab} is not healthy before {self._scenario.name}: {summary}",
                     f"trivet status {self._lab}",
                 )
-            parts.come_home()
-            parts.ground.agents_forget()
-            aim = aim_at(self._scenario.where, parts.ground.nodes, eyes.facts())
-            load = parts.load(self._scenario.name)
+            dependencies.come_home()
+            dependencies.ground.agents_forget()
+            targets = aim_at(self._scenario.where, dependencies.ground.nodes, observer.facts())
+            load = dependencies.load(self._scenario.name)
             load.start()
             try:
-                return self._measured(aim, eyes, load)
+                return self._measured(targets, observer, load)
             except BaseException:
                 with shielded(), suppress(TrivetError):
                     load.stop(hurry=True)
                 raise
 
     def _measured(self, aim: Targets, eyes: Observer, load: Load) -> ScenarioResult:
-        clock, pace, scenario = self._parts.clock, self._parts.pace, self._scenario
-        clock.sleep(pace.before)
+        clock, timing, scenario = self._parts.clock, self._parts.pace, self._scenario
+        clock.sleep(timing.before)
         load.mark("during")
         injected = clock.time()
         self._listener(Injecting(self._scenario.name, tuple(aim.victims)))
@@ -72,27 +69,27 @@ class Trial:
             scenario.inject(self._parts.ground, aim)
             clock.sleep(scenario.lasts)
             undone = self._undo(aim, load, injected)
-            looks = self._settled(eyes, scenario.limit)
-            words = () if looks else said(eyes.looks())
-            left = not looks and not self._mended(aim, eyes)
+            samples = self._settled(eyes, scenario.limit)
+            problems = () if samples else said(eyes.health_samples())
+            still_unhealthy = not samples and not self._mended(aim, eyes)
         load.mark("after")
-        clock.sleep(pace.after)
+        clock.sleep(timing.after)
         report = load.stop()
         return row_of(
             scenario,
             self._at,
             aim.victims,
             customers_of(report, self._parts.homes, aim.victims, load.orders()),
-            detected(looks or eyes.looks(), eyes.sightings(), injected),
-            recovered(looks, injected, undone) if looks else None,
-            words,
-            left=left,
+            detected(samples or eyes.health_samples(), eyes.detector_events(), injected),
+            recovered(samples, injected, undone) if samples else None,
+            problems,
+            left=still_unhealthy,
         )
 
     @contextmanager
     def _taken_back(self, aim: Targets) -> Iterator[None]:
-        """Note what is broken in this context; if it ends early, take it back."""
-        self._parts.record.note(self._scenario.name, aim)
+        """Record the fault for the duration of the context, and revert it on an exception."""
+        self._parts.record.save(self._scenario.name, aim)
         try:
             yield
         except BaseException:
@@ -101,7 +98,7 @@ class Trial:
         self._parts.record.clear()
 
     def _undo(self, aim: Targets, load: Load, injected: float) -> float | None:
-        """Take the injection back, if it has an undoing; the moment at which that was done."""
+        """Revert the fault if the scenario has an undo action, and return the time of the revert."""
         if self._scenario.undo is None:
             return None
         with shielded():
@@ -112,50 +109,49 @@ class Trial:
         return undone
 
     def _mended(self, aim: Targets, eyes: Observer) -> bool:
-        """Do what a human would, and wait; whether the lab is healthy then."""
-        found = in_short(said(eyes.looks()))
-        self._listener(ManualRepair(self._scenario.name, f"not healthy within {self._scenario.limit:g} s: {found}"))
+        """Apply the manual repair and return whether the lab becomes healthy."""
+        summary = in_short(said(eyes.health_samples()))
+        self._listener(ManualRepair(self._scenario.name, f"not healthy within {self._scenario.limit:g} s: {summary}"))
         if self._scenario.mend is not None:
             try:
                 self._scenario.mend(self._parts.ground, aim)
             except TrivetError as error:
-                self._listener(SuiteNoted(f"mending failed: {error.message}", self._scenario.name))
+                self._listener(SuiteNoted(f"manual repair failed: {error.message}", self._scenario.name))
         return self._settled(eyes, self._parts.pace.mended) is not None
 
     def _settled(self, eyes: Observer, seconds: float) -> list[Look] | None:
-        """Wait until the verdict has been healthy for a while from now on; the looks then, None when not in time."""
-        clock, pace = self._parts.clock, self._parts.pace
+        """Wait until the lab stays healthy for the stabilization period. Return the samples, or None on timeout."""
+        clock, timing = self._parts.clock, self._parts.pace
         since = clock.time()
-        while not settled(looks := eyes.looks(), since, pace.stable):
+        while not settled(samples := eyes.health_samples(), since, timing.stable):
             if clock.time() - since >= seconds:
                 return None
-            clock.sleep(pace.poll)
-        return looks
+            clock.sleep(timing.poll)
+        return samples
 
 
 def take_back(scenario: Scenario, aim: Targets, parts: Parts) -> None:
-    """Undo an injection that was not seen to its end, else mend it, and clear the note of it. Signals wait meanwhile.
+    """Undo or repair an interrupted fault and clear its record, deferring signals until that is done.
 
     Raises:
-        GridError: it cannot be; the note stays, for the next run.
+        GridError: the action failed. The record is kept for the next run.
     """
-    act = scenario.undo or scenario.mend
+    action = scenario.undo or scenario.mend
     with shielded():
-        if act is not None:
-            act(parts.ground, aim)
+        if action is not None:
+            action(parts.ground, aim)
         parts.record.clear()
 
 
 def said(looks: Sequence[Look]) -> tuple[str, ...]:
-    """What the latest verdict says that is not healthy."""
     return looks[-1].words if looks else ()
 
 
 def in_short(words: Sequence[str]) -> str:
-    """The worst of it, for one line."""
-    return "; ".join(words[:WORDS]) or "not for long enough"
+    """Join the first few problems into one line."""
+    return "; ".join(words[:WORDS]) or "it did not stay healthy for long enough"
 
 
 def moment() -> str:
-    """Now, in UTC, to the second."""
+    """Return the current UTC time in ISO format."""
     return datetime.now(UTC).isoformat(timespec="seconds")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Scenarios on one lab, one after the other."""
+"""Run a sequence of scenarios on one lab."""
 
 from __future__ import annotations
 
@@ -16,12 +16,7 @@ from trivet.errors import ChaosHalted, NotBroken
 
 
 class Suite:
-    """Runs scenarios, each on a healthy lab only.
-
-    Args:
-        lab: its name, for the commands that errors name.
-        listener: takes what is done.
-    """
+    """Runs scenarios, each only on a healthy lab. ``lab`` is the lab's name, used in error messages."""
 
     def __init__(self, lab: str, parts: Parts, listener: Listener = unheard) -> None:
         self._lab = lab
@@ -29,41 +24,35 @@ class Suite:
         self._listener = listener
 
     def undo_left(self) -> None:
-        """Undo what a killed suite had broken.
-
-        Raises:
-            GridError: it cannot be undone.
-        """
-        left = self._parts.record.found()
-        if left is None:
+        """Revert the fault that a killed run left behind. Raise GridError if that fails."""
+        leftover = self._parts.record.load()
+        if leftover is None:
             return
-        name, aim = left
-        self._listener(SuiteNoted(f"an earlier run was killed during {name}: undoing it"))
+        name, targets = leftover
+        self._listener(SuiteNoted(f"an earlier run was killed during {name}; reverting its fault"))
         for scenario in catalogue():
             if scenario.name == name:
-                take_back(scenario, aim, self._parts)
+                take_back(scenario, targets, self._parts)
 
     def run(self, scenarios: Sequence[Scenario]) -> Iterator[ScenarioResult]:
-        """The rows, each as its scenario ends.
-
-        Whatever ends a scenario early, Ctrl-C too, what it has broken is undone first.
+        """Yield each scenario's result as it finishes. The fault is reverted on any exception, including Ctrl-C.
 
         Raises:
-            ChaosHalted: the lab is not healthy before a scenario, or after one whatever was done.
+            ChaosHalted: the lab is unhealthy before a scenario, or still unhealthy after its manual repair.
         """
         for number, scenario in enumerate(scenarios, 1):
             reason = scenario.obstacle(self._parts.ground)
             if reason is None:
-                place = f"{number}/{len(scenarios)}"
-                self._listener(ScenarioBegan(scenario.name, place, scenario.sentence))
-                row = self._tried(scenario)
+                position = f"{number}/{len(scenarios)}"
+                self._listener(ScenarioBegan(scenario.name, position, scenario.sentence))
+                result = self._tried(scenario)
             else:
-                row = skipped_row(scenario, moment(), reason)
-            self._listener(RowMade(row))
-            yield row
-            if row.left:
+                result = skipped_row(scenario, moment(), reason)
+            self._listener(RowMade(result))
+            yield result
+            if result.left:
                 raise ChaosHalted(
-                    f"{self._lab} is not healthy after {scenario.name}: {in_short(row.said)}",
+                    f"{self._lab} is not healthy after {scenario.name}: {in_short(result.said)}",
                     f"trivet status {self._lab}",
                 )
 

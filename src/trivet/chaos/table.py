@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rows as a table: Markdown for people, JSON for programs."""
+"""Read and write scenario results as JSON, and format them as a Markdown table."""
 
 from __future__ import annotations
 
@@ -19,32 +19,32 @@ COLUMNS = (
     "failed reads",
     "failed writes",
     "longest gap",
-    "on the other addresses",
-    "on its own",
-    "without orders",
+    "gap on other addresses",
+    "gap on target address",
+    "order gap",
     "orders lost",
-    "human",
+    "manual repair",
     "goal",
 )
 NOTHING = "–"
 
 
 def cells(row: ScenarioResult) -> tuple[str, ...]:
-    """A row as text, in the order of ``COLUMNS``."""
+    """Format a result as one cell per entry of ``COLUMNS``."""
     if row.customers is None:
         return row.scenario, *[NOTHING] * (len(COLUMNS) - 2), _goal(row)
-    customers = row.customers
+    impact = row.customers
     return (
         row.scenario,
         _detected(row),
         _recovered(row),
-        str(customers.failed_reads),
-        str(customers.failed_writes),
-        _seconds(customers.longest_gap),
-        _seconds(customers.other_gap),
-        _seconds(customers.home_gap),
-        _seconds(customers.order_gap),
-        _lost(customers),
+        str(impact.failed_reads),
+        str(impact.failed_writes),
+        _seconds(impact.longest_gap),
+        _seconds(impact.other_gap),
+        _seconds(impact.home_gap),
+        _seconds(impact.order_gap),
+        _lost(impact),
         _human(row),
         _goal(row),
     )
@@ -53,25 +53,25 @@ def cells(row: ScenarioResult) -> tuple[str, ...]:
 def _lost(customers: Customers) -> str:
     if customers.orders_acknowledged is None:
         return NOTHING
-    lost = "not known" if customers.orders_lost is None else str(customers.orders_lost)
+    lost = "unknown" if customers.orders_lost is None else str(customers.orders_lost)
     return f"{lost} of {customers.orders_acknowledged}"
 
 
 def _goal(row: ScenarioResult) -> str:
     if row.skipped is not None:
-        return f"not possible: {row.skipped}"
-    return "kept" if row.ok else "missed: " + "; ".join(row.missed)
+        return f"skipped: {row.skipped}"
+    return "met" if row.ok else "missed: " + "; ".join(row.missed)
 
 
 def markdown(rows: Sequence[ScenarioResult]) -> str:
-    """The table, then what was done in each scenario, and what the verdict said where a human was needed."""
+    """Format the table, each scenario's description, and the problems reported before each manual repair."""
     lines = [_line(COLUMNS), _line(["---"] * len(COLUMNS)), *(_line(cells(row)) for row in rows), ""]
     lines += [f"- `{row.scenario}`: {row.sentence}. Goal: {row.goal}." for row in rows]
     for row in rows:
         if row.said:
             lines += [
                 "",
-                f"What `trivet status` said of `{row.scenario}`:",
+                f"Problems reported by `trivet status` for `{row.scenario}`:",
                 "",
                 *(f"- {_plain(item)}" for item in row.said),
             ]
@@ -79,35 +79,35 @@ def markdown(rows: Sequence[ScenarioResult]) -> str:
 
 
 def read_rows(path: Path) -> list[ScenarioResult]:
-    """The rows of an earlier run; none when there is no such file.
+    """Read the results of earlier runs; empty if the file does not exist.
 
     Raises:
-        InputError: the file is something else, and must not be written over.
+        InputError: the file has other content, which must not be overwritten.
     """
     try:
         table = formats.FAILURE_TABLE.checked(json.loads(path.read_text(encoding="utf-8")))
         return [ScenarioResult.from_dict(row) for row in table["rows"]]
     except formats.LaterFormat as error:
-        raise InputError(f"{path} cannot be read: {error}, or give another --output") from error
+        raise InputError(f"cannot read {path}: {error}, or choose another --output") from error
     except FileNotFoundError:
         return []
     except (ValueError, TypeError, KeyError) as error:
         raise InputError(
-            f"{path} exists and is no table of trivet test chaos ({error!r}): give another --output"
+            f"{path} exists and is not a valid chaos result file ({error!r}); choose another --output"
         ) from error
 
 
 def merged(
     known: Sequence[ScenarioResult], fresh: Sequence[ScenarioResult], order: Sequence[str]
 ) -> list[ScenarioResult]:
-    """Earlier rows with the fresh ones in their places, in the order of the catalogue's names."""
+    """Merge new results over earlier ones, sorted by the scenario names in `order`."""
     rows = {row.scenario: row for row in (*known, *fresh)}
-    places = {name: place for place, name in enumerate(order)}
-    return sorted(rows.values(), key=lambda row: places.get(row.scenario, len(places)))
+    positions = {name: position for position, name in enumerate(order)}
+    return sorted(rows.values(), key=lambda row: positions.get(row.scenario, len(positions)))
 
 
 def write(path: Path, rows: Sequence[ScenarioResult], lab: str) -> Path:
-    """Write the JSON file, and the Markdown table beside it; the latter's path."""
+    """Write the JSON file and a Markdown table next to it, and return the table's path."""
     path.parent.mkdir(parents=True, exist_ok=True)
     table = path.with_suffix(".md")
     text = json.dumps({"lab": lab, "rows": [row.to_dict() for row in rows]}, indent=2, ensure_ascii=False)
@@ -117,18 +117,19 @@ def write(path: Path, rows: Sequence[ScenarioResult], lab: str) -> Path:
 
 
 def _detected(row: ScenarioResult) -> str:
-    return NOTHING if row.detected_after is None else f"{row.detected_after:.1f} s ({row.detected_by})"
+    detector = "health check" if row.detected_by == "verdict" else row.detected_by
+    return NOTHING if row.detected_after is None else f"{row.detected_after:.1f} s ({detector})"
 
 
 def _recovered(row: ScenarioResult) -> str:
     if row.recovered_after is None:
-        return "never" if row.left else "by hand"
-    return f"{row.recovered_after:.1f} s{'' if row.alone else ' after the undoing'}"
+        return "never" if row.left else "after manual repair"
+    return f"{row.recovered_after:.1f} s{'' if row.alone else ' after the revert'}"
 
 
 def _human(row: ScenarioResult) -> str:
-    words = "yes" if row.human_needed else "no"
-    return f"{words} (fails closed)" if row.human_expected else words
+    label = "yes" if row.human_needed else "no"
+    return f"{label} (fails closed)" if row.human_expected else label
 
 
 def _seconds(seconds: float | None) -> str:
@@ -136,7 +137,7 @@ def _seconds(seconds: float | None) -> str:
 
 
 def _line(words: Sequence[str]) -> str:
-    return "| " + " | ".join(_plain(word) for word in words) + " |"
+    return "| " + " | ".join(_plain(value) for value in words) + " |"
 
 
 def _plain(text: str) -> str:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which nodes a scenario strikes, by who holds what. Pure."""
+"""Select a scenario's target nodes by their roles. Pure."""
 
 from __future__ import annotations
 
@@ -13,13 +13,10 @@ from trivet.node.services.redis.roles import redis_primary
 
 
 def aim_at(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Targets:
-    """The nodes to strike. Where several would do, the one that holds fewest roles, and of these the last.
-
-    Args:
-        nodes: the service nodes, by their ids.
+    """Select the targets from `nodes`, which are ordered by ID. Prefer the last node with the fewest roles.
 
     Raises:
-        ChaosHalted: nobody is known to hold the role that is meant.
+        ChaosHalted: the holder of the required role is unknown.
     """
     if where is Where.ALL:
         return Targets(tuple(nodes), ())
@@ -30,17 +27,17 @@ def aim_at(where: Where, nodes: Sequence[str], facts: ClusterFacts) -> Targets:
     }
     victim = _victim(where, nodes, holders)
     if victim is None:
-        raise ChaosHalted(f"it is not known which node is {where}")
+        raise ChaosHalted(f"cannot determine which node is {where}")
     return Targets((victim,), tuple(node for node in nodes if node != victim))
 
 
 def _victim(where: Where, nodes: Sequence[str], holders: dict[str, str | None]) -> str | None:
-    meant = {Where.WRITER: "writer", Where.CACHE_PRIMARY: "cache", Where.SESSION_PRIMARY: "session"}
-    if where in meant:
-        return holders[meant[where]]
-    spared = {Where.READER: "writer", Where.CACHE_REPLICA: "cache", Where.SESSION_REPLICA: "session"}
-    if where in spared and holders[spared[where]] is None:
+    required_role = {Where.WRITER: "writer", Where.CACHE_PRIMARY: "cache", Where.SESSION_PRIMARY: "session"}
+    if where in required_role:
+        return holders[required_role[where]]
+    excluded_role = {Where.READER: "writer", Where.CACHE_REPLICA: "cache", Where.SESSION_REPLICA: "session"}
+    if where in excluded_role and holders[excluded_role[where]] is None:
         return None
-    left = [node for node in nodes if where not in spared or node != holders[spared[where]]]
+    candidates = [node for node in nodes if where not in excluded_role or node != holders[excluded_role[where]]]
     roles = list(holders.values())
-    return min(reversed(left), key=roles.count)
+    return min(reversed(candidates), key=roles.count)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When a failure was noticed, and when it was over. Pure; moments are epoch seconds of the lab's machine."""
+"""Compute when a fault was detected and when the lab recovered. Pure; times are epoch seconds on the lab host."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class Look:
-    """One verdict: when its facts were asked for, when it was there, and what it says that is not healthy."""
+    """One health check: when it started (``asked``) and finished (``answered``), and its problems (``words``)."""
 
     asked: float
     answered: float
@@ -19,7 +19,7 @@ class Look:
 
 @dataclass(frozen=True, slots=True)
 class Sighting:
-    """A detector of a node said something: HAProxy took a server out, an address moved, the healer wrote it down."""
+    """An event from a node's detector: HAProxy marked a server down, an address moved, or the healer logged it."""
 
     at: float
     node: str
@@ -29,7 +29,7 @@ class Sighting:
 
 @dataclass(frozen=True, slots=True)
 class Detected:
-    """Who noticed first, in seconds from the injection."""
+    """The first detector to report the fault, and the seconds since the injection."""
 
     seconds: float
     by: str
@@ -37,10 +37,10 @@ class Detected:
 
 @dataclass(frozen=True, slots=True)
 class Recovered:
-    """When the verdict was healthy again.
+    """The time until the lab was healthy again.
 
-    ``alone`` says that nobody had undone anything yet: the seconds count from the injection, otherwise from the
-    undoing.
+    If ``alone`` is true, the fault had not been reverted and ``seconds`` counts from the injection. Otherwise it counts
+    from the revert.
     """
 
     seconds: float
@@ -48,40 +48,39 @@ class Recovered:
 
 
 def detected(looks: Iterable[Look], sightings: Iterable[Sighting], injected: float) -> Detected | None:
-    """The first word of any detector after the injection; None when none said anything.
-
-    A verdict counts when it was there, not when its question was asked.
-    """
-    first = [
-        Detected(look.answered - injected, "verdict") for look in looks if look.asked >= injected and not look.healthy
+    """Return the first detection after the injection, or None. A health check counts from when it finished."""
+    detections = [
+        Detected(sample.answered - injected, "verdict")
+        for sample in looks
+        if sample.asked >= injected and not sample.healthy
     ]
-    first += [Detected(item.at - injected, item.detector) for item in sightings if item.at >= injected]
-    return min(first, key=lambda item: item.seconds, default=None)
+    detections += [Detected(item.at - injected, item.detector) for item in sightings if item.at >= injected]
+    return min(detections, key=lambda item: item.seconds, default=None)
 
 
 def recovered(looks: Sequence[Look], injected: float, undone: float | None) -> Recovered | None:
-    """When the verdict became healthy for good; None when it did not. 0 s when no verdict was ever anything else.
+    """Return when the lab became healthy and stayed so, or None. The time is 0 if it was never unhealthy.
 
     Args:
-        undone: the moment at which the injection had been taken back, if it was.
+        undone: when the fault was reverted, if it was.
     """
-    after = [look for look in looks if look.asked >= injected]
-    ill = [number for number, look in enumerate(after) if not look.healthy]
-    if not ill:
+    after = [sample for sample in looks if sample.asked >= injected]
+    unhealthy = [number for number, sample in enumerate(after) if not sample.healthy]
+    if not unhealthy:
         return Recovered(0.0, alone=True) if after else None
-    if ill[-1] + 1 == len(after):
+    if unhealthy[-1] + 1 == len(after):
         return None
-    back = after[ill[-1] + 1]
-    if undone is None or back.answered < undone:
-        return Recovered(back.answered - injected, alone=True)
-    return Recovered(max(0.0, back.answered - undone), alone=False)
+    first_healthy = after[unhealthy[-1] + 1]
+    if undone is None or first_healthy.answered < undone:
+        return Recovered(first_healthy.answered - injected, alone=True)
+    return Recovered(max(0.0, first_healthy.answered - undone), alone=False)
 
 
 def settled(looks: Sequence[Look], since: float, stable: float) -> bool:
-    """Whether every verdict of the last ``stable`` seconds is healthy, of those asked for since a moment."""
+    """Return whether the checks started after `since` end with a healthy streak of at least `stable` seconds."""
     streak: list[Look] = []
-    for look in reversed(looks):
-        if not look.healthy or look.asked < since:
+    for sample in reversed(looks):
+        if not sample.healthy or sample.asked < since:
             break
-        streak.append(look)
+        streak.append(sample)
     return len(streak) > 1 and streak[0].asked - streak[-1].asked >= stable

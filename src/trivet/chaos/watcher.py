@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs on a node, and says in JSON lines what the node's own detectors notice.
+"""Run on a node, and print the events of its failure detectors as JSON lines.
 
 `python3 -I -S -c SOURCE NODE SECONDS HAPROXY-SOCKET EVENTS-FILE`
 
-HAProxy's word on its servers, the addresses that the node holds, and the healer's journal where there is one, looked at
-twice a second by one process that sleeps otherwise. Ends with its standard input or after the seconds.
-Standard library alone, and nothing of Trivet: it must work whatever became of the agent.
+Polls HAProxy's server states, the node's addresses and the healer's journal twice a second. Exits when standard input
+closes, or after SECONDS. Uses only the standard library, so that it works even when the agent is broken.
 """
 
 from __future__ import annotations
@@ -30,49 +29,49 @@ ANSWER_SECONDS = 1.0
 GONE = "no answer"
 SIOCGIFCONF = 0x8912
 INTERFACE_BYTES = 40
-"""Of one entry of the kernel's answer, on 64-bit machines."""
+"""The size of ``struct ifreq`` on 64-bit machines."""
 MOST_ADDRESSES = 100
 
 States = dict[str, str]
 
 
 def proxy_states(place: str) -> States:
-    """Each server of the local HAProxy with its state; one entry that says so when its socket gives no answer."""
+    """Return the state of each HAProxy server, or a single ``haproxy`` entry if its socket does not respond."""
     try:
         with socket.socket(socket.AF_UNIX) as connection:
             connection.settimeout(ANSWER_SECONDS)
             connection.connect(place)
             connection.sendall(b"show stat -1 4 -1\n")
-            answer = b"".join(iter(lambda: connection.recv(65536), b""))
+            response = b"".join(iter(lambda: connection.recv(65536), b""))
     except OSError:
         return {"haproxy": GONE}
-    rows = csv.DictReader(io.StringIO(answer.decode("utf-8", "replace").removeprefix("# ").strip()))
+    rows = csv.DictReader(io.StringIO(response.decode("utf-8", "replace").removeprefix("# ").strip()))
     return {f"{row['pxname']}/{row['svname']}": row["status"].split(" ")[0] for row in rows}
 
 
 def taken_out(before: States, now: States) -> Iterator[str]:
-    """What was up and is not any more."""
+    """Describe each server that has gone down, and HAProxy itself if it has stopped responding."""
     if "haproxy" in now and "haproxy" not in before:
-        yield "haproxy does not answer"
+        yield "haproxy is not responding"
     for server, state in now.items():
         if before.get(server) == "UP" and state in ("DOWN", "MAINT", "NOLB"):
             yield f"{server} {state}"
 
 
 def held_addresses() -> frozenset[str]:
-    """The node's own IPv4 addresses, but for those on ``lo``, where every node has the gateway addresses."""
+    """Return the node's IPv4 addresses, excluding ``lo``, where every node has the gateway addresses."""
     buffer = array.array("B", bytes(INTERFACE_BYTES * MOST_ADDRESSES))
     request = struct.pack("iP", len(buffer), buffer.buffer_info()[0])
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
         filled = struct.unpack("iP", fcntl.ioctl(any_socket, SIOCGIFCONF, request))[0]
     entries = (bytes(buffer[start : start + INTERFACE_BYTES]) for start in range(0, filled, INTERFACE_BYTES))
     pairs = ((entry[:16].partition(b"\0")[0].decode(), socket.inet_ntoa(entry[20:24])) for entry in entries)
-    # An alias such as lo:trivet is its interface's.
+    # An alias such as lo:trivet belongs to its base interface.
     return frozenset(address for interface, address in pairs if interface.partition(":")[0] != "lo")
 
 
 class Tail:
-    """Lines that are appended to a file from now on; the file may be missing, or be replaced by a new one."""
+    """Reads the lines appended to a file from now on. The file may be missing or get replaced."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -86,7 +85,7 @@ class Tail:
         return status.st_ino, status.st_size
 
     def lines(self) -> list[str]:
-        """What is new, in whole lines."""
+        """Return the new complete lines."""
         inode, size = self._now()
         if inode != self._inode or size < self._position:
             self._inode, self._position = inode, 0
@@ -94,13 +93,13 @@ class Tail:
             return []
         with self._path.open("rb") as file:
             file.seek(self._position)
-            whole = file.read().rpartition(b"\n")[0]
-        self._position += len(whole) + 1 if whole else 0
-        return whole.decode("utf-8", "replace").splitlines()
+            complete = file.read().rpartition(b"\n")[0]
+        self._position += len(complete) + 1 if complete else 0
+        return complete.decode("utf-8", "replace").splitlines()
 
 
 def healer_text(line: str) -> str | None:
-    """What the healer wrote down, in words; None of what is no event."""
+    """Summarize a line of the healer's journal; return None if it is not a valid event."""
     try:
         event: dict[str, Any] = json.loads(line)
         return f"{event['kind']}: {event.get('text', event.get('incident', ''))}"
@@ -109,24 +108,24 @@ def healer_text(line: str) -> str | None:
 
 
 def main(node: str, seconds: float, haproxy: str, healer: str) -> None:
-    """Look until there is nobody to tell any more."""
+    """Poll until standard input closes or the time is up."""
 
-    def say(detector: str, text: str) -> None:
+    def emit(detector: str, text: str) -> None:
         print(json.dumps({"at": time.time(), "node": node, "detector": detector, "text": text}), flush=True)
 
-    ends = time.monotonic() + seconds
+    deadline = time.monotonic() + seconds
     states, journal = proxy_states(haproxy), Tail(Path(healer))
     addresses = held_addresses()
-    while time.monotonic() < ends and not select.select([0], [], [], POLL_SECONDS)[0]:
+    while time.monotonic() < deadline and not select.select([0], [], [], POLL_SECONDS)[0]:
         before, states = states, proxy_states(haproxy)
         for text in taken_out(before, states):
-            say("haproxy", text)
-        former, addresses = addresses, held_addresses()
-        if former != addresses:
-            say("gateway", "addresses " + ", ".join(sorted(former ^ addresses)))
+            emit("haproxy", text)
+        previous, addresses = addresses, held_addresses()
+        if previous != addresses:
+            emit("gateway", "addresses " + ", ".join(sorted(previous ^ addresses)))
         for line in journal.lines():
             if event := healer_text(line):
-                say("healer", event)
+                emit("healer", event)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lab that is none: it writes down what is done to it, and its clock moves only when somebody waits."""
+"""A fake lab that records every action, with a clock that advances only during sleeps."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ SICK = "broken: lab-2: web: no answer; next: systemctl status nginx"
 
 @dataclass
 class FakeClock:
-    """Every wait passes at once; what is planned for its time happens on the way."""
+    """Sleeps return immediately, after running the callbacks that were scheduled for that time."""
 
     now: float = 1_000_000.0
     planned: list[tuple[float, Callable[[], None]]] = field(default_factory=list)
@@ -46,7 +46,7 @@ class FakeClock:
 
 @dataclass
 class FakeGround:
-    """The lab; ``broken`` is what its verdict comes from, and acts of tests set it."""
+    """A fake fault injector. Tests set ``broken``, which determines the lab's health."""
 
     clock: FakeClock
     done: list[str] = field(default_factory=list)
@@ -60,7 +60,7 @@ class FakeGround:
 
     def on(self, node: str, script: str, *, seconds: float = 60.0) -> str:
         self.done.append(f"{node}: {script}")
-        # What a node says whose disk is full, and whose kernel has killed what ate its memory.
+        # The output for a full disk and for a process killed by the OOM killer.
         return "dd: error writing: Disk quota exceeded\nFinished with result: signal\n"
 
     def host(self, command: Sequence[str], *, stdin: str | None = None) -> str:
@@ -93,7 +93,7 @@ class FakeGround:
         self.done.append(f"on: {' '.join(nodes)}")
 
     def set_broken(self, broken: bool) -> None:
-        """From now on the verdict is that."""
+        """Set the lab's health from now on."""
         self.broken = broken
         self.changes.append((self.clock.now, broken))
 
@@ -106,7 +106,7 @@ class FakeGround:
 
 
 class FakeEyes:
-    """A verdict every two seconds since the beginning, which takes no time."""
+    """Produces an instantaneous health sample every two seconds."""
 
     def __init__(self, ground: FakeGround) -> None:
         self._ground = ground
@@ -120,16 +120,16 @@ class FakeEyes:
     ) -> None:
         pass
 
-    def looks(self) -> list[Look]:
+    def health_samples(self) -> list[Look]:
         count = int((self._ground.clock.now - self._since) / 2) + 1
         moments = [self._since + 2 * number for number in range(count)]
-        return [self._look(moment) for moment in moments]
+        return [self._look(timestamp) for timestamp in moments]
 
     def _look(self, moment: float) -> Look:
         healthy = self._ground.healthy_at(moment)
         return Look(moment, moment, healthy, () if healthy else (SICK,))
 
-    def sightings(self) -> list[Sighting]:
+    def detector_events(self) -> list[Sighting]:
         return []
 
     def facts(self) -> ClusterFacts:
@@ -138,7 +138,7 @@ class FakeEyes:
 
 @dataclass
 class FakeLoad:
-    """Customers to whom nothing happens."""
+    """A load without failures."""
 
     clock: FakeClock
     began: float = 0.0
@@ -161,7 +161,7 @@ class FakeLoad:
 
 
 def figures(requests: int = 100, **kinds: int) -> Figures:
-    """Figures with failures by kind; underscores stand for dashes."""
+    """Build request statistics with failures by kind. Underscores in kinds become hyphens."""
     failed = {kind.replace("_", "-"): count for kind, count in kinds.items()}
     return Figures(requests, sum(failed.values()), failed, Latency())
 
@@ -172,7 +172,7 @@ def report(
     gaps: dict[str, Gap] | None = None,
     orders: Orders | None = None,
 ) -> ProbeReport:
-    """A probe's report; nothing failed unless the arguments say so."""
+    """Build a probe report, by default without failures."""
     return ProbeReport(
         contract=DEMO.described,
         started="2026-11-24T08:00:00.000+00:00",
@@ -196,14 +196,14 @@ def report(
 
 @dataclass
 class World:
-    """A fake lab with everything that a suite needs."""
+    """A fake lab with all the dependencies of a suite."""
 
     directory: Path
     clock: FakeClock = field(default_factory=FakeClock)
     loads: list[FakeLoad] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
     homecomings: list[int] = field(default_factory=list)
-    """How many loads had begun when the gateway addresses were brought home."""
+    """The number of loads started before each time the gateway addresses were moved home."""
 
     def __post_init__(self) -> None:
         self.ground = FakeGround(self.clock)
@@ -227,19 +227,19 @@ class World:
         return self.loads[-1]
 
     def after(self, seconds: float, broken: bool) -> None:
-        """The verdict changes by itself, so many seconds from now."""
+        """Schedule a change of the lab's health."""
         self.clock.planned.append((self.clock.now + seconds, lambda: self.ground.set_broken(broken)))
 
 
 def breaks(ground: FaultInjector, _aim: Targets) -> None:
-    """An injection after which the verdict is broken."""
+    """Make the lab unhealthy."""
     assert isinstance(ground, FakeGround)
     ground.done.append("inject")
     ground.set_broken(True)
 
 
 def mends(ground: FaultInjector, _aim: Targets) -> None:
-    """An act after which it is healthy."""
+    """Make the lab healthy."""
     assert isinstance(ground, FakeGround)
     ground.done.append("heal")
     ground.set_broken(False)

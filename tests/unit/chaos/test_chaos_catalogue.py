@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every failure that issue 4 names is there, and what every scenario does to a lab."""
+"""The scenario catalogue is complete, and each scenario acts on the lab as intended."""
 
 from __future__ import annotations
 
@@ -90,7 +90,7 @@ def test_the_catalogue_is_complete() -> None:
 
 
 @pytest.mark.parametrize("scenario", catalogue(), ids=lambda scenario: scenario.name)
-def test_a_scenario_is_bounded_undone_twice_without_harm_and_lives_where_it_says(scenario: Scenario) -> None:
+def test_scenario_has_timeouts_an_idempotent_undo_and_the_right_group(scenario: Scenario) -> None:
     ground = FakeGround(FakeClock())
     assert 0 <= scenario.lasts <= 60 and 0 < scenario.limit <= 300
     assert scenario.sentence and str(scenario.goal).startswith("0 orders lost")
@@ -109,12 +109,12 @@ def test_a_scenario_is_bounded_undone_twice_without_harm_and_lives_where_it_says
         assert scenario.lasts > 0 or scenario.obstacle(ground)
     if scenario.mend is not None:
         scenario.mend(ground, aim(scenario))
-    # A scenario that fails closed is ended by what a human would do: without it the suite would stop there.
+    # A scenario that fails closed needs a manual repair action, or the suite would halt there.
     assert scenario.mend is not None or not scenario.human
 
 
 @pytest.mark.parametrize("scenario", catalogue(), ids=lambda scenario: scenario.name)
-def test_what_runs_on_a_node_is_a_shell_script(scenario: Scenario) -> None:
+def test_node_commands_are_valid_shell_scripts(scenario: Scenario) -> None:
     ground = FakeGround(FakeClock())
     for act in (scenario.inject, scenario.undo, scenario.mend):
         if act is not None:
@@ -125,14 +125,14 @@ def test_what_runs_on_a_node_is_a_shell_script(scenario: Scenario) -> None:
             subprocess.run(["sh", "-n", "-c", script], check=True, timeout=10)
 
 
-def test_only_what_fails_closed_expects_a_human() -> None:
+def test_only_fail_closed_scenarios_expect_an_operator() -> None:
     assert [scenario.name for scenario in catalogue() if scenario.human] == [
         "galera-member-missing",
         "files-split-brain",
     ]
 
 
-def test_goals_are_those_of_the_issue() -> None:
+def test_scenario_goals() -> None:
     for service in ("nginx", "php-fpm", "search", "mariadb-reader"):
         assert by_name(f"kill-{service}").goal.failed == 0
     assert by_name("kill-mariadb-writer").goal.gap == 1
@@ -141,7 +141,7 @@ def test_goals_are_those_of_the_issue() -> None:
     assert by_name("power-off-all").goal.orders_again == 90
 
 
-def test_units_that_are_broken_are_written_by_roles() -> None:
+def test_targeted_units_are_installed_by_roles() -> None:
     roles = Path(__file__).parents[3] / "roles"
     ground = FakeGround(FakeClock())
     for scenario in chosen(["kill-*"]):
@@ -152,14 +152,14 @@ def test_units_that_are_broken_are_written_by_roles() -> None:
         assert any(unit in text for text in texts), unit
 
 
-def test_a_frozen_glusterd_leaves_its_bricks_alone() -> None:
+def test_freezing_glusterd_does_not_freeze_its_bricks() -> None:
     ground = FakeGround(FakeClock())
     by_name("freeze-glusterd").inject(ground, Targets(("lab-1",), ()))
     by_name("freeze-nginx").inject(ground, Targets(("lab-1",), ()))
     assert "--kill-whom=main" in ground.done[0] and "--kill-whom=all" in ground.done[1]
 
 
-def test_a_partition_is_between_ports_of_the_bridge_alone() -> None:
+def test_partition_affects_only_bridge_ports() -> None:
     assert between([["a"], ["b", "c"]]) == [
         'iifname { "a" } oifname { "b", "c" } drop',
         'iifname { "b", "c" } oifname { "a" } drop',
@@ -174,7 +174,7 @@ def test_a_partition_is_between_ports_of_the_bridge_alone() -> None:
 
 
 @pytest.mark.skipif(not shutil.which("unshare") or not shutil.which("nft"), reason="needs unshare and nft")
-def test_the_kernel_takes_the_rules() -> None:
+def test_kernel_accepts_the_nftables_rules() -> None:
     rules = ruleset(
         "trivet_chaos_test", between([["a"], ["b"]]) + between([["a"], ["b"]], "numgen random mod 100 < 30 drop")
     )
@@ -182,25 +182,25 @@ def test_the_kernel_takes_the_rules() -> None:
         ["unshare", "--net", "nft", "-f", "-"], input=rules, capture_output=True, text=True, timeout=30, check=False
     )
     if "not permitted" in taken.stderr:
-        pytest.skip("no right to make a network namespace")
+        pytest.skip("no permission to create a network namespace")
     assert taken.returncode == 0, taken.stderr
 
 
-def test_the_program_of_the_split_brain_has_no_mistake_that_a_linter_finds() -> None:
+def test_split_brain_script_passes_the_linter() -> None:
     words = [sys.executable, "-m", "ruff", "check", "--isolated", "--quiet", "--select=F", "-"]
     done = subprocess.run(words, input=SPLIT, capture_output=True, text=True)
     assert (done.returncode, done.stdout) == (0, "")
 
 
-def test_scenarios_are_chosen_by_name_pattern_and_group() -> None:
+def test_selects_scenarios_by_name_pattern_and_group() -> None:
     assert [item.name for item in chosen(["loss", "power"])][-1] == "loss"
     assert len(chosen(["kill-*"])) == len(SERVICES)
     assert len(chosen([])) == len(catalogue())
-    with pytest.raises(InputError, match="no scenario 'kill-all'"):
+    with pytest.raises(InputError, match="no scenario matches 'kill-all'"):
         chosen(["kill-all"])
 
 
-def test_the_node_that_is_struck(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_selects_targets_by_role(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("trivet.chaos.targets.writer", lambda _facts: "lab-2")
     primaries = {"cache": "lab-2", "session": "lab-3"}
     monkeypatch.setattr("trivet.chaos.targets.redis_primary", lambda _facts, instance: primaries[instance])
@@ -218,5 +218,5 @@ def test_the_node_that_is_struck(monkeypatch: pytest.MonkeyPatch) -> None:
     assert aim_at(Where.WRITER, NODES, {}).others == ("lab-1", "lab-3")
     monkeypatch.setattr("trivet.chaos.targets.writer", lambda _facts: None)
     for where in (Where.WRITER, Where.READER):
-        with pytest.raises(ChaosHalted, match="not known"):
+        with pytest.raises(ChaosHalted, match="cannot determine which node"):
             aim_at(where, NODES, {})

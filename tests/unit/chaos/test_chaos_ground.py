@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the hand that breaks things reads from the lab's machine."""
+"""Parsing of the lab host's btrfs output by the fault injector."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ SHOWN = """Qgroupid    Referenced    Exclusive   Path
 """
 
 
-def test_the_quota_says_what_a_disk_holds() -> None:
+def test_reads_disk_usage_from_the_quota() -> None:
     assert referenced_bytes(SHOWN, "260") == 2457014272
 
 
-def test_a_disk_that_is_not_there_is_not_bounded() -> None:
-    with pytest.raises(GridError, match="subvolume 26 holds"):
+def test_rejects_an_unknown_subvolume() -> None:
+    with pytest.raises(GridError, match="no usage for subvolume 26"):
         referenced_bytes(SHOWN, "26")

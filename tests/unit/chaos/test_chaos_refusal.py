@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nothing but a lab is ever broken, and the refusal comes before anything is touched."""
+"""Chaos tests refuse anything but a lab, before they change anything."""
 
 from __future__ import annotations
 
@@ -50,8 +50,8 @@ def without_lab(environment: Environment) -> Environment:
     return replace(environment, variables={"trivet_provider": "incus"})
 
 
-def test_a_lab_behind_a_balancer_is_refused(environment: Environment) -> None:
-    with pytest.raises(InputError, match="is behind a balancer"):
+def test_rejects_a_lab_behind_a_load_balancer(environment: Environment) -> None:
+    with pytest.raises(InputError, match="is behind a load balancer"):
         lab_of(replace(environment, gateways=(), balancer=Balancer(("10.86.3.5",), ("10.86.3.5/32",))))
 
 
@@ -79,12 +79,12 @@ def reached_elsewhere(environment: Environment) -> Environment:
 NO_LABS = [without_lab, of_a_stranger, of_no_lab, with_another_provider, with_a_real_machine, reached_elsewhere]
 
 
-def test_a_lab_is_taken(environment: Environment, state: LabState) -> None:
+def test_accepts_a_lab(environment: Environment, state: LabState) -> None:
     assert lab_of(environment) == state
 
 
 @pytest.mark.parametrize("change", NO_LABS)
-def test_what_is_no_lab_is_refused_before_anything_is_touched(
+def test_rejects_a_non_lab_before_changing_anything(
     environment: Environment, change: Callable[[Environment], Environment], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def touched(*_words: Any, **_options: Any) -> None:
@@ -92,18 +92,18 @@ def test_what_is_no_lab_is_refused_before_anything_is_touched(
 
     monkeypatch.setattr("subprocess.run", touched)
     monkeypatch.setattr("subprocess.Popen", touched)
-    with pytest.raises(InputError, match="is refused: trivet test chaos breaks what it is given, and takes labs only"):
+    with pytest.raises(InputError, match="trivet test chaos is destructive and runs only on labs"):
         run_chaos(change(environment), catalogue())
 
 
-def test_a_lab_of_one_node_is_refused(environment: Environment) -> None:
-    with pytest.raises(InputError, match="needs three"):
+def test_rejects_a_single_node_lab(environment: Environment) -> None:
+    with pytest.raises(InputError, match="need three"):
         lab_of(replace(environment, nodes=environment.nodes[:1]))
 
 
 @pytest.fixture
 def invoked(environment: Environment, monkeypatch: pytest.MonkeyPatch) -> list[list[str]]:
-    """The scenarios of each run that the command began."""
+    """The scenario names of each run that the command started."""
     runs: list[list[str]] = []
 
     def run(_environment: Environment, scenarios: Any, **options: Any) -> SimpleNamespace:
@@ -118,28 +118,28 @@ def invoked(environment: Environment, monkeypatch: pytest.MonkeyPatch) -> list[l
     return runs
 
 
-def test_the_command_runs_what_is_named(invoked: list[list[str]]) -> None:
+def test_command_runs_the_named_scenarios(invoked: list[list[str]]) -> None:
     result = CliRunner().invoke(app, ["chaos", "lab", "loss", "kill-nginx", "--yes", "--json"])
     assert result.exit_code == 0 and invoked == [["kill-nginx", "loss"]]
     assert '"event": "table"' in result.output
 
 
-def test_a_missed_goal_is_exit_code_1(invoked: list[list[str]]) -> None:
+def test_missed_goal_exits_with_code_1(invoked: list[list[str]]) -> None:
     assert CliRunner().invoke(app, ["chaos", "lab", "loss", "--yes", "--rate", "20"]).exit_code == 1
 
 
-def test_the_list_breaks_nothing(invoked: list[list[str]]) -> None:
+def test_list_option_injects_nothing(invoked: list[list[str]]) -> None:
     result = CliRunner().invoke(app, ["chaos", "lab", "--list", "--json"])
     assert result.exit_code == 0 and invoked == []
     assert len(result.output.splitlines()) == len(catalogue())
 
 
-def test_a_no_breaks_nothing(invoked: list[list[str]]) -> None:
+def test_declined_prompt_injects_nothing(invoked: list[list[str]]) -> None:
     assert CliRunner().invoke(app, ["chaos", "lab", "loss"], input="n\n").exit_code == 1
     assert CliRunner().invoke(app, ["chaos", "lab", "loss", "--json"]).exit_code != 0
     assert invoked == []
 
 
-def test_ctrl_c_is_one_error(invoked: list[list[str]]) -> None:
+def test_ctrl_c_prints_a_single_error(invoked: list[list[str]]) -> None:
     result = CliRunner().invoke(app, ["chaos", "lab", "loss", "--yes", "--rate", "7"])
     assert isinstance(result.exception, ChaosStopped) and result.exception.exit_code == 130

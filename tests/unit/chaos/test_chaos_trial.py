@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One scenario from a healthy lab to a healthy lab; whatever ends it early, it is undone."""
+"""Running one scenario, and reverting its fault however the run ends."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def run(world: World, *scenarios: Scenario) -> list[ScenarioResult]:
     return list(Suite("lab", world.parts, world.events.append).run(scenarios))
 
 
-def test_an_injection_lasts_its_time_and_is_undone(world: World) -> None:
+def test_reverts_the_fault_after_its_duration(world: World) -> None:
     (row,) = run(world, STOP)
     assert world.ground.done == ["inject", "heal"]
     assert row.struck == NODES and row.ok and not row.human_needed
@@ -41,14 +41,14 @@ def test_an_injection_lasts_its_time_and_is_undone(world: World) -> None:
     assert row.recovered_after is not None and row.recovered_after <= 2 and not row.alone
     assert [mark.phase for mark in world.loads[0].marks] == ["before", "during", "undone", "after"]
     assert world.loads[0].ended == [False]
-    assert world.record.found() is None
+    assert world.record.load() is None
     assert [type(event) for event in world.events] == [ScenarioBegan, Injecting, Undone, RowMade]
     assert [event.to_dict()["event"] for event in world.events] == ["scenario", "injecting", "undone", "row"]
     assert ScenarioResult.from_dict(world.events[-1].to_dict()) == row
-    assert event_line(world.events[1]) == f"  breaking {', '.join(NODES)}"
+    assert event_line(world.events[1]) == f"  injecting the fault on {', '.join(NODES)}"
 
 
-def test_what_heals_itself_counts_from_the_injection(world: World) -> None:
+def test_automatic_recovery_counts_from_the_injection(world: World) -> None:
     def inject(ground: FaultInjector, aim: Targets) -> None:
         breaks(ground, aim)
         world.after(12, broken=False)
@@ -60,7 +60,7 @@ def test_what_heals_itself_counts_from_the_injection(world: World) -> None:
     assert "heal" not in world.ground.done and not row.human_needed
 
 
-def test_a_human_is_needed_when_the_limit_is_over_and_the_row_says_what_status_said(world: World) -> None:
+def test_timeout_triggers_a_manual_repair_and_records_the_problems(world: World) -> None:
     (row,) = run(world, KILL)
     assert row.human_needed and row.recovered_after is None and not row.left
     assert row.said == (SICK,)
@@ -68,19 +68,19 @@ def test_a_human_is_needed_when_the_limit_is_over_and_the_row_says_what_status_s
     assert world.ground.done == ["inject", "heal"]
 
 
-def test_a_human_who_is_expected_is_no_miss(world: World) -> None:
+def test_expected_manual_repair_meets_the_goal(world: World) -> None:
     (row,) = run(world, Scenario("split", "data", "a file", Where.ALL, breaks, mend=mends, limit=30, human=True))
     assert row.human_needed and row.human_expected and row.ok
 
 
-def test_a_scenario_that_broke_nothing_misses_its_goal_and_the_next_one_runs(world: World) -> None:
+def test_ineffective_injection_misses_its_goal_and_the_suite_continues(world: World) -> None:
     def breaks_nothing(ground: FaultInjector, aim: Targets) -> None:
-        raise NotBroken("a took it all: its disk is not full")
+        raise NotBroken("the disk of a is not full")
 
     rows = run(world, Scenario("disk", "resources", "a disk full", Where.ALL, breaks_nothing, mends, lasts=20), STOP)
     assert [row.ok for row in rows] == [False, True]
-    assert cells(rows[0])[-1] == "missed: a took it all: its disk is not full"
-    # What may have been broken half-way is taken back before the next one breaks something of its own.
+    assert cells(rows[0])[-1] == "missed: the disk of a is not full"
+    # A partial injection is reverted before the next scenario starts.
     assert world.ground.done[:2] == ["heal", "inject"]
 
 
@@ -101,7 +101,7 @@ KILLED = "Finished with result: signal\nMain processes terminated with: code=kil
         ("memory-exhausted", "Failed to start transient service unit: Unit exists\n", False),
     ],
 )
-def test_only_what_ran_out_is_a_row_of_figures(
+def test_resource_scenarios_are_measured_only_if_the_resource_ran_out(
     name: str, said: str, broken: bool, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     scenario = next(found for found in catalogue() if found.name == name)
@@ -110,7 +110,7 @@ def test_only_what_ran_out_is_a_row_of_figures(
         scenario.inject(world.ground, Targets(NODES[:1], NODES[1:]))
 
 
-def test_a_row_is_given_before_the_suite_is_halted(world: World) -> None:
+def test_yields_the_result_before_halting(world: World) -> None:
     hopeless = Scenario("kill-x", "services", "x killed", Where.ALL, breaks, limit=30)
     rows = Suite("lab", world.parts).run([hopeless, STOP])
     row = next(rows)
@@ -120,21 +120,21 @@ def test_a_row_is_given_before_the_suite_is_halted(world: World) -> None:
     assert halted.value.next_command == "trivet status lab"
 
 
-def test_nothing_is_injected_into_an_unhealthy_lab(world: World) -> None:
+def test_does_not_inject_into_an_unhealthy_lab(world: World) -> None:
     world.ground.set_broken(True)
     with pytest.raises(ChaosHalted, match="not healthy before stop-x"):
         run(world, STOP)
     assert world.ground.done == [] and world.loads == []
 
 
-def test_a_scenario_that_the_lab_cannot_have_is_a_row_with_its_reason(world: World) -> None:
-    scenario = Scenario("clock", "resources", "x", Where.ALL, breaks, obstacle=lambda _ground: "one clock for all")
+def test_unsupported_scenario_is_skipped_with_a_reason(world: World) -> None:
+    scenario = Scenario("clock", "resources", "x", Where.ALL, breaks, obstacle=lambda _injector: "one clock for all")
     (row,) = run(world, scenario)
     assert row.skipped == "one clock for all" and row.ok and world.ground.done == []
 
 
 @pytest.mark.parametrize("error", [KeyboardInterrupt(), GridError("no"), RuntimeError("defect")])
-def test_an_injection_that_is_cut_off_is_undone(world: World, error: BaseException) -> None:
+def test_reverts_an_interrupted_injection(world: World, error: BaseException) -> None:
     def half(ground: FaultInjector, aim: Targets) -> None:
         breaks(ground, aim)
         raise error
@@ -142,12 +142,12 @@ def test_an_injection_that_is_cut_off_is_undone(world: World, error: BaseExcepti
     with pytest.raises(type(error)):
         run(world, Scenario("stop-x", "services", "x", Where.ALL, half, mends, lasts=20))
     assert world.ground.done == ["inject", "heal"]
-    assert world.record.found() is None
+    assert world.record.load() is None
     assert world.loads[0].ended == [True]
 
 
 @pytest.mark.parametrize("seconds", [3, 19])
-def test_ctrl_c_while_it_lasts_undoes_it(world: World, seconds: float) -> None:
+def test_ctrl_c_during_the_fault_reverts_it(world: World, seconds: float) -> None:
     def interrupt() -> None:
         raise KeyboardInterrupt
 
@@ -160,7 +160,7 @@ def test_ctrl_c_while_it_lasts_undoes_it(world: World, seconds: float) -> None:
     assert world.ground.done == ["inject", "heal"]
 
 
-def test_ctrl_c_while_a_kill_is_waited_for_mends_it(world: World) -> None:
+def test_ctrl_c_during_recovery_applies_the_manual_repair(world: World) -> None:
     def interrupt() -> None:
         raise KeyboardInterrupt
 
@@ -173,26 +173,26 @@ def test_ctrl_c_while_a_kill_is_waited_for_mends_it(world: World) -> None:
     assert world.ground.done == ["inject", "heal"]
 
 
-def test_an_undoing_that_fails_leaves_the_note(world: World) -> None:
+def test_failed_revert_keeps_the_record(world: World) -> None:
     def fails(_ground: FaultInjector, _aim: Targets) -> None:
         raise GridError("nft: no such table")
 
     with pytest.raises(GridError):
         run(world, Scenario("partition-1-2", "network", "x", Where.ALL, breaks, fails, lasts=20))
-    assert world.record.found() == ("partition-1-2", Targets(NODES, ()))
+    assert world.record.load() == ("partition-1-2", Targets(NODES, ()))
 
 
-def test_what_a_killed_run_left_is_undone_first(world: World) -> None:
-    world.record.note("partition-1-2", Targets(NODES[:1], NODES[1:]))
+def test_first_reverts_the_fault_of_a_killed_run(world: World) -> None:
+    world.record.save("partition-1-2", Targets(NODES[:1], NODES[1:]))
     Suite("lab", world.parts).undo_left()
     assert world.ground.done == ["nft delete table bridge trivet_chaos_lab"]
-    assert world.record.found() is None
+    assert world.record.load() is None
 
 
-def test_two_suites_never_break_one_lab(tmp_path: Path) -> None:
+def test_lab_lock_excludes_a_second_run(tmp_path: Path) -> None:
     with (
-        Record(tmp_path).alone(),
-        pytest.raises(InputError, match="another trivet test chaos"),
-        Record(tmp_path).alone(),
+        Record(tmp_path).lock(),
+        pytest.raises(InputError, match="trivet test chaos is already running"),
+        Record(tmp_path).lock(),
     ):
         pass

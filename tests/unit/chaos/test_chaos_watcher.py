@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The process that watches on a node, as far as it can be tried without one; and the relay of late packets."""
+"""The node watcher, as far as it can be tested without a node, and the packet delay relay."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from trivet.chaos.delay import delay_begins, delay_ends, delay_obstacle
 HEADER = "# pxname,svname,status\n"
 
 
-def test_only_what_was_up_is_taken_out() -> None:
+def test_reports_only_servers_that_were_up() -> None:
     before = {"web/a": "UP", "web/b": "DOWN", "search/a": "UP"}
     now = {"web/a": "DOWN", "web/b": "DOWN", "search/a": "UP"}
     assert list(watcher.taken_out(before, now)) == ["web/a DOWN"]
-    assert list(watcher.taken_out(before, {"haproxy": watcher.GONE})) == ["haproxy does not answer"]
+    assert list(watcher.taken_out(before, {"haproxy": watcher.GONE})) == ["haproxy is not responding"]
     assert list(watcher.taken_out({"haproxy": watcher.GONE}, {"haproxy": watcher.GONE})) == []
     assert list(watcher.taken_out({"haproxy": watcher.GONE}, before)) == []
 
 
-def test_the_states_are_those_of_the_socket(tmp_path: Path) -> None:
+def test_reads_server_states_from_the_socket(tmp_path: Path) -> None:
     path = str(tmp_path / "admin.sock")
     assert watcher.proxy_states(path) == {"haproxy": watcher.GONE}
     with socket.socket(socket.AF_UNIX) as listener:
@@ -45,7 +45,7 @@ def test_the_states_are_those_of_the_socket(tmp_path: Path) -> None:
         thread.join()
 
 
-def test_the_journal_is_followed_through_a_rotation(tmp_path: Path) -> None:
+def test_follows_the_journal_across_log_rotation(tmp_path: Path) -> None:
     path = tmp_path / "events.jsonl"
     path.write_text("old\n")
     tail = watcher.Tail(path)
@@ -62,16 +62,16 @@ def test_the_journal_is_followed_through_a_rotation(tmp_path: Path) -> None:
     assert tail.lines() == ["three"]
 
 
-def test_the_healers_words() -> None:
+def test_summarizes_healer_events() -> None:
     assert watcher.healer_text('{"kind": "noticed", "text": "nginx is gone"}') == "noticed: nginx is gone"
     assert watcher.healer_text("torn") is None and watcher.healer_text("[]") is None
 
 
-def test_addresses_of_lo_do_not_count() -> None:
+def test_ignores_loopback_addresses() -> None:
     assert "127.0.0.1" not in watcher.held_addresses()
 
 
-def test_the_watcher_ends_with_its_standard_input(tmp_path: Path) -> None:
+def test_exits_when_standard_input_closes(tmp_path: Path) -> None:
     source = Path(watcher.__file__).read_text(encoding="utf-8")
     words = ["lab-1", "60", str(tmp_path / "admin.sock"), str(tmp_path / "events.jsonl")]
     process = subprocess.Popen(
@@ -82,7 +82,7 @@ def test_the_watcher_ends_with_its_standard_input(tmp_path: Path) -> None:
     assert process.wait(timeout=20) == 0
 
 
-def test_a_frame_comes_back_late_and_in_order() -> None:
+def test_relay_delays_frames_and_keeps_their_order() -> None:
     ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM)
     ours.setblocking(False)
     for word in (b"one", b"two"):
@@ -97,7 +97,7 @@ def test_a_frame_comes_back_late_and_in_order() -> None:
         end.close()
 
 
-def test_a_delay_is_set_up_and_taken_back() -> None:
+def test_starts_and_stops_a_delay() -> None:
     ground = FakeGround(FakeClock())
     assert delay_obstacle(ground) is None
     ground.done.clear()

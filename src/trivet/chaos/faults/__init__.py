@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ways to break each service on purpose: the value ``FAULTS`` of the module that has its name."""
+"""The faults of each service, defined as ``FAULTS`` in the module named after the service."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the page cache is broken."""
+"""Faults for the page cache."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The faults of all services, by service."""
+"""The faults of all services, keyed by service name."""
 
 from __future__ import annotations
 

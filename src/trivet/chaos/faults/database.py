@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How MariaDB is broken, and its state."""
+"""Faults for MariaDB and its Galera state files."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ tries=0
 while pidof mariadbd >/dev/null && [ $tries -lt 50 ]; do tries=$((tries + 1)); sleep 0.1; done
 """
 NO_POSITION = f"rm -f {DATABASE}/grastate.dat {DATABASE}/gvwstate.dat {DATABASE}/galera.cache\n"
-# What a transfer leaves that was killed with its machine: the mark, and the number of a process that is no more.
+# Simulates a state transfer interrupted by a power loss: its marker and pid files name a dead process.
 STALE_TRANSFER = f"""\
 sleep 0 & dead=$!; wait $dead
 for file in sst_in_progress wsrep_sst.pid; do
@@ -27,11 +27,10 @@ done
 
 
 def damages() -> Iterator[Scenario]:
-    """Galera's state file, and a stale mark of a transfer."""
     yield Scenario(
         "galera-state-corrupted",
         DATA,
-        f"MariaDB of {Where.READER} killed, its grastate.dat overwritten with noise",
+        f"kill MariaDB on {Where.READER} and overwrite grastate.dat with random bytes",
         Where.READER,
         script(KILL_DATABASE + f"head -c 512 /dev/urandom >{DATABASE}/grastate.dat"),
         limit=REJOIN_SECONDS,
@@ -40,7 +39,7 @@ def damages() -> Iterator[Scenario]:
     yield Scenario(
         "galera-stale-transfer",
         DATA,
-        f"MariaDB of {Where.READER} killed, its position lost, the marks of a dead state transfer left",
+        f"kill MariaDB on {Where.READER}, delete its position and leave stale state transfer files",
         Where.READER,
         script(KILL_DATABASE + NO_POSITION + STALE_TRANSFER),
         limit=REJOIN_SECONDS,
@@ -49,8 +48,8 @@ def damages() -> Iterator[Scenario]:
 
 
 def _mend_database(ground: FaultInjector, aim: Targets) -> None:
-    marks = f"rm -f {DATABASE}/sst_in_progress {DATABASE}/wsrep_sst.pid {DATABASE}/grastate.dat"
-    ground.on(aim.victim, f"systemctl stop mariadb; {marks}; systemctl start mariadb", seconds=REJOIN_SECONDS)
+    remove_state = f"rm -f {DATABASE}/sst_in_progress {DATABASE}/wsrep_sst.pid {DATABASE}/grastate.dat"
+    ground.on(aim.victim, f"systemctl stop mariadb; {remove_state}; systemctl start mariadb", seconds=REJOIN_SECONDS)
 
 
 FAULTS = Faults(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How what publishes the names is broken."""
+"""Faults for gdnsd and the DNS watcher."""
 
 from __future__ import annotations
 
@@ -9,6 +9,6 @@ from trivet.node.specs.dns import SERVER_UNIT, WATCHER_UNIT
 FAULTS = Faults(
     daemons=(
         Daemon("gdnsd", "gdnsd", f"{SERVER_UNIT}.service", goal=NO_FAILURE, optional=True),
-        Daemon("dns-watcher", "watcher of the names", f"{WATCHER_UNIT}.service", goal=NO_FAILURE, optional=True),
+        Daemon("dns-watcher", "DNS watcher", f"{WATCHER_UNIT}.service", goal=NO_FAILURE, optional=True),
     )
 )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How GlusterFS is broken, and files whose copies contradict each other."""
+"""Faults for GlusterFS, including split-brain."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from trivet.node.specs.files import BRICK, MOUNT, VOLUME
 SPLIT_FILE = "var/trivet-chaos-split-brain"
 SPLIT_SECONDS = 30.0
 
-# On each brick another content and the claim that the two other copies are behind: no copy is innocent, no two agree.
+# Give each brick different content and mark the other two copies as stale, so that no copy can be the heal source.
 SPLIT = """\
 import os, struct, sys
 volume, brick, name, number = *sys.argv[1:4], int(sys.argv[4])
@@ -31,11 +31,10 @@ open(os.path.join(index, "-".join(parts)), "a").close()
 
 
 def damages() -> Iterator[Scenario]:
-    """A file in split-brain."""
     yield Scenario(
         "files-split-brain",
         DATA,
-        "a file with another content on every brick, each of which blames the others",
+        "put a file in split-brain, with different content on every brick",
         Where.ALL,
         _split,
         limit=SPLIT_SECONDS,
@@ -47,8 +46,8 @@ def damages() -> Iterator[Scenario]:
 def _split(ground: FaultInjector, aim: Targets) -> None:
     ground.on(aim.victim, f"echo same >{ground.terms[MOUNT]}/{SPLIT_FILE}")
     for number, node in enumerate(aim.victims):
-        words = f"{ground.terms[VOLUME]} {ground.terms[BRICK]} {SPLIT_FILE} {number}"
-        ground.on(node, f"python3 - {words} <<'END'\n{SPLIT}END")
+        arguments = f"{ground.terms[VOLUME]} {ground.terms[BRICK]} {SPLIT_FILE} {number}"
+        ground.on(node, f"python3 - {arguments} <<'END'\n{SPLIT}END")
 
 
 def _choose(ground: FaultInjector, aim: Targets) -> None:
@@ -62,19 +61,19 @@ def _choose(ground: FaultInjector, aim: Targets) -> None:
 
 
 def processes() -> Iterator[Scenario]:
-    """A brick has no unit, and so has acts of its own."""
+    """Yield the scenarios for a brick, which has no systemd unit."""
 
     def scenario(kind: str, words: str, inject: Act, lasts: float = 0.0) -> Scenario:
-        sentence = f"{words} the brick of {Where.QUIET}"
+        sentence = f"{words} the brick on {Where.QUIET}"
         return Scenario(
             name=f"{kind}-brick", group=SERVICES, sentence=sentence, where=Where.QUIET, inject=inject,
             lasts=lasts, mend=_brick_starts, obstacle=_no_unit if kind == "disable" else possible,
         )  # fmt: skip
 
-    yield scenario("kill", "kill -9 of", _brick("KILL"))
-    yield scenario("freeze", "SIGSTOP of", _brick("STOP"), FROZEN_SECONDS)
-    yield scenario("stop", "stop of", _brick("TERM"), STOPPED_SECONDS)
-    yield scenario("disable", "stop and disable of", _brick("TERM"))
+    yield scenario("kill", "send SIGKILL to", _brick("KILL"))
+    yield scenario("freeze", "send SIGSTOP to", _brick("STOP"), FROZEN_SECONDS)
+    yield scenario("stop", "stop", _brick("TERM"), STOPPED_SECONDS)
+    yield scenario("disable", "stop and disable", _brick("TERM"))
 
 
 def _brick_pids(ground: FaultInjector) -> str:
@@ -83,7 +82,7 @@ def _brick_pids(ground: FaultInjector) -> str:
 
 def _brick(signal: str) -> Act:
     def act(ground: FaultInjector, aim: Targets) -> None:
-        # By its pid file: other system containers of the machine have bricks of the same name.
+        # Use the pid file, because other containers on this machine have brick processes with the same name.
         ground.on(aim.victim, f"for file in {_brick_pids(ground)}; do kill -{signal} $(cat $file) || true; done")
 
     return act
@@ -95,14 +94,14 @@ def _brick_starts(ground: FaultInjector, aim: Targets) -> None:
 
 
 def _no_unit(_ground: FaultInjector) -> str | None:
-    return "a brick has no unit that could be disabled: glusterd starts it"
+    return "a brick has no unit to disable; glusterd starts it"
 
 
 FAULTS = Faults(
     daemons=(
-        # The bricks live in its control group, and live on without it.
-        Daemon("glusterd", "GlusterFS' management daemon", "glusterd.service", whole=False),
-        Daemon("mount", "the mount of the shared files", "trivet-shared.service"),
+        # The bricks are in glusterd's cgroup, but run independently of it.
+        Daemon("glusterd", "the GlusterFS management daemon", "glusterd.service", whole=False),
+        Daemon("mount", "the shared volume's mount", "trivet-shared.service"),
     ),
     processes=processes,
     damages=damages,

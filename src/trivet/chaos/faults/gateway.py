@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How keepalived is broken."""
+"""Faults for keepalived."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the agent is broken."""
+"""Faults for the node agent."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a service says in which ways it is broken on purpose: its module beside this one."""
+"""The types with which each service declares its faults."""
 
 from __future__ import annotations
 
@@ -9,24 +9,24 @@ from dataclasses import dataclass, field
 from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, Where
 
 SERVICES, DATA = "services", "data"
-"""Groups of scenarios that the services have a share in."""
+"""The scenario groups that services contribute to."""
 FROZEN_SECONDS = 20.0
-"""Until then every verdict has seen it: before that, a healthy one says nothing."""
+"""Health checks need this long to detect a frozen process, so an earlier healthy status is ignored."""
 STOPPED_SECONDS = 20.0
 NO_FAILURE = Goal(failed=0)
 
 
 @dataclass(frozen=True, slots=True)
 class Daemon:
-    """A program of a service, as systemd knows it: killed, frozen, stopped, disabled.
+    """A systemd service to kill, freeze, stop and disable.
 
     Attributes:
-        name: as scenarios are called after it.
-        units: patterns of its unit, of which the first that the node has is meant.
-        goal: of a kill or a stop; a process that hangs has no goal beside the orders.
-        whole: whether all processes of the unit are its own, and are frozen with it.
-        limit: seconds that it may take until the verdict is healthy.
-        optional: whether a lab may be without it.
+        name: used in the scenario names.
+        units: space-separated unit patterns. The first unit that exists on the node is used.
+        goal: applies to every scenario but the freeze, which only must not lose orders.
+        whole: freeze all of the unit's processes instead of only the main one.
+        limit: seconds allowed for the lab to become healthy again.
+        optional: whether a lab may lack this service.
     """
 
     name: str
@@ -45,12 +45,12 @@ def _none() -> Iterator[Scenario]:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Faults:
-    """The ways in which a service is broken.
+    """The faults of one service.
 
     Attributes:
-        daemons: its units.
-        processes: the same for what has no unit.
-        damages: state of its own that contradicts itself.
+        daemons: its systemd units.
+        processes: scenarios for its processes that have no unit.
+        damages: scenarios that corrupt its state.
     """
 
     daemons: tuple[Daemon, ...] = ()
@@ -59,7 +59,7 @@ class Faults:
 
 
 def script(command: str) -> Act:
-    """A shell script on the victim."""
+    """Return an action that runs a shell script on the target node."""
 
     def act(ground: FaultInjector, aim: Targets) -> None:
         ground.on(aim.victim, command)

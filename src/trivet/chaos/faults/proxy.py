@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How HAProxy is broken."""
+"""Faults for HAProxy."""
 
 from __future__ import annotations
 

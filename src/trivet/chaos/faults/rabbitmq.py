@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a broker is broken. Outages and partitions of the whole environment strike it too."""
+"""Faults for RabbitMQ. The power and network scenarios affect it too."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How Redis and Sentinel are broken, and who is primary."""
+"""Faults for Redis and Sentinel."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, W
 from trivet.node.specs.host import NODE_FILE
 from trivet.node.specs.redis import DATA_DIRECTORY, ENGINE, INSTANCES
 
-# systemd waits for some seconds before it starts it again.
+# The script has time to corrupt the files, because systemd waits a few seconds before a restart.
 SESSION_LOG = DATA_DIRECTORY.default / "session/appendonlydir"
 DAMAGE_SESSION = f"""\
 systemctl kill --signal=KILL redis-session
@@ -26,12 +26,11 @@ systemctl start redis-session
 
 
 def damages() -> Iterator[Scenario]:
-    """Two primaries of each instance, and a damaged copy."""
     for instance, where in (("cache", Where.CACHE_REPLICA), ("session", Where.SESSION_REPLICA)):
         yield Scenario(
             f"redis-{instance}-two-primaries",
             DATA,
-            f"{where} made a second primary behind Sentinel's back, with writes of its own",
+            f"promote {where} without Sentinel and write to it",
             where,
             _second_primary(instance),
             mend=script(f"systemctl restart redis-{instance}"),
@@ -39,10 +38,10 @@ def damages() -> Iterator[Scenario]:
     yield Scenario(
         "redis-session-damaged",
         DATA,
-        f"{Where.SESSION_REPLICA} killed, its append-only file overwritten with noise",
+        f"kill {Where.SESSION_REPLICA} and corrupt its append-only file",
         Where.SESSION_REPLICA,
         script(DAMAGE_SESSION),
-        # A whole copy of what the primary holds.
+        # Forces a full resync from the primary.
         mend=script(MEND_SESSION),
     )
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the search engine is broken."""
+"""Faults for the search engine."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How nginx and PHP-FPM are broken."""
+"""Faults for nginx and PHP-FPM."""
 
 from __future__ import annotations
 

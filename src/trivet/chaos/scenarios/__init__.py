@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All scenarios, each group in a module of its own: what lives where is the folder."""
+"""All chaos scenarios, with one module per group."""
 
 from __future__ import annotations
 
@@ -15,23 +15,23 @@ GROUPS = (services, power, outage, network, resources, data)
 
 
 def catalogue() -> tuple[Scenario, ...]:
-    """Every scenario, in the order of a whole run."""
+    """Return all scenarios in run order."""
     return tuple(scenario for group in GROUPS for scenario in group.scenarios())
 
 
 def chosen(words: Sequence[str]) -> tuple[Scenario, ...]:
-    """The scenarios that the words name: names, patterns such as ``kill-*``, or groups; without words all.
+    """Select scenarios by name, by a pattern such as ``kill-*``, or by group. Select all if none is given.
 
     Raises:
-        InputError: when a word names none.
+        InputError: a name, pattern or group matches no scenario.
     """
-    every = catalogue()
+    all_scenarios = catalogue()
     if not words:
-        return every
+        return all_scenarios
     names: set[str] = set()
-    for word in (deprecated.SCENARIOS.get(given, given) for given in words):
-        found = {item.name for item in every if word == item.group or fnmatchcase(item.name, word)}
-        if not found:
-            raise InputError(f"there is no scenario {word!r}", "trivet test chaos LAB --list")
-        names |= found
-    return tuple(item for item in every if item.name in names)
+    for selector in (deprecated.SCENARIOS.get(name, name) for name in words):
+        matches = {item.name for item in all_scenarios if selector == item.group or fnmatchcase(item.name, selector)}
+        if not matches:
+            raise InputError(f"no scenario matches {selector!r}", "trivet test chaos LAB --list")
+        names |= matches
+    return tuple(item for item in all_scenarios if item.name in names)

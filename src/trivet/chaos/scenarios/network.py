@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes stop hearing each other, or hear badly. Clients on the lab's machine reach every node all the time.
+"""Network partitions, packet loss and latency between nodes. Clients on the lab host can always reach every node.
 
-What containers on one bridge send each other is seen by nftables of family ``bridge`` only. What the machine itself
-sends and gets does not pass the hook ``forward``, so that clients, SSH and the package cache are never touched.
+Only nftables rules of the ``bridge`` family see traffic between containers. The host's own traffic does not pass the
+``forward`` hook, so these rules never affect clients, SSH or the package cache.
 """
 
 from __future__ import annotations
@@ -20,17 +20,16 @@ DELAY_MILLISECONDS = 200
 
 
 def scenarios() -> Iterator[Scenario]:
-    """Partitions, then loss and latency in one direction."""
     for name, sentence, where, inject in (
-        ("partition-1-2", f"{Where.WRITER} and the two others do not hear each other", Where.WRITER, _cut_off),
-        ("partition-1-1-1", "no node hears another", Where.ALL, _all_apart),
-        ("loss", f"{LOSS_PERCENT} % of what {Where.WRITER} sends the others is lost", Where.WRITER, _lossy),
+        ("partition-1-2", f"partition {Where.WRITER} from the other two nodes", Where.WRITER, _cut_off),
+        ("partition-1-1-1", "partition every node from the others", Where.ALL, _all_apart),
+        ("loss", f"drop {LOSS_PERCENT} % of the packets from {Where.WRITER} to its peers", Where.WRITER, _lossy),
     ):
         yield Scenario(name, GROUP, sentence, where, inject, _whole_again, LASTS_SECONDS, LIMIT_SECONDS)
     yield Scenario(
         "latency",
         GROUP,
-        f"what {Where.WRITER} sends, to clients too, takes {DELAY_MILLISECONDS} ms longer",
+        f"delay all packets from {Where.WRITER} by {DELAY_MILLISECONDS} ms, including those to clients",
         Where.WRITER,
         _late,
         _in_time,
@@ -41,14 +40,14 @@ def scenarios() -> Iterator[Scenario]:
 
 
 def ruleset(table: str, rules: Sequence[str]) -> str:
-    """A table of the suite's own with rules on what one port of a bridge sends to another; replaces an earlier one."""
+    """Return an nftables script that replaces the table with these bridge forwarding rules."""
     name = f"table bridge {table}"
     chain = "chain forward { type filter hook forward priority 0; policy accept; " + "; ".join(rules) + "; }"
     return f"{name}\ndelete {name}\n{name} {{ {chain}; }}\n"
 
 
 def between(groups: Sequence[Sequence[str]], verdict: str = "drop") -> list[str]:
-    """A rule for each ordered pair of groups of ports: what one sends the other."""
+    """Return one rule for each ordered pair of port groups."""
     rules = []
     for sender in groups:
         for receiver in groups:

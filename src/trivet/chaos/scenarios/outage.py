@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The database is down on every node while the machines run: nobody is left whom a member could join."""
+"""Database outages: MariaDB is down on every node, so there is no primary component to join."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ RECOVERY_SECONDS = 300.0
 CLOSED_SECONDS = 60.0
 WITHOUT_HUMAN = Goal(order_gap=90)
 
-# Without the saved view the members do not find each other by themselves (pc.recovery): the agents must elect one.
+# Deleting the saved view disables pc.recovery, so the agents must hold an election.
 KILL_AND_FORGET = f"""\
 systemctl kill --signal=KILL --kill-whom=main mariadb
 rm -f {DATA_DIRECTORY.default}/gvwstate.dat
@@ -22,11 +22,10 @@ rm -f {DATA_DIRECTORY.default}/gvwstate.dat
 
 
 def scenarios() -> Iterator[Scenario]:
-    """Stopped in order, killed at once, and stopped while one machine is missing."""
     yield Scenario(
         "galera-all-stopped",
         GROUP,
-        "MariaDB of all three nodes stopped, one after the other",
+        "stop MariaDB on all three nodes, one at a time",
         Where.ALL,
         _stop_all,
         limit=RECOVERY_SECONDS,
@@ -36,7 +35,7 @@ def scenarios() -> Iterator[Scenario]:
     yield Scenario(
         "galera-all-killed",
         GROUP,
-        "MariaDB of all three nodes killed, their saved view lost",
+        "kill MariaDB on all three nodes and delete their saved views",
         Where.ALL,
         _kill_all,
         limit=RECOVERY_SECONDS,
@@ -46,7 +45,7 @@ def scenarios() -> Iterator[Scenario]:
     yield Scenario(
         "galera-member-missing",
         GROUP,
-        "one machine's power cut for good, then MariaDB of the two others stopped",
+        "power off one node permanently, then stop MariaDB on the other two",
         Where.ALL,
         _stop_without_the_last,
         limit=CLOSED_SECONDS,
@@ -73,11 +72,11 @@ def _stop_without_the_last(ground: FaultInjector, aim: Targets) -> None:
 
 
 def _power_on(ground: FaultInjector, aim: Targets) -> None:
-    """With the missing member all have reported, and the agents do the rest."""
+    """Start the missing node. Once all members have reported, the agents recover the cluster."""
     ground.power_on(aim.victims)
 
 
 def _begin_anew(ground: FaultInjector, aim: Targets) -> None:
-    """End every server that is left, however it hangs: the agents begin anew, with all positions known."""
+    """Kill and stop every remaining server, so that the agents can hold a new election."""
     for node in aim.victims:
         ground.on(node, "systemctl kill --signal=KILL mariadb; systemctl stop mariadb", seconds=STOP_SECONDS)

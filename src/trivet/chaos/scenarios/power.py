@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The power of machines is cut, and comes back."""
+"""Power loss of one node or of all nodes."""
 
 from __future__ import annotations
 
@@ -15,15 +15,14 @@ ALL_NODES = Goal(orders_again=90)
 
 
 def scenarios() -> Iterator[Scenario]:
-    """One node by what it holds, and all three at once."""
     for name, where in (
         ("power-off-quiet", Where.QUIET),
         ("power-off-writer", Where.WRITER),
         ("power-off-session-primary", Where.SESSION_PRIMARY),
     ):
-        sentence = f"power of {where} cut, back after {OFF_SECONDS:g} s"
+        sentence = f"power off {where} for {OFF_SECONDS:g} s"
         yield _scenario(name, sentence, where, ONE_NODE)
-    sentence = f"power of all three nodes cut at once, back after {OFF_SECONDS:g} s"
+    sentence = f"power off all three nodes at once for {OFF_SECONDS:g} s"
     yield _scenario("power-off-all", sentence, Where.ALL, ALL_NODES)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node runs out of disk or memory, or of the right time."""
+"""A full disk, exhausted memory or a wrong clock on one node."""
 
 from __future__ import annotations
 
@@ -18,23 +18,22 @@ EATER = "trivet-chaos-memory"
 EATER_SECONDS = 60
 FULL = ("Disk quota exceeded", "No space left on device")
 KILLED = ("result: oom-kill", "result: signal", "code=killed/status=KILL")
-"""What systemd-run says of a program that the kernel has killed, and not of one that ended or ran out of its time."""
+"""systemd-run output that indicates a kill by the kernel, as opposed to a normal exit or a timeout."""
 
 NO_OWN_CLOCK = (
-    "containers have the machine's clock: time namespaces cover CLOCK_MONOTONIC and CLOCK_BOOTTIME and not "
-    "CLOCK_REALTIME, and a preloaded library would turn the clock of single programs and not of the node"
+    "containers share the host's clock: time namespaces cover CLOCK_MONOTONIC and CLOCK_BOOTTIME but not "
+    "CLOCK_REALTIME, and a preloaded library would affect single programs instead of the whole node"
 )
 
 
 def scenarios() -> Iterator[Scenario]:
-    """Disk full on a reader and on the writer; memory exhausted; a clock that is off."""
     for name, where in (("disk-full-reader", Where.READER), ("disk-full-writer", Where.WRITER)):
-        sentence = f"disk of {where} full for {LASTS_SECONDS:g} s"
+        sentence = f"fill the disk of {where} for {LASTS_SECONDS:g} s"
         yield Scenario(name, GROUP, sentence, where, _fill, _room, LASTS_SECONDS, LIMIT_SECONDS, mend=_restart_failed)
     yield Scenario(
         "memory-exhausted",
         GROUP,
-        f"memory of {Where.READER} exhausted until the kernel kills the largest process",
+        f"exhaust the memory of {Where.READER} until the kernel kills the largest process",
         Where.READER,
         _eat,
         _full_up,
@@ -45,19 +44,19 @@ def scenarios() -> Iterator[Scenario]:
     yield Scenario(
         "clock-off",
         GROUP,
-        "the clock of a node 10 minutes off",
+        "shift a node's clock by 10 minutes",
         Where.QUIET,
         _nothing,
-        obstacle=lambda _ground: NO_OWN_CLOCK,
+        obstacle=lambda _injector: NO_OWN_CLOCK,
     )
 
 
 def _fill(ground: FaultInjector, aim: Targets) -> None:
     ground.limit_disk(aim.victim, ROOM_MIB)
-    said = ground.on(aim.victim, f"LC_ALL=C dd if=/dev/zero of={BALLAST} bs=1M count={MOST_MIB} 2>&1; true")
-    if not any(words in said for words in FULL):
+    output = ground.on(aim.victim, f"LC_ALL=C dd if=/dev/zero of={BALLAST} bs=1M count={MOST_MIB} 2>&1; true")
+    if not any(marker in output for marker in FULL):
         raise NotBroken(
-            f"{aim.victim} has {ROOM_MIB} MiB left and was given {MOST_MIB}, but its disk is not full: {said}"
+            f"the disk of {aim.victim} is not full after writing {MOST_MIB} MiB with {ROOM_MIB} MiB free: {output}"
         )
 
 
@@ -67,16 +66,16 @@ def _room(ground: FaultInjector, aim: Targets) -> None:
 
 
 def _eat(ground: FaultInjector, aim: Targets) -> None:
-    most_mib = 2 * ground.memory_mib(aim.victim)
-    program = f"eaten = [b'x' * 2**24 for _ in range({most_mib // 16})]"
+    allocation_mib = 2 * ground.memory_mib(aim.victim)
+    program = f"blocks = [b'x' * 2**24 for _ in range({allocation_mib // 16})]"
     command = (
         f"systemd-run --collect --wait --unit={EATER} --property=RuntimeMaxSec={EATER_SECONDS} "
         f'python3 -c "{program}" 2>&1; true'
     )
-    # The kernel kills the eater at last, whomever it killed before.
-    said = ground.on(aim.victim, command, seconds=2 * EATER_SECONDS)
-    if not any(words in said for words in KILLED):
-        raise NotBroken(f"{aim.victim} was asked for {most_mib} MiB, but its memory was not exhausted: {said}")
+    # The kernel may kill other processes first, but eventually kills this one.
+    output = ground.on(aim.victim, command, seconds=2 * EATER_SECONDS)
+    if not any(marker in output for marker in KILLED):
+        raise NotBroken(f"allocating {allocation_mib} MiB did not exhaust the memory of {aim.victim}: {output}")
 
 
 def _full_up(ground: FaultInjector, aim: Targets) -> None:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One service of one node is killed, stops answering, is stopped, or is stopped for good.
+"""Kill, freeze, stop or disable one service on one node.
 
-Nobody but the node itself and its agents starts it again: the suite only waits, and enables what it has disabled.
+systemd or the agents must restart it. The test only waits, and re-enables a unit that it disabled.
 """
 
 from __future__ import annotations
@@ -15,14 +15,10 @@ from trivet.chaos.scenario import Act, FaultInjector, Goal, Scenario, Targets, p
 GROUP = SERVICES
 
 
-KINDS = ("kill", "freeze", "stop", "disable")
-
-
 ORDER = ("web", "cache", "proxy", "gateway", "dns", "database", "redis", "search", "rabbitmq", "files", "host")
 
 
 def scenarios() -> Iterator[Scenario]:
-    """Every kind for every unit of a service, and for the processes that have none."""
     for service in ORDER:
         for daemon in FAULTS[service].daemons:
             yield from _of_daemon(daemon)
@@ -41,19 +37,19 @@ def _of_daemon(daemon: Daemon) -> Iterator[Scenario]:
             obstacle=_absent(daemon),
         )  # fmt: skip
 
-    yield scenario("kill", "kill -9 of", _unit(daemon, "systemctl kill --signal=KILL --kill-whom=main $unit"))
+    yield scenario("kill", "send SIGKILL to", _unit(daemon, "systemctl kill --signal=KILL --kill-whom=main $unit"))
     whom = "all" if daemon.whole else "main"
     yield scenario(
         "freeze",
-        "SIGSTOP of",
+        "send SIGSTOP to",
         _unit(daemon, f"systemctl kill --signal=STOP --kill-whom={whom} $unit"),
         lasts=FROZEN_SECONDS,
         goal=Goal(),
     )
-    yield scenario("stop", "stop of", _unit(daemon, "systemctl stop $unit"), lasts=STOPPED_SECONDS)
+    yield scenario("stop", "stop", _unit(daemon, "systemctl stop $unit"), lasts=STOPPED_SECONDS)
     yield scenario(
         "disable",
-        "stop and disable of",
+        "stop and disable",
         _unit(daemon, "systemctl disable --quiet --now $unit"),
         _unit(daemon, "systemctl enable --quiet $unit"),
         STOPPED_SECONDS,
@@ -61,18 +57,18 @@ def _of_daemon(daemon: Daemon) -> Iterator[Scenario]:
 
 
 def _absent(daemon: Daemon) -> Callable[[FaultInjector], str | None]:
-    """Why a lab cannot have the scenario: it may do without the service."""
+    """Return a check that skips the scenario if the lab lacks an optional service."""
     patterns = " ".join(f"'{pattern}'" for pattern in daemon.units.split())
-    look = f"systemctl list-unit-files --plain --no-legend {patterns} || true"
+    list_units = f"systemctl list-unit-files --plain --no-legend {patterns} || true"
 
     def obstacle(ground: FaultInjector) -> str | None:
-        return None if ground.on(ground.nodes[0], look).strip() else f"the lab has no {daemon.title}"
+        return None if ground.on(ground.nodes[0], list_units).strip() else f"the lab has no {daemon.title}"
 
     return obstacle if daemon.optional else possible
 
 
 def _unit(daemon: Daemon, command: str) -> Act:
-    """A command about the service's unit, as ``$unit``."""
+    """Return an action that runs a command with ``$unit`` set to the service's unit."""
     patterns = " ".join(f"'{pattern}'" for pattern in daemon.units.split())
     script = (
         f"unit=$(systemctl list-unit-files --plain --no-legend {patterns} | sed -n '1s/ .*//p')\n"
