@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Measures whether an application keeps serving while its platform is being changed."""
+"""A load generator that measures whether an application stays available while its platform changes."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`python -m trivet.probe URL…`: the probe in a process of its own, telling what it sees as JSON lines.
+"""`python -m trivet.probe URL…`: run the probe as a process that writes its events as JSON lines.
 
-SIGINT, SIGTERM or the end of the control input end the load; answers in flight are waited for and the orders
-verified. A second signal cuts that short. Either way the last line is the report.
-Exit status: 0 nothing failed, 1 something did, 2 the probe could not begin.
+SIGINT, SIGTERM or the end of the control input stops the load. The probe then waits for in-flight requests and verifies
+the orders, unless a second signal arrives. The last line is always the report.
+Exit status: 0 if nothing failed, 1 if something failed, 2 if the probe could not start.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 async def _run(settings: ProbeSettings, events: TextIO, control: bool) -> ProbeReport:
     def listen(event: Json) -> None:
-        # Whole lines, at once: whoever follows the file never waits for a buffer to fill.
+        # Flush each complete line, so that a reader following the file sees it immediately.
         events.write(json.dumps(event, separators=(",", ":")) + "\n")
         events.flush()
 
@@ -63,7 +63,7 @@ async def _run(settings: ProbeSettings, events: TextIO, control: bool) -> ProbeR
 
 
 class _Interruption:
-    """The first signal ends the load, the next one the waiting as well."""
+    """Signal handler: the first signal stops the load, and the second also skips the waiting."""
 
     def __init__(self, probe: Probe) -> None:
         self._probe = probe
@@ -77,9 +77,9 @@ class _Interruption:
 
 
 def _follow(loop: asyncio.AbstractEventLoop, probe: Probe) -> None:
-    """Obey standard input until it ends, which stops the load: without its owner the probe has no purpose.
+    """Execute commands from standard input. At end of input the parent process is gone, so stop the load.
 
-    os.read, since a thread that waits in sys.stdin would hold its lock while the interpreter shuts down.
+    Uses os.read, because a thread blocked on sys.stdin would hold its lock during interpreter shutdown.
     """
     pending = b""
     while data := os.read(0, 4096):
@@ -96,7 +96,7 @@ def _follow(loop: asyncio.AbstractEventLoop, probe: Probe) -> None:
 
 
 def _call(loop: asyncio.AbstractEventLoop, action: Callable[[], None]) -> None:
-    with contextlib.suppress(RuntimeError):  # the run may have ended meanwhile
+    with contextlib.suppress(RuntimeError):  # the event loop may already be closed
         loop.call_soon_threadsafe(action)
 
 

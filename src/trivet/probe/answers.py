@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Judging answers: what every contract expects of a status and of JSON."""
+"""Response checks shared by all workloads."""
 
 from __future__ import annotations
 
@@ -15,11 +15,7 @@ _KINDS = {3: FailureKind.STATUS_3XX, 4: FailureKind.STATUS_4XX}
 
 
 def check_ok(response: Response) -> Response:
-    """The response itself.
-
-    Raises:
-        RequestFailed: Its status is not 2xx.
-    """
+    """Return the response. Raise RequestFailed unless its status is 2xx."""
     if 200 <= response.status < 300:
         return response
     kind = _KINDS.get(response.status // 100, FailureKind.STATUS_5XX)
@@ -27,30 +23,22 @@ def check_ok(response: Response) -> Response:
 
 
 def json_of(response: Response, expected: type[Value]) -> Value:
-    """The JSON value of a response.
-
-    Raises:
-        RequestFailed: Its status is not 2xx, or its body is no JSON of the expected type.
-    """
+    """Parse a JSON response. Raise RequestFailed unless it is a 2xx with a value of the expected type."""
     check_ok(response)
     try:
         value = json.loads(response.body)
     except ValueError:
         value = None
     if not isinstance(value, expected) or isinstance(value, bool):
-        raise RequestFailed(FailureKind.BAD_BODY, f"not the JSON that was asked for: {excerpt(response)}")
+        raise RequestFailed(FailureKind.BAD_BODY, f"response is not the expected JSON: {excerpt(response)}")
     return value
 
 
 def text_of(response: Response) -> str:
-    """The text of a page.
-
-    Raises:
-        RequestFailed: Its status is not 2xx.
-    """
+    """Decode a response body. Raise RequestFailed unless its status is 2xx."""
     return check_ok(response).body.decode("utf-8", "replace")
 
 
 def excerpt(response: Response) -> str:
-    """The beginning of a body, for a message."""
+    """Return the start of the body, for error messages."""
     return repr(response.body[:120].decode("utf-8", "replace"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Settings as command-line arguments and back: how they travel to the probe's own process."""
+"""Convert probe settings to and from the command line of the probe process."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from trivet.probe.settings import ProbeSettings
 from trivet.probe.workloads import CONTRACTS, DEFAULT, contract_named
 
 _NUMBERS = (
-    ("rate", float, "requests per second, all URLs together"),
-    ("duration", float, "seconds until the load ends by itself"),
-    ("timeout", float, "seconds from a request's scheduled start until it counts as failed"),
-    ("connect-timeout", float, "seconds for one connection"),
-    ("clients", int, "virtual clients in normal times"),
-    ("max-in-flight", int, "most requests at once"),
-    ("verify-timeout", float, "seconds that replication of the orders may take"),
-    ("seed", int, "makes the order of requests repeatable"),
+    ("rate", float, "requests per second, across all URLs"),
+    ("duration", float, "seconds to run the load"),
+    ("timeout", float, "request timeout in seconds, counted from the scheduled start"),
+    ("connect-timeout", float, "connection timeout in seconds"),
+    ("clients", int, "number of virtual clients under normal load"),
+    ("max-in-flight", int, "maximum number of concurrent requests"),
+    ("verify-timeout", float, "seconds to wait for orders to replicate"),
+    ("seed", int, "random seed, for a repeatable request sequence"),
 )
 
 
@@ -30,25 +30,27 @@ class _Parser(argparse.ArgumentParser):
 
 
 def parser() -> argparse.ArgumentParser:
-    """The parser of `python -m trivet.probe`; a bad argument raises InputError."""
+    """Build the parser for `python -m trivet.probe`. It raises InputError for an invalid argument."""
     defaults = {entry.name: entry.default for entry in fields(ProbeSettings)}
-    parse = _Parser(prog="python -m trivet.probe", description=__doc__, allow_abbrev=False)
-    parse.add_argument("urls", nargs="+", metavar="URL", help="base URLs of the application, asked in turn")
+    result = _Parser(prog="python -m trivet.probe", description=__doc__, allow_abbrev=False)
+    result.add_argument("urls", nargs="+", metavar="URL", help="base URLs of the application, used round-robin")
     for name, kind, text in _NUMBERS:
-        parse.add_argument(f"--{name}", type=kind, default=defaults[_attribute(name)], help=text)
-    parse.add_argument("--verify", default="", metavar="URL,…", help="where to look up the orders afterwards")
-    parse.add_argument("--host", help="Host header, where the URLs are bare addresses")
-    parse.add_argument("--insecure", action="store_true", help="do not verify certificates")
-    parse.add_argument("--phase", default="before", help="name of the first phase")
-    parse.add_argument("--contract", default=DEFAULT, metavar="NAME", help=f"one of {', '.join(CONTRACTS)}")
-    parse.add_argument("--weights", default="", metavar="NAME=NUMBER,…", help="weights of the mix")
-    parse.add_argument("--events", default="-", metavar="FILE", help="where the JSON lines go")
-    parse.add_argument("--control", action="store_true", help="obey standard input: mark NAME, stop, hurry")
-    return parse
+        result.add_argument(f"--{name}", type=kind, default=defaults[_attribute(name)], help=text)
+    result.add_argument("--verify", default="", metavar="URL,…", help="URLs at which to verify the orders afterwards")
+    result.add_argument("--host", help="Host header to send if the URLs are IP addresses")
+    result.add_argument("--insecure", action="store_true", help="do not verify certificates")
+    result.add_argument("--phase", default="before", help="name of the first phase")
+    result.add_argument("--contract", default=DEFAULT, metavar="NAME", help=f"workload: one of {', '.join(CONTRACTS)}")
+    result.add_argument("--weights", default="", metavar="NAME=NUMBER,…", help="weights of the request mix")
+    result.add_argument("--events", default="-", metavar="FILE", help="file for the JSON event lines")
+    result.add_argument(
+        "--control", action="store_true", help="read commands from standard input: mark NAME, stop, hurry"
+    )
+    return result
 
 
 def settings_from(parsed: argparse.Namespace) -> ProbeSettings:
-    """:raises InputError: for settings that cannot be."""
+    """Build the settings. Raise InputError if they are invalid."""
     numbers = {_attribute(name): getattr(parsed, _attribute(name)) for name, _, _ in _NUMBERS}
     return ProbeSettings(
         urls=tuple(parsed.urls),
@@ -63,7 +65,7 @@ def settings_from(parsed: argparse.Namespace) -> ProbeSettings:
 
 
 def arguments_of(settings: ProbeSettings) -> list[str]:
-    """The inverse of `settings_from`."""
+    """Convert settings to arguments; the inverse of `settings_from`."""
     arguments = [f"--{name}={getattr(settings, _attribute(name))}" for name, _, _ in _NUMBERS]
     arguments += [f"--verify={','.join(settings.verify_urls)}", f"--phase={settings.phase}"]
     arguments.append(f"--contract={settings.contract}")
@@ -76,31 +78,23 @@ def arguments_of(settings: ProbeSettings) -> list[str]:
 
 
 def parse_weights(text: str) -> dict[str, float]:
-    """Weights such as `cart=20,order=10`; what is not named weighs nothing, an empty text is the contract's own mix.
-
-    Raises:
-        InputError: for something that is not a number.
-    """
+    """Parse weights such as `cart=20,order=10`. Omitted kinds get weight 0; empty text selects the default mix."""
     weights = {}
     for part in text.split(",") if text else ():
         name, _, number = part.partition("=")
         try:
             weights[name] = float(number)
         except ValueError:
-            raise InputError(f"{part!r} is not a weight; it takes NAME=NUMBER") from None
+            raise InputError(f"{part!r} is not a valid weight; expected NAME=NUMBER") from None
     return weights
 
 
 def mix_of(text: str, contract: str) -> Mapping[str, float]:
-    """The weights of a contract's mix of that name, or weights themselves.
-
-    Raises:
-        InputError: it is neither.
-    """
+    """Resolve the name of a workload's mix, or explicit weights. Raise InputError if the text is neither."""
     mixes = contract_named(contract).mixes
     if text and "=" not in text and text not in mixes:
-        takes = " or ".join([*mixes, "weights such as home=10,product=30"])
-        raise InputError(f"contract {contract} has no mix {text!r}; it takes {takes}")
+        choices = " or ".join([*mixes, "weights such as home=10,product=30"])
+        raise InputError(f"workload {contract} has no mix {text!r}; use {choices}")
     return mixes.get(text) or parse_weights(text)
 
 

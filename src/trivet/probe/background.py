@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The probe in a process of its own, so that whatever the caller does cannot disturb its timing."""
+"""Run the probe in a separate process, so that the caller's work cannot affect its timing."""
 
 from __future__ import annotations
 
@@ -26,19 +26,16 @@ SPARE_SECONDS = 30.0
 
 
 class BackgroundProbe:
-    """Runs `python -m trivet.probe` and reads what it writes.
+    """Runs `python -m trivet.probe` and reads its events.
 
-    The process is in a session of its own: Ctrl-C reaches the caller alone, who then calls `stop` and still
-    gets the whole report. When the caller dies the probe stops by itself.
+    The process has its own session, so Ctrl-C reaches only the caller, which can then call `stop` and get the full
+    report. The probe stops by itself if the caller dies.
 
-    Not thread-safe: call it from one thread, or guard it.
+    Not thread-safe.
     """
 
     def __init__(self, settings: ProbeSettings, events: Path) -> None:
-        """`events` is the file that the JSON lines are written to; an old one is replaced.
-
-        What the process says on standard error goes beside it, under the suffix `.err`.
-        """
+        """Write events to the file `events`, replacing it, and standard error to the same path with suffix `.err`."""
         self.events = events
         self._settings = settings
         self._process: subprocess.Popen[bytes] | None = None
@@ -49,22 +46,22 @@ class BackgroundProbe:
         self._report: ProbeReport | None = None
 
     def start(self) -> None:
-        """Start the process and wait until the load runs.
+        """Start the process and wait until the load is running.
 
         Raises:
-            ProbeError: when there is no shop to probe, in the probe's own words.
+            ProbeError: the probe did not start, for example because it found no shop.
         """
         if self._process is not None:
-            raise RuntimeError("the probe was started before")
+            raise RuntimeError("the probe has already been started")
         self.events.parent.mkdir(parents=True, exist_ok=True)
         self.events.write_bytes(b"")
         command = [sys.executable, "-m", "trivet.probe", f"--events={self.events}", "--control"]
-        with self._words.open("wb") as words:
+        with self._words.open("wb") as stderr:
             self._process = subprocess.Popen(
                 [*command, *arguments_of(self._settings)],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.DEVNULL,
-                stderr=words,
+                stderr=stderr,
                 env={**os.environ, "PYTHONPATH": _python_path()},
                 start_new_session=True,
                 bufsize=0,
@@ -78,29 +75,28 @@ class BackgroundProbe:
 
     @property
     def running(self) -> bool:
-        """Whether the process is there; it ends by itself after the set duration."""
+        """Whether the process is running. It exits after the configured duration."""
         return self._process is not None and self._process.poll() is None
 
     def live(self) -> LiveFigures:
-        """The latest figures, at most a second old. Never waits."""
+        """Return the latest statistics, at most a second old. Never blocks."""
         self._read_events()
         return self._live
 
     def mark(self, phase: str) -> None:
-        """Requests that are due from now on belong to `phase`. Ignored once the run has ended."""
+        """Assign requests scheduled from now on to `phase`. Ignored after the run has ended."""
         if not phase or not phase.isprintable():
-            raise ValueError(f"{phase!r} is not a name for a phase")
+            raise ValueError(f"{phase!r} is not a valid phase name")
         self._command(f"mark {phase}")
 
     def stop(self, *, hurry: bool = False) -> ProbeReport:
-        """End the load, wait for the report and return it; again the same one when called again.
+        """Stop the load and return the report. Later calls return the same report.
 
-        The answers in flight and the verification may take as long as the settings say. An interruption
-        (KeyboardInterrupt) while waiting leaves the process running: call again, perhaps with `hurry`,
-        which cuts the waiting short.
+        Waits for in-flight requests and order verification, unless `hurry` is set. After a KeyboardInterrupt the
+        process is still running, and this can be called again.
 
         Raises:
-            ProbeError: when the process died without a report.
+            ProbeError: the process exited without a report.
         """
         if self._report is not None:
             return self._report
@@ -114,7 +110,7 @@ class BackgroundProbe:
         self._read_events()
         try:
             if self._report is None:
-                raise ProbeError(f"the probe ended without a report: {self._last_words()}")
+                raise ProbeError(f"the probe exited without a report: {self._last_words()}")
         finally:
             self._release()
         return self._report
@@ -145,7 +141,7 @@ class BackgroundProbe:
             lines.seek(self._position)
             for line in lines:
                 if not line.endswith(b"\n"):
-                    break  # half written: read it next time
+                    break  # incomplete line: read it next time
                 self._position += len(line)
                 self._note(json.loads(line))
 
@@ -164,12 +160,12 @@ class BackgroundProbe:
     def _command(self, line: str) -> None:
         if self._process is None or self._process.stdin is None:
             raise RuntimeError("the probe was not started")
-        with contextlib.suppress(BrokenPipeError):  # it may have ended: its report is there to be read
+        with contextlib.suppress(BrokenPipeError):  # it may have exited after writing its report
             self._process.stdin.write(line.encode() + b"\n")
 
     def _last_words(self) -> str:
-        words = self._words.read_text("utf-8", "replace").strip()
-        return words.splitlines()[-1].removeprefix("probe: ") if words else "no message"
+        output = self._words.read_text("utf-8", "replace").strip()
+        return output.splitlines()[-1].removeprefix("probe: ") if output else "no message"
 
     def _kill(self) -> None:
         if self._process is not None and self.running:
@@ -186,7 +182,7 @@ class BackgroundProbe:
 
 
 def _python_path() -> str:
-    """The path on which the child finds this very package, also in a checkout that is not installed."""
-    here = str(Path(__file__).resolve().parents[2])
+    """Return a PYTHONPATH with which the child imports this same package, even from an uninstalled checkout."""
+    package_root = str(Path(__file__).resolve().parents[2])
     inherited = os.environ.get("PYTHONPATH", "")
-    return os.pathsep.join(part for part in (here, inherited) if part)
+    return os.pathsep.join(part for part in (package_root, inherited) if part)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How much a shop takes: runs of the probe, each faster than the last, until one is too slow. Pure."""
+"""Measure a shop's capacity by running the probe at increasing rates until a run fails or is too slow. Pure."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ P95_MS = 1000.0
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One run.
+    """The result of one run at a fixed rate.
 
     Attributes:
-        passed: nothing failed or was lost, and p95 was within :data:`P95_MS`.
-        own_lag_ms: as in a report. Where it is large, the probe's machine was the limit.
+        passed: no request failed, no order was lost, and p95 was within :data:`MAX_P95_MS`.
+        own_lag_ms: the probe's own scheduling lag. A large value means that the probe's machine was the bottleneck.
     """
 
     rate: float
@@ -33,7 +33,7 @@ class Step:
 
     @classmethod
     def of(cls, report: ProbeReport, seconds: float) -> Step:
-        """From the report of a load that lasted so long."""
+        """Summarize the report of a run that lasted ``seconds``."""
         total, orders = report.total, report.orders.acknowledged if report.orders else 0
         passed = report.ok and total.latency_ms.p95 <= P95_MS
         hourly = round(orders * 3600 / seconds)
@@ -42,10 +42,11 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Capacity:
-    """All steps, the slowest first.
+    """The results of a capacity test.
 
     Attributes:
-        cores: of the machines that serve the shop; None when nobody said.
+        steps: the runs, in order of increasing rate.
+        cores: the total CPU cores of the shop's machines, if known.
     """
 
     steps: tuple[Step, ...]
@@ -53,16 +54,16 @@ class Capacity:
 
     @property
     def best(self) -> Step | None:
-        """The fastest that passed."""
+        """The passing step with the highest rate."""
         return next((step for step in reversed(self.steps) if step.passed), None)
 
     @property
     def found_limit(self) -> bool:
-        """False when it was ended before a step failed."""
+        """False if the test stopped before a step failed."""
         return bool(self.steps) and not self.steps[-1].passed
 
     def to_json(self) -> dict[str, Any]:
-        """Plain data."""
+        """Return the results as JSON data."""
         best = self.best
         return {
             "rate": best.rate if best else None,
@@ -76,11 +77,7 @@ class Capacity:
 def climb(
     settings: ProbeSettings, run: Callable[[ProbeSettings], ProbeReport | None], told: Callable[[Step], None]
 ) -> tuple[Step, ...]:
-    """Begin with the rate of the settings.
-
-    Args:
-        run: gives None for a run that was broken off.
-    """
+    """Run the probe at increasing rates, starting from the settings' rate. `run` returns None if interrupted."""
     steps: list[Step] = []
     while (report := run(settings)) is not None:
         steps.append(Step.of(report, settings.duration))

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a contract is: which requests the probe makes of a kind of application, and how each answer is judged.
+"""The workload interface: which requests the probe sends to an application, and how it checks the responses.
 
-`trivet.probe.workloads` has one module for each kind of application. Everything else in this room knows operations,
-kinds of request and orders by the names that the contract gives them.
+`trivet.probe.workloads` has one module per kind of application. The rest of the probe knows operations, request kinds
+and orders only by the names that the workload gives them.
 """
 
 from __future__ import annotations
@@ -20,19 +20,19 @@ from trivet.probe.report import Described
 
 Found = TypeVar("Found")
 NoteOrder = Callable[[int, str], None]
-"""Told number and key of an order that was acknowledged."""
+"""Called with the number and key of each acknowledged order."""
 
 
 def _nothing() -> None:
-    """A failed read leaves nothing uncertain."""
+    """The default failure callback: a failed read changes no state."""
 
 
 @dataclass(frozen=True, slots=True)
 class Exchange:
-    """One request and how to judge its answer.
+    """One request and the checks for its response.
 
-    `accept` raises RequestFailed for an answer that is wrong; `failed` notes what a request without a
-    right answer may have done all the same.
+    `accept` raises RequestFailed for a wrong response. `failed` is called after any failure, to record what the request
+    may have changed anyway.
     """
 
     kind: str
@@ -45,27 +45,26 @@ class Exchange:
 
 
 class Session:
-    """What one customer carries from request to request."""
+    """The state that one client keeps between requests."""
 
     def __init__(self) -> None:
         self.cookies: dict[str, str] = {}
 
     @property
     def ready(self) -> bool:
-        """Whether the journey's goal may be asked for."""
+        """Whether the client can perform the journey's goal."""
         return False
 
     @property
     def steps(self) -> int:
-        """How many steps of the journey are done, where it has several."""
+        """The number of journey steps completed."""
         return 0
 
-    def begin_anew(self) -> None:
-        """Leave everything behind, as a new customer."""
+    def reset(self) -> None:
+        """Discard all state, as if this were a new client."""
         self.cookies = {}
 
-    def take_cookies(self, response: Response) -> None:
-        """Keep the cookies of an answer."""
+    def store_cookies(self, response: Response) -> None:
         for cookie in response.cookies:
             name, separator, value = cookie.partition(";")[0].partition("=")
             if separator:
@@ -74,12 +73,12 @@ class Session:
 
 @dataclass(frozen=True, slots=True)
 class Journey:
-    """Two operations of the mix that belong together.
+    """Two related operations, such as filling a cart and placing the order.
 
     Attributes:
-        step: Takes a customer one step towards the goal.
-        goal: What only a customer who is `ready` can do. Where nobody is, a step is taken, and a later slot of either
-            operation makes up for it.
+        step: advances a client toward the goal.
+        goal: needs a `ready` client. If there is none, a step is sent instead, and the goal takes a later slot of
+            either operation.
     """
 
     step: str
@@ -87,36 +86,32 @@ class Journey:
 
 
 class Application(Protocol):
-    """An application as one run found it."""
+    """The application under test, as discovered at the start of a run."""
 
     ledger: Ledger
 
     @property
     def targets(self) -> int:
-        """How many products or pages were found to ask for."""
+        """The number of products or pages that were discovered."""
 
     def new_session(self) -> Session:
-        """A customer who has not been here yet."""
+        """Create the session of a new client."""
 
     def exchange(self, operation: str, session: Session, note_order: NoteOrder) -> Exchange:
-        """The next request of a customer for an operation of the mix."""
+        """Build a client's next request for an operation."""
 
-    async def listed(self, endpoint: Endpoint) -> list[ListedOrder]:
-        """The orders of this run that a node has.
-
-        Raises:
-            RequestFailed: The node could not be asked, or its answer is no list.
-        """
+    async def list_orders(self, endpoint: Endpoint) -> list[ListedOrder]:
+        """List this run's orders on one node. Raise RequestFailed if the request fails or the response is invalid."""
 
 
 @dataclass(frozen=True, slots=True)
 class Search:
-    """What a contract needs to find its application.
+    """The parameters for discovering the application.
 
     Attributes:
-        endpoints: The base URLs; the first that shows the application is enough.
-        timeout: Seconds for one of them.
-        seed: Makes the order of requests repeatable.
+        endpoints: the base URLs. The first at which the application is found is used.
+        timeout: seconds allowed for each endpoint.
+        seed: random seed, for a repeatable request sequence.
     """
 
     endpoints: Sequence[Endpoint]
@@ -126,14 +121,14 @@ class Search:
 
 @dataclass(frozen=True, slots=True)
 class Contract:
-    """One kind of application.
+    """The requests to send to one kind of application.
 
     Attributes:
-        described: What reports say of it.
-        weights: The default mix: the weight of each operation.
-        find: Finds the application. Raises ProbeError when no URL shows it.
-        journey: The operations that belong together, if there are any.
-        mixes: Other weights, by the name that `--mix` takes.
+        described: the workload's description in reports.
+        weights: the default mix, as a weight for each operation.
+        find: discovers the application. Raises ProbeError if it is at none of the URLs.
+        journey: the operations that depend on each other, if any.
+        mixes: alternative weights, by their `--mix` name.
     """
 
     described: Described
@@ -144,28 +139,24 @@ class Contract:
 
     @property
     def name(self) -> str:
-        """What `--contract` takes."""
+        """The name to pass to `--workload`."""
         return self.described.name
 
 
 async def find_first(search: Search, find_at: Callable[[Endpoint], Awaitable[Found]], hint: str) -> Found:
-    """What is found at the first URL that shows the application.
+    """Return the first successful result of `find_at` for the endpoints.
 
     Args:
-        search: The URLs, and how long each may take.
-        find_at: Looks at one URL. Raises RequestFailed when the application is not there.
-        hint: What the operator can do when no URL shows it.
-
-    Raises:
-        ProbeError: No URL shows it.
+        find_at: inspects one endpoint. Raises RequestFailed if the application is not there.
+        hint: advice for the operator, added to the ProbeError that is raised if every endpoint fails.
     """
-    problems = []
+    errors = []
     for endpoint in search.endpoints:
         try:
             async with asyncio.timeout(search.timeout):
                 return await find_at(endpoint)
         except TimeoutError:
-            problems.append(f"{endpoint.url}: no answer within {search.timeout:g} s")
+            errors.append(f"{endpoint.url}: no response within {search.timeout:g} s")
         except RequestFailed as error:
-            problems.append(f"{endpoint.url}: {error}")
-    raise ProbeError(f"no shop to probe: {'; '.join(problems)}. {hint}")
+            errors.append(f"{endpoint.url}: {error}")
+    raise ProbeError(f"found no shop to probe: {'; '.join(errors)}. {hint}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where customers come in: by HTTPS, where HTTP only leads there."""
+"""Determine the application's base URLs: HTTPS if HTTP redirects there, otherwise HTTP."""
 
 from __future__ import annotations
 
@@ -10,18 +10,14 @@ from trivet.probe.failures import RequestFailed
 from trivet.probe.http import Endpoint, get_once
 
 ANSWER_SECONDS = 10.0
-"""For the front page of an application that has just been started."""
+"""Allows for the home page of an application that has just started."""
 
 
 def entrances(addresses: Sequence[str], host: str) -> tuple[str, ...]:
-    """The base URL of an application at each of its addresses.
+    """Return the application's base URL at each gateway address, for the domain name `host`.
 
-    The first address that answers is believed: a proxy, a project's routes and the application itself can each send
-    customers to HTTPS, and all addresses lead to the same. Where none answers, the URLs are those of HTTP.
-
-    Args:
-        addresses: the gateway addresses.
-        host: the name that customers use.
+    The proxy, the project's routes or the application may each redirect to HTTPS, so a request is the only way to know.
+    All addresses behave alike, so the first response decides. If none responds, HTTP is used.
     """
     scheme = asyncio.run(_scheme(addresses, host))
     return tuple(f"{scheme}://{address}" for address in addresses)
@@ -32,9 +28,9 @@ async def _scheme(addresses: Sequence[str], host: str) -> str:
         try:
             async with asyncio.timeout(ANSWER_SECONDS):
                 endpoint = await Endpoint.resolve(f"http://{address}", host=host, insecure=False)
-                answer = await get_once(endpoint, "/", {}, ANSWER_SECONDS)
+                response = await get_once(endpoint, "/", {}, ANSWER_SECONDS)
         except (OSError, TimeoutError, RequestFailed):
             continue
-        secure = 300 <= answer.status < 400 and answer.headers.get("location", "").startswith("https://")
+        secure = 300 <= response.status < 400 and response.headers.get("location", "").startswith("https://")
         return "https" if secure else "http"
     return "http"

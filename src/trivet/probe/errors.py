@@ -7,4 +7,4 @@ from trivet.errors import TrivetError
 
 
 class ProbeError(TrivetError):
-    """The probe could not begin or lost its process; nothing can be said about the shop."""
+    """The probe could not start or its process died, so there is no result for the shop."""

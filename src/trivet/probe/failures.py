@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ways in which a shop can fail its customer, and the exception that carries one of them."""
+"""The kinds of request failure, and the exception that carries one."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ from enum import StrEnum
 
 
 class FailureKind(StrEnum):
-    """What went wrong, as the customer would have seen it."""
+    """How a request failed, from the client's point of view."""
 
     CONNECT_REFUSED = "connect-refused"
     CONNECT_TIMEOUT = "connect-timeout"
     CONNECT_FAILED = "connect-failed"
-    """No route, a TLS handshake that fails, no file descriptor: anything else while connecting."""
+    """Any other connection error, such as no route, a failed TLS handshake or no free file descriptor."""
     TIMEOUT = "timeout"
     RESET = "reset"
     CLOSED_EARLY = "closed-early"
     STATUS_3XX = "status-3xx"
-    """The shop's JSON answers never redirect; a redirect here means that something else answered."""
+    """The shop's JSON endpoints never redirect, so a redirect means that something else responded."""
     STATUS_4XX = "status-4xx"
     STATUS_5XX = "status-5xx"
     BAD_BODY = "bad-body"
@@ -27,7 +27,7 @@ class FailureKind(StrEnum):
 
 
 class RequestFailed(Exception):
-    """One request failed; never retried, always counted."""
+    """A request failed. It is always counted and never retried."""
 
     def __init__(self, kind: FailureKind, detail: str) -> None:
         super().__init__(f"{kind}: {detail}")

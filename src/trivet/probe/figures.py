@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Percentiles and gaps in bounded memory."""
+"""Compute percentiles and availability gaps in bounded memory."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 
 def nearest_rank(ordered: Sequence[float], percent: float) -> float:
-    """The smallest of the ascending values that at least `percent` of them do not exceed; 0.0 of none."""
+    """Return the nearest-rank percentile of sorted values; 0.0 if there are none."""
     return ordered[_rank(len(ordered), percent) - 1] if ordered else 0.0
 
 
@@ -18,10 +18,10 @@ def _rank(count: int, percent: float) -> int:
 
 
 class LatencyHistogram:
-    """Counts of latencies in buckets that are at most 1/128 (0.8 %) wide, from a microsecond upwards.
+    """A latency histogram with a resolution of 1/128 (0.8 %), starting at one microsecond.
 
-    As in HdrHistogram each power of two is cut into equal parts, so memory depends on the spread of the
-    values (some 3,000 buckets from a microsecond to a minute), never on their number.
+    As in HdrHistogram, each power of two is split into equal buckets. Memory depends on the range of the values (about
+    3,000 buckets from a microsecond to a minute), not on their number.
     """
 
     _PARTS_BITS = 7
@@ -32,14 +32,14 @@ class LatencyHistogram:
         self.maximum = 0.0
 
     def add(self, seconds: float) -> None:
-        """Count one latency in seconds; negative ones count as zero."""
+        """Count one latency. Negative values count as zero."""
         bucket = self._bucket(max(0, math.ceil(seconds * 1e6)))
         self._counts[bucket] = self._counts.get(bucket, 0) + 1
         self.count += 1
         self.maximum = max(self.maximum, seconds)
 
     def percentile(self, percent: float) -> float:
-        """Nearest-rank percentile in seconds, never below the exact one and at most 0.8 % + 1 us above it."""
+        """Return the nearest-rank percentile in seconds, rounded up by at most 0.8 % + 1 us."""
         if not self.count:
             return 0.0
         rank = _rank(self.count, percent)
@@ -62,7 +62,7 @@ class LatencyHistogram:
 
 
 class GapTracker:
-    """The longest time without a success, the beginning and the end of the run included."""
+    """Tracks the longest time without a success, including the start and the end of the run."""
 
     def __init__(self) -> None:
         self.longest = 0.0
@@ -70,11 +70,11 @@ class GapTracker:
         self._last = 0.0
 
     def success(self, at: float) -> None:
-        """A success, `at` seconds after the start; later than all before it."""
+        """Record a success `at` seconds after the start. Calls must be in chronological order."""
         if at - self._last > self.longest:
             self.longest, self.since = at - self._last, self._last
         self._last = max(self._last, at)
 
     def finish(self, at: float) -> None:
-        """The run ended: a shop that never came back has a gap up to here."""
+        """End the run. If the shop never recovered, the gap extends to this time."""
         self.success(at)

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A deliberately plain HTTP/1.1 client: no retries, no pool, no redirects.
+"""A minimal HTTP/1.1 client without retries, connection pooling or redirects.
 
-General clients quietly send a request again when a kept-alive connection breaks. A probe must not: that
-broken connection is what it is looking for. Here the caller decides which connection carries which
-request, and each way to fail has a name.
+General-purpose clients silently resend a request when a keep-alive connection breaks, which would hide the failures
+that the probe must count. Here the caller chooses the connection for each request, and each failure has a kind.
 """
 
 from __future__ import annotations
@@ -24,16 +23,16 @@ MAXIMUM_HEAD_BYTES = 64 * 1024
 MAXIMUM_BODY_BYTES = 8 * 1024 * 1024
 TLS_SHUTDOWN_SECONDS = 2.0
 ANY_REQUEST = h11.Request(method="GET", target="/", headers=[("Host", "any")])
-"""h11 reads a response only after a request. All that a probe sends are answered in the same form."""
+"""h11 parses a response only after a request. This placeholder works for every method that the probe uses."""
 
 
 class Malformed(Exception):
-    """The peer's bytes are not an HTTP/1.1 response within the limits of this client."""
+    """The data is not a valid HTTP/1.1 response, or exceeds this client's limits."""
 
 
 @dataclass(frozen=True, slots=True)
 class Endpoint:
-    """One base URL, with its name resolved once: the probe must know which address it talks to."""
+    """A base URL, resolved once so that the probe knows which address it connects to."""
 
     url: str
     address: str
@@ -45,23 +44,23 @@ class Endpoint:
 
     @classmethod
     async def resolve(cls, url: str, *, host: str | None, insecure: bool) -> Self:
-        """Resolve `url`; `host` replaces its name in the Host header and in TLS. Raises OSError."""
+        """Resolve `url`. `host` overrides its name in the Host header and in TLS. Raises OSError."""
         parts = urlsplit(url)
         secure = parts.scheme == "https"
         port = parts.port or (443 if secure else 80)
-        found = await asyncio.get_running_loop().getaddrinfo(parts.hostname, port, type=socket.SOCK_STREAM)
-        # IPv4 first: `localhost` is ::1 first on most machines, and the gateway addresses are IPv4.
-        found.sort(key=lambda entry: entry[0] != socket.AF_INET)
+        addresses = await asyncio.get_running_loop().getaddrinfo(parts.hostname, port, type=socket.SOCK_STREAM)
+        # Prefer IPv4: `localhost` usually resolves to ::1 first, and the gateway addresses are IPv4.
+        addresses.sort(key=lambda entry: entry[0] != socket.AF_INET)
         tls = _tls_context(insecure) if secure else None
         name = host or parts.hostname
         authority = host or parts.netloc.rpartition("@")[2]
-        address = str(found[0][4][0])
+        address = str(addresses[0][4][0])
         return cls(url, address, port, authority, parts.path.rstrip("/"), tls, name if secure else None)
 
     def request(
         self, method: str, target: str, headers: dict[str, str], body: bytes = b"", *, keep_alive: bool
     ) -> bytes:
-        """The bytes of one request to this endpoint."""
+        """Serialize a request to this endpoint."""
         fields = {"Host": self.authority, "User-Agent": "trivet-probe", **headers}
         if not keep_alive:
             fields["Connection"] = "close"
@@ -83,7 +82,7 @@ def _tls_context(insecure: bool) -> ssl.SSLContext:
 
 @dataclass(frozen=True, slots=True)
 class Response:
-    """A complete response; header names are in lower case, repeated headers other than cookies joined."""
+    """A complete response. Header names are lower case, and repeated headers other than cookies are joined."""
 
     status: int
     headers: dict[str, str]
@@ -93,12 +92,12 @@ class Response:
 
     @property
     def node(self) -> str | None:
-        """The node that answered, as the shop says it in X-Node."""
+        """The node that served the response, from the X-Node header."""
         return self.headers.get("x-node")
 
 
 class ResponseParser:
-    """Turns bytes into one response, however they are cut into pieces."""
+    """Incrementally parses one response."""
 
     def __init__(self) -> None:
         self.head: dict[str, str] = {}
@@ -110,14 +109,14 @@ class ResponseParser:
         self._http.send(h11.EndOfMessage())
 
     def feed(self, data: bytes) -> Response | None:
-        """The response once it is complete. Raises Malformed, also for bytes after the response's end."""
+        """Return the response once it is complete. Raise MalformedResponse for invalid or trailing data."""
         try:
             return self._advance(data) if data else None
         except h11.RemoteProtocolError as error:
             raise Malformed(f"not an HTTP/1.1 response: {str(error)[:120]}") from None
 
     def end(self) -> Response | None:
-        """The peer has closed: the response if that is how its body ends, else None."""
+        """Handle the end of the stream. Return the response if that completes its body, otherwise None."""
         try:
             return self._advance(b"", closed=True)
         except h11.RemoteProtocolError:
@@ -135,7 +134,7 @@ class ResponseParser:
         if not isinstance(event, h11.EndOfMessage):
             return None
         if self._http.trailing_data[0]:
-            raise Malformed("more bytes than the response announced")
+            raise Malformed("unexpected data after the end of the response")
         reusable = self._http.their_state is h11.DONE and not closed
         return Response(self._status, self.head, tuple(self._cookies), bytes(self._body), reusable)
 
@@ -150,11 +149,11 @@ class ResponseParser:
 
 
 class Connection(asyncio.Protocol):
-    """One connection, one request at a time."""
+    """A connection that carries one request at a time."""
 
     def __init__(self) -> None:
         self.node: str | None = None
-        """Who began to answer the last request, known even when the answer never ended."""
+        """The node that started to respond to the last request, even if the response was never completed."""
         self._transport: asyncio.Transport | None = None
         self._parser: ResponseParser | None = None
         self._answer: asyncio.Future[Response] | None = None
@@ -186,7 +185,7 @@ class Connection(asyncio.Protocol):
 
     @property
     def usable(self) -> bool:
-        """Whether a request may be sent: open, idle, and nothing unasked-for has arrived."""
+        """Whether a request can be sent: the connection is open and idle, and no unsolicited data has arrived."""
         return self._transport is not None and not self._transport.is_closing() and self._answer is None
 
     async def exchange(self, request: bytes) -> Response:
@@ -210,7 +209,7 @@ class Connection(asyncio.Protocol):
         return response
 
     def close(self) -> None:
-        """Close the connection; harmless when it is closed already."""
+        """Close the connection. Idempotent."""
         if self._transport is not None:
             self._transport.close()
 
@@ -220,7 +219,7 @@ class Connection(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         if self._parser is None:
-            # Nothing was asked for (a 408 of an idle time-out, for instance): no request may follow on it.
+            # Unsolicited data, such as a 408 after an idle timeout, makes the connection unusable.
             self.close()
             return
         try:
@@ -247,8 +246,8 @@ class Connection(asyncio.Protocol):
         if response is not None:
             self._succeed(response)
         else:
-            begun = "in the middle of" if self._parser.head else "before"
-            self._fail(FailureKind.CLOSED_EARLY, f"the connection was closed {begun} the response")
+            when = "in the middle of" if self._parser.head else "before"
+            self._fail(FailureKind.CLOSED_EARLY, f"the connection was closed {when} the response")
 
     def _succeed(self, response: Response) -> None:
         self._parser = None
@@ -262,7 +261,7 @@ class Connection(asyncio.Protocol):
 
 
 async def get_once(endpoint: Endpoint, target: str, headers: dict[str, str], timeout: float) -> Response:
-    """One GET on a connection of its own; `timeout` is that of the connection alone. Raises RequestFailed."""
+    """Send one GET on a new connection. `timeout` applies only to connecting. Raises RequestFailed."""
     connection = await Connection.open(endpoint, timeout)
     try:
         return await connection.exchange(endpoint.request("GET", target, headers, keep_alive=False))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Virtual customers: who sends the next request, on which connection."""
+"""Virtual clients, and the choice of the client and connection for each request."""
 
 from __future__ import annotations
 
@@ -13,27 +13,27 @@ from trivet.probe.http import Connection, Endpoint, Response
 
 
 class Visitor:
-    """One customer at one gateway address: a session and at most one connection."""
+    """One client of one gateway address, with a session and at most one connection."""
 
     def __init__(self, endpoint: Endpoint, session: Session, keep_alive: bool, connect_timeout: float) -> None:
         self.session = session
         self.node: str | None = None
-        """The node that answered last, or began to."""
+        """The node that served, or started to serve, the last response."""
         self._endpoint = endpoint
         self._keep_alive = keep_alive
         self._connect_timeout = connect_timeout
         self._connection: Connection | None = None
 
     async def perform(self, exchange: Exchange, deadline: float) -> None:
-        """Send one request, once, and judge its answer; `deadline` in the event loop's time.
+        """Send one request without retrying, and check its response. `deadline` is in event loop time.
 
         Raises:
-            RequestFailed: for whatever is not a right answer in time.
+            RequestFailed: the response is wrong, missing or late.
         """
         self.node = None
         try:
             response = await self._send(exchange, deadline)
-            self.session.take_cookies(response)
+            self.session.store_cookies(response)
             exchange.accept(response)
         except BaseException:
             exchange.failed()
@@ -41,7 +41,7 @@ class Visitor:
 
     async def _send(self, exchange: Exchange, deadline: float) -> Response:
         if deadline <= asyncio.get_running_loop().time():
-            raise RequestFailed(FailureKind.TIMEOUT, "not even sent in time: too many others were in flight")
+            raise RequestFailed(FailureKind.TIMEOUT, "timed out before it was sent: too many requests in flight")
         connection = await self._connected(deadline)
         headers = dict(exchange.headers)
         if self.session.cookies:
@@ -53,7 +53,7 @@ class Visitor:
             async with asyncio.timeout_at(deadline):
                 response = await connection.exchange(request)
         except TimeoutError:
-            raise RequestFailed(FailureKind.TIMEOUT, "no complete answer in time") from None
+            raise RequestFailed(FailureKind.TIMEOUT, "timed out waiting for a complete response") from None
         finally:
             self.node = connection.node
         if not self._keep_alive:
@@ -62,8 +62,8 @@ class Visitor:
 
     async def _connected(self, deadline: float) -> Connection:
         if self._connection is not None and self._connection.usable:
-            # Two turns of the event loop: one to poll the socket, one to run what it reports. A connection
-            # that the server closed while it was idle is then known to be closed before anything is sent.
+            # Yield twice: once to poll the socket, and once to run its callbacks. This detects an idle
+            # connection that the server has closed before anything is sent on it.
             await asyncio.sleep(0)
             await asyncio.sleep(0)
         if self._connection is None or not self._connection.usable:
@@ -77,11 +77,10 @@ class Visitor:
 
 
 class VisitorPool:
-    """The customers of one gateway address and one way of connecting.
+    """The clients of one gateway address and one connection mode (keep-alive or not).
 
-    They take turns, so that each connection is idle for a while between requests, as a browser's is. When
-    all are waiting for an answer somebody else comes along, and leaves when there are idle ones enough
-    again: the load never waits for the application.
+    Clients are used round-robin, so each connection idles between requests like a browser's. If all are busy, a
+    temporary client is added, so the load never waits for the application.
     """
 
     def __init__(
@@ -103,10 +102,10 @@ class VisitorPool:
         self._goals_due = 0
 
     def assign(self, operation: str) -> tuple[Visitor, str]:
-        """A customer for the operation, and the operation that they take up.
+        """Return a client and the operation that it should perform.
 
-        A journey's goal needs a customer who is ready for it. Where nobody is, the nearest takes a step towards it,
-        and a later slot of step or goal makes up for it.
+        A journey's goal needs a ready client. If there is none, the most advanced client takes a step instead, and the
+        goal takes a later slot.
         """
         journey = self._journey
         if journey is None or operation not in (journey.step, journey.goal):
@@ -114,26 +113,26 @@ class VisitorPool:
         if operation == journey.goal:
             self._goals_due += 1
         if self._goals_due:
-            visitor = self._take_first(lambda session: session.ready)
-            if visitor is not None:
+            client = self._take_first(lambda session: session.ready)
+            if client is not None:
                 self._goals_due -= 1
-                return visitor, journey.goal
-            most = max((idle.session.steps for idle in self._idle), default=0)
-            if (visitor := self._take_first(lambda session: session.steps == most)) is not None:
-                return visitor, journey.step
+                return client, journey.goal
+            max_steps = max((idle.session.steps for idle in self._idle), default=0)
+            if (client := self._take_first(lambda session: session.steps == max_steps)) is not None:
+                return client, journey.step
         return self._take(), journey.step
 
-    def give_back(self, visitor: Visitor) -> None:
-        """The visitor's request is finished."""
+    def release(self, visitor: Visitor) -> None:
+        """Return a client to the pool after its request, or close it if it is a surplus temporary one."""
         if visitor in self._regulars or len(self._idle) < len(self._regulars):
             self._idle.append(visitor)
         else:
             visitor.close()
 
     def close(self) -> None:
-        """Close all connections; those of visitors with a request in flight end with it."""
-        for visitor in {*self._regulars, *self._idle}:
-            visitor.close()
+        """Close all connections. Those of temporary clients close when their request ends."""
+        for client in {*self._regulars, *self._idle}:
+            client.close()
 
     def _take(self) -> Visitor:
         if self._idle:
@@ -144,8 +143,8 @@ class VisitorPool:
         return Visitor(self.endpoint, self._new_session(), self._keep_alive, self._connect_timeout)
 
     def _take_first(self, wanted: Callable[[Session], bool]) -> Visitor | None:
-        for visitor in self._idle:
-            if wanted(visitor.session):
-                self._idle.remove(visitor)
-                return visitor
+        for client in self._idle:
+            if wanted(client.session):
+                self._idle.remove(client)
+                return client
         return None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an application acknowledged, and what a node lists of it: an order, or what a contract calls so."""
+"""Orders that the application acknowledged, and orders as a node lists them."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 @dataclass(frozen=True, slots=True)
 class AcknowledgedOrder:
-    """An order that the application confirmed; `due` in seconds from the start of the run."""
+    """An order that the application confirmed. `due` is its scheduled time, in seconds from the start of the run."""
 
     number: int
     key: str
@@ -19,7 +19,7 @@ class AcknowledgedOrder:
 
 @dataclass(slots=True)
 class Ledger:
-    """All orders of the run: acknowledged by number, and the keys of those that never were."""
+    """All orders of the run: the acknowledged ones by number, and the keys of the others."""
 
     acknowledged: dict[int, AcknowledgedOrder] = field(default_factory=dict)
     unacknowledged: set[str] = field(default_factory=set)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The open-loop probe: requests start when they are due, whatever the answers take."""
+"""The open-loop probe: requests start on schedule, regardless of how long responses take."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ def _ignore(_event: Json) -> None:
 
 
 class Probe:
-    """One run of the probe, inside the caller's event loop; see BackgroundProbe for a process of its own.
+    """One probe run in the caller's event loop. BackgroundProbe runs it in a separate process.
 
-    `listener` is called with JSON-able events: started, mark, live and second (once a second), failure
-    (the first 10,000), order, report.
+    `listener` receives JSON events: started, mark, live and second (once a second), failure (the first 10,000), order
+    and report.
     """
 
     def __init__(self, settings: ProbeSettings, listener: Listener = _ignore) -> None:
@@ -58,31 +58,31 @@ class Probe:
 
     @property
     def live(self) -> LiveFigures:
-        """How it goes right now."""
+        """The current statistics."""
         return self._recorder.live(self._now(), len(self._in_flight), self._state)
 
     def mark(self, phase: str) -> None:
-        """Requests that are due from now on belong to `phase`."""
+        """Assign requests scheduled from now on to `phase`."""
         if not phase:
-            raise ValueError("a phase needs a name")
+            raise ValueError("the phase name must not be empty")
         at = self._now()
         self._recorder.mark(phase, at)
         self._emit("mark", phase=phase, at=round(at, 3))
 
     def stop(self) -> None:
-        """End the load; `run` then waits for the answers in flight, verifies the orders and returns."""
+        """Stop the load. `run` then waits for in-flight requests, verifies the orders and returns."""
         self._stopped.set()
 
     def hurry(self) -> None:
-        """End the load and cut the waiting short: the report says what was not verified."""
+        """Stop the load without waiting. The report shows what was left unverified."""
         self._stopped.set()
         self._hurried.set()
 
     async def run(self) -> ProbeReport:
-        """Probe for the set duration or until `stop`.
+        """Run for the configured duration or until `stop`.
 
         Raises:
-            ProbeError: when no URL shows the contract's application to begin with.
+            ProbeError: the workload's application was not found at any URL.
         """
         endpoints = [await self._resolve(url) for url in self._settings.urls]
         search = Search(endpoints, self._settings.timeout, self._settings.seed)
@@ -121,19 +121,19 @@ class Probe:
         try:
             return await Endpoint.resolve(url, host=self._settings.host, insecure=self._settings.insecure)
         except OSError as error:
-            raise ProbeError(f"the name in {url} has no address: {error}") from None
+            raise ProbeError(f"cannot resolve the host name of {url}: {error}") from None
 
     def _pools(self, endpoints: list[Endpoint], application: Application) -> list[VisitorPool]:
-        ways = [(endpoint, keep_alive) for keep_alive in (True, False) for endpoint in endpoints]
-        size = max(1, round(self._settings.clients / len(ways)))
-        patience = self._settings.connect_timeout
+        modes = [(endpoint, keep_alive) for keep_alive in (True, False) for endpoint in endpoints]
+        size = max(1, round(self._settings.clients / len(modes)))
+        timeout = self._settings.connect_timeout
         return [
-            VisitorPool(endpoint, keep_alive, size, patience, application.new_session, self._contract.journey)
-            for endpoint, keep_alive in ways
+            VisitorPool(endpoint, keep_alive, size, timeout, application.new_session, self._contract.journey)
+            for endpoint, keep_alive in modes
         ]
 
     def _launch_due(self) -> None:
-        """Start every request that is due by now, and come again when the next one is."""
+        """Start every request that is due, and set a timer for the next one."""
         loop = asyncio.get_running_loop()
         weights = self._settings.mix
         while self._sent < self._settings.total and not self._stopped.is_set():
@@ -152,14 +152,14 @@ class Probe:
     def _landed(self, task: asyncio.Task[None]) -> None:
         self._in_flight.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
-            # A defect of the probe, not of the application. It must not pass for a request that went well.
+            # This is a bug in the probe, not in the application. It must not count as a successful request.
             self._crash = self._crash or error
             self.hurry()
 
     async def _one(self, due: float, phase: str, operation: str, pool: VisitorPool) -> None:
         deadline = self._start + due + self._settings.timeout
         count = partial(self._count, url=pool.endpoint.url, phase=phase, due=due)
-        # Everybody has the same patience and turns come in order, so this wait ends by the deadline too.
+        # All requests have the same timeout and the semaphore is FIFO, so this wait also ends by the deadline.
         await self._slots.acquire()
 
         def note_order(number: int, key: str) -> None:
@@ -167,16 +167,16 @@ class Probe:
             self._application.ledger.acknowledged[number] = order
             self._emit("order", order=number, key=key, at=round(due, 3))
 
-        visitor, wanted = pool.assign(operation)
-        exchange = self._application.exchange(wanted, visitor.session, note_order)
+        client, assigned = pool.assign(operation)
+        exchange = self._application.exchange(assigned, client.session, note_order)
         try:
-            await visitor.perform(exchange, deadline)
+            await client.perform(exchange, deadline)
         except RequestFailed as error:
-            count(kind=exchange.kind, node=visitor.node, failure=error.kind, detail=error.detail)
+            count(kind=exchange.kind, node=client.node, failure=error.kind, detail=error.detail)
         else:
-            count(kind=exchange.kind, node=visitor.node)
+            count(kind=exchange.kind, node=client.node)
         finally:
-            pool.give_back(visitor)
+            pool.release(client)
             self._slots.release()
 
     def _count(
@@ -196,7 +196,7 @@ class Probe:
             self._emit_failure(counted)
 
     async def _drain(self) -> float:
-        """Wait for the answers in flight; returns when the load ended, in seconds from the start."""
+        """Wait for in-flight requests. Return when the load stopped, in seconds from the start."""
         ended = self._now()
         self._cancel_timer()
         self._state = "draining"
@@ -213,7 +213,7 @@ class Probe:
             task.cancel()
 
     async def _unless_hurried(self, waiting: Coroutine[None, None, None]) -> None:
-        """Wait for it, or give it up when there is no time left."""
+        """Await a coroutine, cancelling it if `hurry` is called."""
         task, hurried = asyncio.create_task(waiting), asyncio.create_task(self._hurried.wait())
         await asyncio.wait((task, hurried), return_when=asyncio.FIRST_COMPLETED)
         hurried.cancel()
@@ -257,7 +257,7 @@ class Probe:
             self._emit("live", **asdict(self.live))
 
     def _now(self) -> float:
-        """Seconds since the start of the load."""
+        """Return the seconds since the load started."""
         return asyncio.get_running_loop().time() - self._start if self._start else 0.0
 
     def _cancel_timer(self) -> None:

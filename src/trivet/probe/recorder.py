@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Counts outcomes while they come in, in memory that does not grow with the number of requests.
-
-What grows is one row per second of the run and one record per acknowledged order.
-"""
+"""Aggregate request outcomes. Memory grows by one row per second of the run, not with the number of requests."""
 
 from __future__ import annotations
 
@@ -20,7 +17,7 @@ KEPT_FAILURES = 50
 
 @dataclass(frozen=True, slots=True)
 class RequestOutcome:
-    """One finished request; times in seconds from the start of the run."""
+    """A finished request. Times are in seconds from the start of the run."""
 
     kind: str
     url: str
@@ -57,10 +54,10 @@ class _OpenSecond:
 
 
 class Recorder:
-    """Collects outcomes into the figures of a report."""
+    """Aggregates outcomes into the statistics of a report."""
 
     def __init__(self, urls: Iterable[str], phase: str, patience: float) -> None:
-        """`patience` is how many seconds after its due time a request is surely finished."""
+        """Every request is assumed to finish within `timeout` seconds of its scheduled start."""
         self.started = datetime.now(UTC)
         self.total = _Group()
         self.kinds: dict[str, _Group] = {}
@@ -77,7 +74,7 @@ class Recorder:
         self._recent_p99 = 0.0
 
     def begin(self) -> None:
-        """The load starts now: second 0 of all times."""
+        """Record the start time of the load."""
         self.started = datetime.now(UTC)
 
     @property
@@ -85,12 +82,12 @@ class Recorder:
         return self.marks[-1].phase
 
     def mark(self, phase: str, at: float) -> None:
-        """Requests that are due from now on belong to `phase`."""
+        """Assign requests scheduled from now on to `phase`."""
         self.marks.append(Mark(phase, round(at, 3)))
         self.phases.setdefault(phase, _Group())
 
     def add(self, outcome: RequestOutcome) -> Failure | None:
-        """Count a request; returns the failure if it is one."""
+        """Count a request, and return its failure if it failed."""
         latency = outcome.finished - outcome.due
         groups = self._groups(outcome.kind, outcome.phase)
         second = self._open.setdefault(int(outcome.due), _OpenSecond(outcome.phase))
@@ -111,18 +108,18 @@ class Recorder:
         return None
 
     def add_late(self, outcome: RequestOutcome) -> Failure:
-        """Count a failure of a request that had been counted as a success: an order that was lost later."""
+        """Count a failure for a request that was already counted as a success, such as an order found to be lost."""
         assert outcome.failure is not None
         return self._fail(outcome, outcome.failure)
 
     def tick(self, now: float) -> list[Second]:
-        """Called once a second: closes the live second; returns the timeline's seconds that are complete."""
+        """Update the live p99 and return the newly completed timeline entries. Call once a second."""
         self._recent_p99 = nearest_rank(sorted(self._recent), 99)
         self._recent.clear()
         return self._close(now - self._patience - 1)
 
     def finish(self, now: float) -> list[Second]:
-        """The load has ended and every request is counted; returns the last seconds of the timeline."""
+        """Return the remaining timeline entries. Call after every request has been counted."""
         for gap in (self._gap, *self._gaps.values()):
             gap.finish(now)
         return self._close(float("inf"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The result of a probe, as typed values that turn into JSON and back."""
+"""The probe's report, and its conversion to and from JSON."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ Json = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class Latency:
-    """Latencies of the successful requests in milliseconds, from their scheduled start; 0 of none."""
+    """Latencies of successful requests in milliseconds, from their scheduled start; 0 if there were none."""
 
     p50: float = 0.0
     p90: float = 0.0
@@ -22,7 +22,7 @@ class Latency:
 
 @dataclass(frozen=True, slots=True)
 class Figures:
-    """One group of requests: how many, how many failed and by which kind, how fast the others were."""
+    """Counts and latencies for one group of requests."""
 
     requests: int
     failures: int
@@ -50,7 +50,7 @@ class Failure:
 
 @dataclass(frozen=True, slots=True)
 class Gap:
-    """The longest time without a successful answer: seconds, beginning `since` seconds after the start."""
+    """The longest time without a successful response. It started `since` seconds into the run."""
 
     seconds: float
     since: float
@@ -58,7 +58,7 @@ class Gap:
 
 @dataclass(frozen=True, slots=True)
 class Second:
-    """One second of the timeline: the requests that were due in it."""
+    """Statistics for the requests scheduled in one second of the run."""
 
     second: int
     phase: str
@@ -70,7 +70,7 @@ class Second:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A phase and when it began, in seconds from the start."""
+    """The start of a phase, in seconds from the start of the run."""
 
     phase: str
     at: float
@@ -78,14 +78,12 @@ class Mark:
 
 @dataclass(frozen=True, slots=True)
 class Described:
-    """What a report says of the contract that the probe kept to.
+    """The description of a run's workload.
 
     Attributes:
-        name: The contract.
-        mix: Its mix of requests in words.
-        writes: The kinds of request that change something.
-        orders: What the application acknowledges and each node is asked for afterwards, in the plural; None where
-            nothing is.
+        mix: a summary of its requests.
+        writes: the request kinds that change data.
+        orders: the plural noun for the records that are verified on each node afterwards; None if there are none.
     """
 
     name: str
@@ -100,7 +98,7 @@ class Described:
 
 @dataclass(frozen=True, slots=True)
 class NodeOrders:
-    """What one verified URL knew of the acknowledged orders; `error` when it could not be asked."""
+    """The result of verifying the orders at one URL. `error` is set if the query failed."""
 
     url: str
     found: int
@@ -111,11 +109,14 @@ class NodeOrders:
 
 @dataclass(frozen=True, slots=True)
 class Orders:
-    """Acknowledged orders against the nodes' own lists.
+    """The result of verifying the acknowledged orders on every node.
 
-    `found` were there exactly once on every node; `missing` on at least one node not at all; `duplicates`
-    counts keys that made more than one order, `unacknowledged` those without an answer.
-    `verified` says that every node was asked.
+    Attributes:
+        found: orders that exist exactly once on every node.
+        missing: orders that are absent from at least one node.
+        duplicates: keys that produced more than one order.
+        unacknowledged: order requests without a successful response.
+        verified: whether every node could be queried.
     """
 
     acknowledged: int
@@ -128,7 +129,7 @@ class Orders:
 
     @property
     def all_found(self) -> bool:
-        """Every node was asked and has every acknowledged order exactly once."""
+        """Whether every node was queried and has every acknowledged order exactly once."""
         return self.verified and self.found == self.acknowledged
 
     @classmethod
@@ -142,11 +143,13 @@ class Orders:
 
 @dataclass(frozen=True, slots=True)
 class ProbeReport:
-    """All that a run found.
+    """The results of a probe run.
 
-    `served_by` counts answers by the X-Node that gave them. `own_lag_ms` is the most that the probe itself
-    began a request late: latencies below it say more about the probe's machine than about the shop.
-    `unfinished` requests were in flight when a second interruption cut the run short.
+    Attributes:
+        served_by: the number of responses for each X-Node value.
+        own_lag_ms: the longest delay with which the probe started a request. Latencies below it reflect the probe's
+            machine more than the shop.
+        unfinished: requests that were still in flight when the run was aborted.
     """
 
     contract: Described
@@ -163,24 +166,24 @@ class ProbeReport:
     gateway_gaps: dict[str, Gap]
     timeline: tuple[Second, ...]
     orders: Orders | None
-    """None where the contract has nothing that is looked up."""
+    """None if the workload places no orders."""
     served_by: dict[str, int]
     own_lag_ms: float
     unfinished: int
 
     @property
     def ok(self) -> bool:
-        """No request failed, and every acknowledged order was found exactly once on every node."""
+        """Whether no request failed and every acknowledged order exists exactly once on every node."""
         complete = not self.total.failures and not self.unfinished
         return complete and (self.orders is None or self.orders.all_found)
 
     def to_json(self) -> Json:
-        """As JSON-able values; `ok` is added for readers without this class."""
+        """Return the fields as JSON data, plus `ok`."""
         return {"ok": self.ok, **asdict(self)}
 
     @classmethod
     def from_json(cls, data: Json) -> Self:
-        """The inverse of `to_json`."""
+        """Parse the output of `to_json`."""
         values = {name: value for name, value in data.items() if name != "ok"}
         return cls(
             **{
@@ -202,7 +205,7 @@ class ProbeReport:
 
 @dataclass(frozen=True, slots=True)
 class LiveFigures:
-    """How it goes right now, for a progress display; `p99_ms` is that of the answers of the last second."""
+    """Current statistics for a progress display. `p99_ms` covers the last second."""
 
     seconds: float = 0.0
     requests: int = 0

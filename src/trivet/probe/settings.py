@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What to probe, how hard and for how long."""
+"""The target, rate and duration of a probe run."""
 
 from __future__ import annotations
 
@@ -18,27 +18,25 @@ MAXIMUM_IN_FLIGHT = 12000
 
 @dataclass(frozen=True, slots=True)
 class ProbeSettings:
-    """Settings of one run; invalid ones raise InputError when made.
+    """The settings of one run. Invalid values raise InputError.
 
     Attributes:
-        urls: base URLs (the gateway addresses), asked in turn; nothing else is ever connected to while the load runs. A
-            name is resolved once and its first address used.
-        rate: requests per second, all URLs together, at most 2,000.
-        duration: seconds until the load ends by itself, at most a day.
-        timeout: seconds from a request's scheduled start until it counts as failed.
-        connect_timeout: seconds for one connection, TLS handshake included.
-        clients: virtual clients at work in normal times; half keep their connection alive. More are made while the shop
-            is slow, up to `max_in_flight` requests at once; beyond it requests wait, and the wait is part of their
-            latency.
-        verify_urls: where all acknowledged orders are looked up afterwards: each node's own address. Without any, the
-            base URLs.
-        verify_timeout: seconds that replication may take until an order is found everywhere.
-        host: Host header (and name in TLS), where the URLs are bare addresses.
+        urls: base URLs (the gateway addresses), used round-robin. The load connects to nothing else. Each name is
+            resolved once, and its first address is used.
+        rate: requests per second across all URLs, at most 2,000.
+        duration: seconds to run the load, at most a day.
+        timeout: request timeout in seconds, counted from the scheduled start.
+        connect_timeout: connection timeout in seconds, including the TLS handshake.
+        clients: the number of virtual clients, half of which use keep-alive. More are added while the shop is slow.
+        max_in_flight: the maximum number of concurrent requests. Others wait, which counts toward their latency.
+        verify_urls: each node's own URL, at which acknowledged orders are verified afterwards. Default: `urls`.
+        verify_timeout: seconds to wait for the orders to replicate to every node.
+        host: the Host header and TLS server name, for URLs that are IP addresses.
         insecure: do not verify certificates.
-        phase: name of the phase that the run begins with.
-        seed: makes the order of requests repeatable.
-        contract: name of the contract: what kind of application is asked.
-        weights: the mix, by operation of the contract; what is not named weighs nothing. Empty: the contract's own.
+        phase: the name of the first phase.
+        seed: random seed, for a repeatable request sequence.
+        contract: the name of the workload.
+        weights: the weight of each operation; omitted ones get 0. If empty, the workload's default mix is used.
     """
 
     urls: tuple[str, ...]
@@ -61,7 +59,7 @@ class ProbeSettings:
         if not self.urls:
             raise InputError("the probe needs at least one URL")
         if len(set(self.urls)) != len(self.urls):
-            raise InputError("a URL is given to the probe twice")
+            raise InputError("the probe's URLs must be unique")
         for url in (*self.urls, *self.verify_urls):
             _check_url(url)
         _check_range("rate", self.rate, MAXIMUM_RATE)
@@ -70,17 +68,17 @@ class ProbeSettings:
         _check_range("connect timeout", self.connect_timeout, 300)
         _check_range("verify timeout", self.verify_timeout, 600)
         _check_range("number of clients", self.clients, self.max_in_flight)
-        _check_range("bound of requests in flight", self.max_in_flight, MAXIMUM_IN_FLIGHT)
+        _check_range("limit of in-flight requests", self.max_in_flight, MAXIMUM_IN_FLIGHT)
         known = contract_named(self.contract).weights
         if unknown := [name for name in self.weights if name not in known]:
             names = ", ".join(known)
-            raise InputError(f"{unknown[0]!r} is nothing that contract {self.contract} weighs; it has {names}")
+            raise InputError(f"workload {self.contract} has no operation {unknown[0]!r}; choose from {names}")
         if not all(math.isfinite(weight) and weight >= 0 for weight in self.mix.values()):
-            raise InputError("a weight of the probe's mix is negative or not a number")
+            raise InputError("the probe's weights must be finite and not negative")
         if not sum(self.mix.values()) > 0:
-            raise InputError("all weights of the probe's mix are zero")
+            raise InputError("at least one of the probe's weights must be above zero")
         if not self.phase or (self.host is not None and not self.host.isprintable()):
-            raise InputError("the probe's phase is empty, or its host has unprintable characters")
+            raise InputError("the probe's phase must not be empty, and its host must be printable")
 
     @property
     def mix(self) -> Mapping[str, float]:
@@ -89,22 +87,22 @@ class ProbeSettings:
 
     @property
     def total(self) -> int:
-        """How many requests the whole duration holds."""
+        """The number of requests in a complete run."""
         return max(1, math.ceil(self.rate * self.duration))
 
 
 def _check_url(url: str) -> None:
     try:
         parts = urlsplit(url)
-        # `.port` raises ValueError where it is not a number in range.
+        # `.port` raises ValueError for an invalid port.
         valid = parts.scheme in ("http", "https") and bool(parts.hostname) and parts.port != 0
     except ValueError:
         valid = False
     plain = url.isascii() and url.isprintable() and not set(" ,") & set(url)
     if not valid or not plain or parts.query or parts.fragment or parts.username:
-        raise InputError(f"{url!r} is not a base URL such as http://203.0.113.10 or https://shop.example")
+        raise InputError(f"{url!r} is not a valid base URL, such as http://203.0.113.10 or https://shop.example")
 
 
 def _check_range(name: str, value: float, maximum: float) -> None:
-    if not 0 < value <= maximum:  # also refuses NaN
+    if not 0 < value <= maximum:  # also rejects NaN
         raise InputError(f"the probe's {name} is {value:g}; it must be above 0 and at most {maximum:g}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks up every acknowledged order on every node once the load has ended."""
+"""Verify every acknowledged order on every node after the load has stopped."""
 
 from __future__ import annotations
 
@@ -21,29 +21,29 @@ Loss = tuple[AcknowledgedOrder, FailureKind, str]
 
 @dataclass(frozen=True, slots=True)
 class NodeListing:
-    """What one node listed: the numbers of the orders of each of our keys, or why it could not be asked."""
+    """One node's order numbers for each of this run's keys, or the error from querying it."""
 
     url: str
     numbers: Mapping[str, Sequence[int]]
     error: str | None = None
 
     def missing(self, order: AcknowledgedOrder) -> bool:
-        """The node was asked and does not have the order."""
+        """Return whether the node was queried successfully and lacks the order."""
         return self.error is None and order.number not in self.numbers.get(order.key, ())
 
     def duplicate(self, key: str) -> bool:
-        """The key made more than one order, whether or not the customer got an answer."""
+        """Return whether the key produced more than one order, acknowledged or not."""
         return len(self.numbers.get(key, ())) > 1
 
     def has_once(self, order: AcknowledgedOrder) -> bool:
-        """The order is there, and the only one of its key."""
+        """Return whether the order exists and is the only one with its key."""
         return list(self.numbers.get(order.key, ())) == [order.number]
 
 
 class OrderVerifier:
-    """Asks every node for the orders of the run, until all are found or `verify_timeout` has passed.
+    """Polls every node for the run's orders until all are found or `verify_timeout` expires.
 
-    It may be cancelled at any time; what was seen last counts.
+    It can be cancelled at any time; the last complete poll is then the result.
     """
 
     def __init__(self, application: Application, settings: ProbeSettings) -> None:
@@ -52,48 +52,51 @@ class OrderVerifier:
         self._keys = self._ledger.keys
         self._settings = settings
         urls = (settings.verify_urls or settings.urls) if self._keys else ()
-        self.looks = [NodeListing(url, {}, "not asked: the run was cut short") for url in urls]
+        self.listings = [NodeListing(url, {}, "not checked: the run was aborted") for url in urls]
 
     async def run(self) -> None:
-        """Look until nothing is missing; replication may lag behind for a while."""
+        """Poll until no order is missing, to allow for replication lag."""
         deadline = asyncio.get_running_loop().time() + self._settings.verify_timeout
         while True:
-            self.looks = await asyncio.gather(*(self._look(look.url) for look in self.looks))
+            self.listings = await asyncio.gather(*(self._look(listing.url) for listing in self.listings))
             if self._complete or asyncio.get_running_loop().time() >= deadline:
                 return
             await asyncio.sleep(SECONDS_BETWEEN_LOOKS)
 
     def orders(self) -> Orders:
-        """The figures of the last look."""
+        """Summarize the last poll."""
         acknowledged = self._ledger.acknowledged.values()
         return Orders(
             acknowledged=len(acknowledged),
-            found=sum(all(look.has_once(order) for look in self.looks) for order in acknowledged),
-            missing=sum(any(look.missing(order) for look in self.looks) for order in acknowledged),
-            duplicates=sum(any(look.duplicate(key) for look in self.looks) for key in self._keys),
+            found=sum(all(listing.has_once(order) for listing in self.listings) for order in acknowledged),
+            missing=sum(any(listing.missing(order) for listing in self.listings) for order in acknowledged),
+            duplicates=sum(any(listing.duplicate(key) for listing in self.listings) for key in self._keys),
             unacknowledged=len(self._ledger.unacknowledged),
-            verified=all(look.error is None for look in self.looks),
-            nodes=tuple(self._node(look) for look in self.looks),
+            verified=all(listing.error is None for listing in self.listings),
+            nodes=tuple(self._node(listing) for listing in self.listings),
         )
 
     def losses(self) -> list[Loss]:
-        """Acknowledged orders that were lost or made twice, each with the nodes that say so."""
+        """List the acknowledged orders that are missing or duplicated, with the affected nodes."""
         losses: list[Loss] = []
         for order in self._ledger.acknowledged.values():
-            missing = [look.url for look in self.looks if look.missing(order)]
+            missing = [listing.url for listing in self.listings if listing.missing(order)]
             if missing:
                 detail = f"order {order.number} is missing on {', '.join(missing)}"
                 losses.append((order, FailureKind.ORDER_LOST, detail))
-            duplicate = [look.url for look in self.looks if look.duplicate(order.key)]
+            duplicate = [listing.url for listing in self.listings if listing.duplicate(order.key)]
             if duplicate:
-                detail = f"key {order.key} of order {order.number} made more than one on {', '.join(duplicate)}"
+                detail = f"key {order.key} of order {order.number} produced duplicate orders on {', '.join(duplicate)}"
                 losses.append((order, FailureKind.ORDER_DUPLICATE, detail))
         return losses
 
     @property
     def _complete(self) -> bool:
         acknowledged = self._ledger.acknowledged.values()
-        return all(look.error is None and not any(look.missing(order) for order in acknowledged) for look in self.looks)
+        return all(
+            listing.error is None and not any(listing.missing(order) for order in acknowledged)
+            for listing in self.listings
+        )
 
     def _node(self, look: NodeListing) -> NodeOrders:
         acknowledged = self._ledger.acknowledged.values()
@@ -112,7 +115,7 @@ class OrderVerifier:
         settings = self._settings
         try:
             endpoint = await Endpoint.resolve(url, host=settings.host, insecure=settings.insecure)
-            for order in await self._application.listed(endpoint):
+            for order in await self._application.list_orders(endpoint):
                 if order.key in self._keys:
                     numbers.setdefault(order.key, []).append(order.number)
         except (RequestFailed, OSError) as error:

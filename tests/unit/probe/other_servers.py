@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test doubles over real sockets: the calls of a Magento that the probe makes, and a site of plain pages.
+"""Fake servers on real sockets: the Magento calls that the probe makes, and a site of plain pages.
 
-No Magento is behind the first one: it keeps to the routes, statuses and fields of Magento 2.4's webapi.xml and GraphQL.
+The Magento fake follows the routes, statuses and fields of Magento 2.4's webapi.xml and GraphQL schema.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ def page(text: str) -> Answer:
 
 
 class MagentoServer(ShopServer):
-    """Guest carts by REST, a catalogue by GraphQL, pages; switches as those of `ShopServer`."""
+    """Serves REST guest carts, a GraphQL catalogue and pages. Configured through attributes, like `ShopServer`."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -141,7 +141,7 @@ def _no_cart() -> Answer:
 
 
 class SiteServer(ShopServer):
-    """Pages by path; `robots` and `sitemaps` as a test wants them."""
+    """Serves pages by path, including any robots.txt and sitemaps that a test adds."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -149,7 +149,7 @@ class SiteServer(ShopServer):
         self.files: dict[str, bytes] = {}
 
     def link(self, *targets: str) -> None:
-        """A home page with links, and a page for each that leads nowhere else."""
+        """Add a home page that links to the targets, and a page without links for each."""
         self.pages["/"] = page("".join(f'<a href="{target}">x</a>' for target in targets))
         for target in targets:
             if target.startswith("/"):

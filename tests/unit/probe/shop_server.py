@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small shop over real sockets that fails in the ways a test asks for."""
+"""A fake shop on real sockets, with configurable faults."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Request:
     body: bytes
     connection: int
     nth: int
-    """The how-manieth request of its connection, from 1."""
+    """The request's position on its connection, starting at 1."""
 
 
 @dataclass
@@ -40,8 +40,8 @@ class Answer:
 
 @dataclass(frozen=True)
 class Fault:
-    """What to do to a request: `reset` or `close` it after `sent` bytes of the answer, wait first, replace
-    the status or the body, announce the close (`close_after`) or close without a word (`drop_after`)."""
+    """A fault for one request: `reset` or `close` after `sent` bytes of the response, delay it, replace its status or
+    body, or close the connection afterwards with (`close_after`) or without (`drop_after`) announcing it."""
 
     delay: float = 0.0
     reset: bool = False
@@ -59,13 +59,13 @@ def json_answer(value: Any, status: int = 200) -> Answer:
 
 
 class ShopServer:
-    """`async with ShopServer() as shop`; switches are attributes, to be changed while it runs."""
+    """Use as `async with ShopServer() as shop`. Its attributes can be changed while it runs."""
 
     def __init__(self, tls: ssl.SSLContext | None = None) -> None:
         self.fault: Callable[[Request], Fault | None] = lambda _request: None
         self.lose_sessions = False
         self.keep_orders: Callable[[int], int] = lambda _number: 1
-        """How many orders an acknowledged one leaves in the list."""
+        """How many entries each acknowledged order adds to the order list."""
         self.same_number = False
         self.replication_delay = 0.0
         self.corrupt_media = False
@@ -91,7 +91,7 @@ class ShopServer:
         await self.stop()
 
     async def stop(self) -> None:
-        """Stop listening and reset what is open: the machine is gone."""
+        """Stop listening and reset all connections, as if the machine had failed."""
         self._server.close()
         for writer in tuple(self._writers):
             writer.transport.abort()
@@ -126,7 +126,7 @@ class ShopServer:
         return request
 
     async def _reply(self, request: Request, writer: asyncio.StreamWriter) -> bool:
-        """Answer; returns whether the connection stays."""
+        """Send the response and return whether to keep the connection open."""
         fault = self.fault(request) or Fault()
         if fault.delay:
             await asyncio.sleep(fault.delay)

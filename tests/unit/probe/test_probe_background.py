@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The probe in its own process: nothing may be lost, however it ends."""
+"""The probe as a separate process, which must deliver its report however it is stopped."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def test_start_mark_live_stop(tmp_path: Path) -> None:
         assert probe.stop() is report
     assert not probe.running
     assert list(report.phases) == ["before", "during the change", "after"]
-    assert report.phases["before"].failures <= 2  # those on their way when it was marked
+    assert report.phases["before"].failures <= 2  # requests in flight at the phase change
     assert report.total.failures == report.total.failures_by_kind["status-5xx"] > 10
     assert report.orders.acknowledged == report.orders.found > 0
     events = [json.loads(line) for line in (tmp_path / "probe.jsonl").read_text().splitlines()]
@@ -85,7 +85,7 @@ def test_start_mark_live_stop(tmp_path: Path) -> None:
     assert ProbeReport.from_json(events[-1]["report"]) == report
 
 
-def test_a_run_that_ended_by_itself_still_gives_its_report(tmp_path: Path) -> None:
+def test_finished_run_still_returns_its_report(tmp_path: Path) -> None:
     with shop_in_a_thread() as shop:
         short = ProbeSettings(urls=(shop.url,), rate=20.0, duration=0.5)
         with BackgroundProbe(short, tmp_path / "probe.jsonl") as probe:
@@ -95,7 +95,7 @@ def test_a_run_that_ended_by_itself_still_gives_its_report(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_a_signal_ends_the_run_with_its_report(tmp_path: Path, number: signal.Signals) -> None:
+def test_signal_stops_the_run_and_writes_the_report(tmp_path: Path, number: signal.Signals) -> None:
     with shop_in_a_thread() as shop:
         probe = BackgroundProbe(settings(shop), tmp_path / "probe.jsonl")
         probe.start()
@@ -108,7 +108,7 @@ def test_a_signal_ends_the_run_with_its_report(tmp_path: Path, number: signal.Si
     assert report.total.requests == sum(second.requests for second in report.timeline) > 20
 
 
-def test_a_second_signal_cuts_the_waiting_short(tmp_path: Path) -> None:
+def test_second_signal_skips_the_waiting(tmp_path: Path) -> None:
     with shop_in_a_thread() as shop:
         slow = ProbeSettings(urls=(shop.url,), rate=50.0, duration=60.0, timeout=60.0)
         probe = BackgroundProbe(slow, tmp_path / "probe.jsonl")
@@ -127,8 +127,8 @@ def test_a_second_signal_cuts_the_waiting_short(tmp_path: Path) -> None:
     assert not report.orders.verified
 
 
-def test_the_probe_ends_with_its_owner(tmp_path: Path) -> None:
-    """The owner is killed outright; the end of standard input tells the probe."""
+def test_exits_when_its_parent_dies(tmp_path: Path) -> None:
+    """The parent is killed, and the probe detects that when its standard input closes."""
     events = tmp_path / "probe.jsonl"
     owner = (
         "import sys, time\nfrom pathlib import Path\n"
@@ -147,7 +147,7 @@ def test_the_probe_ends_with_its_owner(tmp_path: Path) -> None:
         wait_until(lambda: '"event":"report"' in events.read_text())
 
 
-def test_a_shop_that_is_not_there_is_told_in_the_probes_own_words(tmp_path: Path) -> None:
+def test_reports_the_probe_error_for_a_missing_shop(tmp_path: Path) -> None:
     with shop_in_a_thread() as shop:
         gone = settings(shop)
     probe = BackgroundProbe(gone, tmp_path / "probe.jsonl")
@@ -156,7 +156,7 @@ def test_a_shop_that_is_not_there_is_told_in_the_probes_own_words(tmp_path: Path
     assert not probe.running
 
 
-def test_a_process_that_was_killed_is_an_error(tmp_path: Path) -> None:
+def test_killed_process_is_an_error(tmp_path: Path) -> None:
     with shop_in_a_thread() as shop:
         probe = BackgroundProbe(settings(shop), tmp_path / "probe.jsonl")
         probe.start()
@@ -167,10 +167,10 @@ def test_a_process_that_was_killed_is_an_error(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("status", "code"), [(None, 0), (500, 1)])
-def test_the_command_says_by_its_exit_status_what_it_found(status: int | None, code: int) -> None:
+def test_exit_status_reflects_the_result(status: int | None, code: int) -> None:
     with shop_in_a_thread() as shop:
         arguments = arguments_of(ProbeSettings(urls=(shop.url,), rate=20.0, duration=0.5))
-        if status is not None:  # after the five requests of the discovery
+        if status is not None:  # after the five discovery requests
             shop.fault = lambda request: Fault(status=status) if len(shop.requests) > 5 else None
         command = [sys.executable, "-m", "trivet.probe", *arguments]
         environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
@@ -179,7 +179,7 @@ def test_the_command_says_by_its_exit_status_what_it_found(status: int | None, c
     assert json.loads(done.stdout.splitlines()[-1])["event"] == "report"
 
 
-def test_a_bad_argument_is_one_clear_line() -> None:
+def test_invalid_argument_prints_one_line() -> None:
     command = [sys.executable, "-m", "trivet.probe", "--rate=0", "http://shop"]
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
     done = subprocess.run(command, capture_output=True, env=environment, check=False, text=True, timeout=30)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The search for the rate that a shop takes, and the mixes."""
+"""The capacity test and named request mixes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from trivet.probe.capacity import Capacity, climb
 pytestmark = pytest.mark.slow
 
 
-def test_the_last_quick_step_counts_and_a_slow_one_ends_it() -> None:
+def test_stops_at_the_first_slow_step_and_reports_the_last_passing_one() -> None:
     with shop_in_a_thread() as shop:
 
         def run(settings: ProbeSettings) -> ProbeReport:
@@ -36,14 +36,14 @@ def test_the_last_quick_step_counts_and_a_slow_one_ends_it() -> None:
     assert said["orders_an_hour"] == 2 * said["orders_an_hour_and_core"] >= 3600
 
 
-def test_a_step_that_was_broken_off_is_no_result() -> None:
+def test_interrupted_step_is_not_counted() -> None:
     found = Capacity(climb(ProbeSettings(urls=("http://192.0.2.1",)), lambda _settings: None, lambda _step: None))
     assert (found.to_json()["rate"], found.found_limit) == (None, False)
 
 
-def test_a_mix_is_a_name_of_its_contract_or_weights() -> None:
+def test_mix_is_a_workload_mix_name_or_explicit_weights() -> None:
     toolkit = ProbeSettings(urls=("http://192.0.2.1",), contract="magento", weights=mix_of("toolkit", "magento"))
     assert toolkit.mix["order"] / toolkit.mix["home"] == 0.08
     assert (mix_of("home=1,page=3", "pages"), mix_of("", "pages")) == ({"home": 1, "page": 3}, {})
-    with pytest.raises(InputError, match="contract pages has no mix 'toolkit'"):
+    with pytest.raises(InputError, match="workload pages has no mix 'toolkit'"):
         mix_of("toolkit", "pages")

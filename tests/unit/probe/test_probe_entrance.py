@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The probe comes in by the door that customers use."""
+"""Detection of the URL scheme that the shop's clients use."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ HOST = "shop.example"
 
 
 class Door(http.server.BaseHTTPRequestHandler):
-    """Sends the domain's customers where it is told to."""
+    """Redirects requests for the domain to a configured location."""
 
     location = ""
 
@@ -50,13 +50,13 @@ def closed() -> str:
 @pytest.mark.parametrize(
     ("location", "scheme"), [("", "http"), (f"https://{HOST}/", "https"), (f"http://{HOST}/en/", "http")]
 )
-def test_https_is_asked_where_http_only_leads_there(
+def test_uses_https_if_http_redirects_to_it(
     location: str, scheme: str, door: str, closed: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(Door, "location", location)
-    # A gateway that is away says nothing about the others.
+    # An unreachable gateway address does not affect the result.
     assert entrances((closed, door), HOST) == (f"{scheme}://{closed}", f"{scheme}://{door}")
 
 
-def test_nobody_answers(closed: str) -> None:
+def test_falls_back_to_http_if_no_address_responds(closed: str) -> None:
     assert entrances((closed,), HOST) == (f"http://{closed}",)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Percentiles, gaps, the parser and the way of settings to another process, for any input."""
+"""Property tests for percentiles, gaps, the response parser and the settings' command line."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def test_nearest_rank_is_the_smallest_value_that_covers_the_share(values: list[f
 
 
 @given(latencies, percents)
-def test_the_histogram_is_never_below_and_hardly_above(values: list[float], percent: float) -> None:
+def test_histogram_percentile_is_a_tight_upper_bound(values: list[float], percent: float) -> None:
     histogram = LatencyHistogram()
     for value in values:
         histogram.add(value)
@@ -48,7 +48,7 @@ def test_percentiles_of_known_values() -> None:
     assert nearest_rank([], 50) == LatencyHistogram().percentile(50) == 0.0
 
 
-def test_the_memory_of_a_histogram_is_bounded() -> None:
+def test_histogram_memory_is_bounded() -> None:
     histogram = LatencyHistogram()
     for step in range(200_000):
         histogram.add(math.exp(step / 200_000 * math.log(600e6)) / 1e6)
@@ -82,7 +82,7 @@ RESPONSES = {
 
 
 @given(st.sampled_from(sorted(RESPONSES)), st.data())
-def test_a_response_is_the_same_however_it_is_cut(raw: bytes, data: st.DataObject) -> None:
+def test_parsing_does_not_depend_on_chunk_boundaries(raw: bytes, data: st.DataObject) -> None:
     cuts = sorted(data.draw(st.sets(st.integers(1, len(raw) - 1), max_size=12)))
     reader = ResponseParser()
     answers = [reader.feed(raw[start:end]) for start, end in zip([0, *cuts], [*cuts, len(raw)], strict=True)]
@@ -113,7 +113,7 @@ def test_a_body_without_length_ends_with_the_connection() -> None:
         b"x" * 70_000,
     ],
 )
-def test_what_is_not_a_response_is_malformed(raw: bytes) -> None:
+def test_rejects_a_malformed_response(raw: bytes) -> None:
     with pytest.raises(Malformed):
         ResponseParser().feed(raw)
 
@@ -134,6 +134,6 @@ def test_what_is_not_a_response_is_malformed(raw: bytes) -> None:
         weights=st.dictionaries(st.sampled_from(tuple(DEMO.weights)), st.floats(0.001, 1e6), min_size=1),
     )
 )
-def test_settings_survive_the_command_line(settings: ProbeSettings) -> None:
+def test_settings_round_trip_through_the_command_line(settings: ProbeSettings) -> None:
     parsed = settings_from(parser().parse_args(arguments_of(settings)))
     assert dataclasses.asdict(parsed) == dataclasses.asdict(settings)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of a Magento, against a double of the calls that it makes: no real Magento is behind it."""
+"""The magento workload, tested against a fake server."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def no_token(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def run_probe(prepare: Prepare = lambda shop: None, **settings: Any) -> tuple[ProbeReport, MagentoServer]:
-    """Run against a fresh double; `prepare` is called once the load has begun."""
+    """Run the probe against a new fake server. `prepare` is called once the load has started."""
 
     async def run() -> tuple[ProbeReport, MagentoServer]:
         async with MagentoServer() as shop:
@@ -63,7 +63,7 @@ def test_a_healthy_shop_has_no_failure(monkeypatch: pytest.MonkeyPatch, token: s
     assert ProbeReport.from_json(report.to_json()) == report
 
 
-def test_an_order_is_five_calls_in_their_order() -> None:
+def test_order_takes_five_calls_in_sequence() -> None:
     report, shop = run_probe(**orders_only())
     assert report.ok, report.failures
     cart = next(name for name, values in shop.carts.items() if not values["is_active"])
@@ -76,7 +76,7 @@ def test_an_order_is_five_calls_in_their_order() -> None:
     assert len({email for _number, email in shop.orders}) == len(shop.orders)
 
 
-def test_the_toolkit_fills_the_carts_that_it_abandons_and_orders_its_share() -> None:
+def test_toolkit_mix_abandons_carts_and_places_its_share_of_orders() -> None:
     report, shop = run_probe(weights=MAGENTO.mixes["toolkit"], rate=300.0, duration=4.0, clients=24)
     assert report.ok, report.failures
     calls = {name: figures.requests for name, figures in report.kinds.items()}
@@ -85,7 +85,7 @@ def test_the_toolkit_fills_the_carts_that_it_abandons_and_orders_its_share() -> 
     assert 0.04 < calls["order"] / calls["home"] < 0.12
 
 
-def test_an_order_that_is_due_does_not_wait_for_every_guest_to_fill_a_cart() -> None:
+def test_due_order_does_not_wait_for_all_guests_to_fill_carts() -> None:
     report, _ = run_probe(weights={"order": 1.0}, rate=20.0, duration=2.0, clients=40)
     assert report.orders is not None and report.orders.acknowledged >= 4
 
@@ -116,7 +116,7 @@ FAULTS = [
 
 
 @pytest.mark.parametrize("operation", MAGENTO.weights)
-def test_every_operation_sees_every_fault(operation: str) -> None:
+def test_every_operation_detects_every_fault(operation: str) -> None:
     async def one(fault: Fault) -> ProbeReport:
         async with MagentoServer() as shop:
 
@@ -136,10 +136,10 @@ def test_every_operation_sees_every_fault(operation: str) -> None:
 
 def at_step(verb: str, fault: Fault) -> Prepare:
     def prepare(shop: MagentoServer) -> None:
-        def strike(request: Request) -> Fault | None:
+        def inject(request: Request) -> Fault | None:
             return fault if request.path.endswith(verb) else None
 
-        shop.fault = strike
+        shop.fault = inject
 
     return prepare
 
@@ -154,20 +154,20 @@ def at_step(verb: str, fault: Fault) -> Prepare:
         ("/payment-information", "order"),
     ],
 )
-def test_a_failure_of_each_call_is_counted_at_it_and_the_guest_begins_anew(verb: str, kind: str) -> None:
+def test_failed_call_is_counted_by_kind_and_resets_the_guest(verb: str, kind: str) -> None:
     report, _ = run_probe(at_step(verb, Fault(status=500)), **orders_only())
     assert {name for name, figures in report.kinds.items() if figures.failures} == {kind}
     assert report.kinds[kind].failures == report.kinds[kind].requests > 1
 
 
-def test_an_order_without_an_answer_is_unacknowledged_and_not_lost() -> None:
+def test_order_without_a_response_is_unacknowledged_not_lost() -> None:
     report, shop = run_probe(at_step("/payment-information", Fault(reset=True)), **orders_only())
     assert set(report.total.failures_by_kind) == {FailureKind.RESET}
     assert report.orders is not None
     assert report.orders.acknowledged == 0 and report.orders.unacknowledged == len(shop.orders) > 0
 
 
-def test_a_cart_that_vanished_is_a_lost_session() -> None:
+def test_missing_cart_is_a_lost_session() -> None:
     def lose(shop: MagentoServer) -> None:
         shop.lose_carts = True
 
@@ -175,7 +175,7 @@ def test_a_cart_that_vanished_is_a_lost_session() -> None:
     assert set(report.total.failures_by_kind) == {FailureKind.SESSION_LOST}
 
 
-def test_a_node_that_does_not_have_the_closed_cart_has_lost_the_order() -> None:
+def test_missing_closed_cart_is_a_lost_order() -> None:
     def forget(shop: MagentoServer) -> None:
         shop.keep_closed = False
 
@@ -192,7 +192,7 @@ def test_one_increment_id_for_two_carts_is_a_duplicate() -> None:
     assert report.orders is not None and report.orders.duplicates == report.orders.acknowledged - 1 > 0
 
 
-def test_with_a_token_lost_and_doubled_orders_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_detects_lost_and_duplicate_orders_with_a_token(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(TOKEN_VARIABLE, TOKEN)
     monkeypatch.setattr("trivet.probe.workloads.magento.ORDERS_PER_PAGE", 3)
 
@@ -205,18 +205,18 @@ def test_with_a_token_lost_and_doubled_orders_are_found(monkeypatch: pytest.Monk
     assert (report.orders.missing, report.orders.duplicates) == (1, 1)
 
 
-def test_a_wrong_token_is_not_verified_and_no_lost_order(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_invalid_token_leaves_orders_unverified_not_lost(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(TOKEN_VARIABLE, "wrong")
     report, _ = run_probe(**orders_only())
     assert report.orders is not None
     assert not report.orders.verified and report.orders.missing == 0 and not report.ok
 
 
-def test_what_is_no_magento_is_said() -> None:
+def test_reports_a_site_that_is_not_magento() -> None:
     async def run() -> None:
         async with MagentoServer() as shop:
             shop.fault = lambda request: Fault(status=404)
             await Probe(ProbeSettings(urls=(shop.url,), contract="magento")).run()
 
-    with pytest.raises(ProbeError, match=r"no shop to probe.*--contract pages"):
+    with pytest.raises(ProbeError, match=r"no shop to probe.*--workload pages"):
         asyncio.run(run())

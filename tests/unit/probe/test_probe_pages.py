@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of any site: nothing but GET, to the site alone, for pages that may be asked for."""
+"""The pages workload sends only GET requests, only to the site, and only for allowed pages."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def run_probe(
     prefix: str = "",
     **settings: Any,
 ) -> tuple[ProbeReport, SiteServer]:
-    """Run against a fresh site; `strike` is called once the load has begun."""
+    """Run the probe against a new fake site. `inject` is called once the load has started."""
 
     async def run() -> tuple[ProbeReport, SiteServer]:
         async with SiteServer() as site:
@@ -47,7 +47,7 @@ def asked(site: SiteServer) -> set[str]:
     return {request.path for request in site.requests}
 
 
-def test_the_links_of_the_home_page_are_asked_where_there_is_no_sitemap() -> None:
+def test_uses_home_page_links_without_a_sitemap() -> None:
     report, site = run_probe(lambda site: site.link("/a", "/b.html", "/c?page=2"))
     assert report.ok, report.failures
     assert set(report.kinds) == {"home", "page"}
@@ -56,7 +56,7 @@ def test_the_links_of_the_home_page_are_asked_where_there_is_no_sitemap() -> Non
     assert ProbeReport.from_json(report.to_json()) == report
 
 
-def test_nothing_but_get_is_ever_sent_and_nothing_that_does_something_is_asked() -> None:
+def test_sends_only_get_and_avoids_action_urls() -> None:
     acts = (
         "/logout",
         "/customer/account/logout/",
@@ -77,7 +77,7 @@ def test_nothing_but_get_is_ever_sent_and_nothing_that_does_something_is_asked()
     assert asked(site) == {"/robots.txt", "/sitemap.xml", "/", "/good"}
 
 
-def test_a_sitemap_is_preferred_and_an_index_and_compressed_ones_are_followed() -> None:
+def test_prefers_sitemaps_and_follows_nested_and_compressed_ones() -> None:
     def prepare(site: SiteServer) -> None:
         site.link("/linked")
         for target in ("/one", "/two"):
@@ -94,7 +94,7 @@ def test_a_sitemap_is_preferred_and_an_index_and_compressed_ones_are_followed() 
     assert "/linked" not in asked(site)
 
 
-def test_what_robots_txt_forbids_is_not_asked() -> None:
+def test_respects_robots_txt() -> None:
     def prepare(site: SiteServer) -> None:
         site.link("/open", "/private/x", "/private/allowed", "/find?q=1")
         site.files["/robots.txt"] = (
@@ -106,16 +106,16 @@ def test_what_robots_txt_forbids_is_not_asked() -> None:
     assert asked(site) == {"/robots.txt", "/sitemap.xml", "/", "/open", "/private/allowed"}
 
 
-def test_a_site_that_forbids_everything_is_not_probed() -> None:
+def test_does_not_probe_a_site_that_disallows_everything() -> None:
     def prepare(site: SiteServer) -> None:
         site.link("/a")
         site.files["/robots.txt"] = b"User-agent: trivet-probe\nDisallow: /\n"
 
-    with pytest.raises(ProbeError, match="no page of it may be asked for"):
+    with pytest.raises(ProbeError, match="found no page that may be requested"):
         run_probe(prepare)
 
 
-def test_pages_that_do_not_answer_well_before_the_load_are_left_out_and_their_number_is_bounded(
+def test_skips_failing_pages_and_limits_the_page_count(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(pages, "MAXIMUM_PAGES", 5)
@@ -142,15 +142,15 @@ FAULTS = [
 
 
 @pytest.mark.parametrize(("fault", "kind"), FAULTS)
-def test_every_fault_is_seen(fault: Fault, kind: FailureKind) -> None:
-    def strike(site: SiteServer) -> None:
+def test_detects_every_fault(fault: Fault, kind: FailureKind) -> None:
+    def inject(site: SiteServer) -> None:
         site.fault = lambda request: fault
 
-    report, _ = run_probe(lambda site: site.link("/a"), strike, duration=0.2)
+    report, _ = run_probe(lambda site: site.link("/a"), inject, duration=0.2)
     assert report.total.failures_by_kind == {kind: 30}
 
 
-def test_a_page_that_never_ended_is_no_failure() -> None:
+def test_accepts_a_page_that_never_had_a_closing_tag() -> None:
     def prepare(site: SiteServer) -> None:
         site.link("/fragment")
         site.pages["/fragment"] = Answer(200, b"<p>no end", {"Content-Type": "text/html"})
@@ -159,7 +159,7 @@ def test_a_page_that_never_ended_is_no_failure() -> None:
     assert report.ok, report.failures
 
 
-def test_a_base_url_with_a_path_stays_below_it() -> None:
+def test_stays_below_the_base_url_path() -> None:
     def prepare(site: SiteServer) -> None:
         site.pages["/shop/"] = page('<a href="a">a</a><a href="/other">o</a>')
         site.pages["/shop/a"] = page("a")
@@ -187,11 +187,11 @@ def test_a_base_url_with_a_path_stays_below_it() -> None:
         ("/pic.jpg", False),
     ],
 )
-def test_what_looks_harmless(target: str, may: bool) -> None:
+def test_classifies_read_only_urls(target: str, may: bool) -> None:
     assert harmless(target) is may
 
 
-def test_addresses_of_other_hosts_and_schemes_are_no_targets() -> None:
+def test_ignores_other_hosts_and_schemes() -> None:
     for location in (
         "https://other.example/",
         "//other.example/x",
@@ -205,12 +205,12 @@ def test_addresses_of_other_hosts_and_schemes_are_no_targets() -> None:
     assert targets_of(["/a", "/a#2", "a"], BASE, HOSTS, robots_of("")) == ["/a"]
 
 
-def test_links_that_nobody_should_follow_are_left_out() -> None:
+def test_ignores_nofollow_links() -> None:
     text = '<a href="/a">a</a><a rel="nofollow" href="/b">b</a><a download href="/c">c</a><link href="/d"><a>no</a>'
     assert links_of(text) == ["/a"]
 
 
-def test_rules_of_robots_txt() -> None:
+def test_parses_robots_txt_rules() -> None:
     own = robots_of(
         "User-agent: *\nDisallow: /\n\nUser-agent: other\nUser-agent: Trivet-Probe\nDisallow: /x$\nAllow: /\n"
     )
@@ -223,6 +223,6 @@ def test_rules_of_robots_txt() -> None:
     assert robots_of("User-agent: somebody\nDisallow: /").allows("/")
 
 
-def test_what_is_no_sitemap_names_nothing() -> None:
+def test_invalid_sitemap_has_no_locations() -> None:
     assert sitemap_locations(b"\x1f\x8bbroken") == ([], [])
     assert sitemap_locations(b"<html>") == ([], [])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The probe against a real server: every failure must be seen, and nothing else."""
+"""The probe against a server on real sockets: it must detect every failure and report no false ones."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ Prepare = Callable[[ShopServer, Probe], Awaitable[None] | None]
 
 
 def run_probe(prepare: Prepare | None = None, **settings: Any) -> tuple[ProbeReport, ShopServer]:
-    """Run against a fresh shop; `prepare` is called once the load has begun."""
+    """Run the probe against a new fake shop. `prepare` is called once the load has started."""
 
     async def run() -> tuple[ProbeReport, ShopServer]:
         async with ShopServer() as shop:
@@ -89,7 +89,7 @@ def test_half_of_the_clients_keep_their_connection() -> None:
     closing = [request for request in shop.requests if request.headers.get("connection") == "close"]
     kept = Counter(request.connection for request in shop.requests if request.headers.get("connection") != "close")
     assert sum(kept.values()) == 60
-    # Four of the eight clients; on a busy machine others come along for a moment.
+    # Four of the eight clients. A loaded machine may add temporary ones.
     assert len([requests for requests in kept.values() if requests > 1]) >= 4
     assert 60 <= len(closing) <= 60 + 10  # half of 120, the discovery and the verification
     assert all(request.nth == 1 for request in closing)
@@ -130,20 +130,20 @@ def assert_all_failed(report: ProbeReport, fault: Fault, kind: FailureKind) -> N
 
 
 @pytest.mark.parametrize("operation", OPERATIONS)
-def test_every_operation_sees_every_fault(operation: str) -> None:
-    # The whole answer to a written file may be shorter than 150 bytes.
+def test_every_operation_detects_every_fault(operation: str) -> None:
+    # The whole response to an upload may be shorter than 150 bytes.
     cut_short = {Fault(close=True, sent=150)} if operation == "media-write" else set()
     faults = [(fault, kind) for fault, kind in FAULTS if fault not in cut_short]
 
     async def run() -> list[ProbeReport]:
-        # Each with a shop and a probe of its own, all at once: they mostly wait.
+        # Run concurrently, each with its own shop and probe, because they mostly wait.
         return await asyncio.gather(*(run_with_fault(fault, operation, 10.0) for fault, _kind in faults))
 
     for report, (fault, kind) in zip(asyncio.run(run()), faults, strict=True):
         assert_all_failed(report, fault, kind)
 
 
-def test_every_operation_sees_an_answer_that_comes_too_late() -> None:
+def test_every_operation_detects_a_late_response() -> None:
     async def run() -> list[ProbeReport]:
         return await asyncio.gather(*(run_with_fault(Fault(delay=2.0), operation, 0.5) for operation in OPERATIONS))
 
@@ -151,14 +151,14 @@ def test_every_operation_sees_an_answer_that_comes_too_late() -> None:
         assert_all_failed(report, Fault(delay=2.0), FailureKind.TIMEOUT)
 
 
-def test_the_node_that_failed_is_named() -> None:
+def test_failure_names_the_node() -> None:
     report, _ = run_probe(failing(Fault(status=500)), duration=0.1)
     assert {failure.node for failure in report.failures} == {"node1"}
     report, _ = run_probe(failing(Fault(close=True, sent=180)), duration=0.1, weights=only("home"))
-    assert {failure.node for failure in report.failures} == {"node1"}  # its head had arrived
+    assert {failure.node for failure in report.failures} == {"node1"}  # the response headers had arrived
 
 
-def test_a_shop_that_went_away_refuses() -> None:
+def test_stopped_shop_refuses_connections() -> None:
     async def leave(shop: ShopServer, _probe: Probe) -> None:
         await asyncio.sleep(0.3)
         await shop.stop()
@@ -171,7 +171,7 @@ def test_a_shop_that_went_away_refuses() -> None:
 
 
 def test_a_dead_address_times_out() -> None:
-    """A listener with a full backlog drops SYNs, as a machine that is gone does."""
+    """A listener with a full backlog drops SYNs, like a machine that is down."""
 
     async def run(dead: str) -> ProbeReport:
         async with ShopServer() as shop:
@@ -193,7 +193,7 @@ def test_a_dead_address_times_out() -> None:
     assert report.gateway_gaps[alive].seconds < 0.3 < report.gateway_gaps[dead].seconds
 
 
-def test_a_tls_handshake_that_fails_is_a_failed_connect() -> None:
+def test_failed_tls_handshake_is_a_connect_failure() -> None:
     def speak_plainly(_reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(b"HTTP/1.1 400 Bad request\r\n\r\n")
 
@@ -207,7 +207,7 @@ def test_a_tls_handshake_that_fails_is_a_failed_connect() -> None:
     assert asyncio.run(run()).total.failures_by_kind == {FailureKind.CONNECT_FAILED: 60}
 
 
-def test_a_lost_session_is_seen_once_per_customer() -> None:
+def test_lost_session_is_counted_once_per_client() -> None:
     def lose(shop: ShopServer, _probe: Probe) -> None:
         def fault(request: Request) -> None:
             shop.lose_sessions = request.method == "GET" and request.path == "/cart"
@@ -219,7 +219,7 @@ def test_a_lost_session_is_seen_once_per_customer() -> None:
     assert report.kinds["cart-read"].failures == report.kinds["cart-read"].requests > 0
 
 
-def test_checkout_of_a_cart_that_vanished_is_a_lost_session() -> None:
+def test_checkout_of_a_missing_cart_is_a_lost_session() -> None:
     def lose(shop: ShopServer, _probe: Probe) -> None:
         def fault(request: Request) -> None:
             shop.lose_sessions = request.path == "/checkout"
@@ -231,7 +231,7 @@ def test_checkout_of_a_cart_that_vanished_is_a_lost_session() -> None:
     assert report.kinds["order"].failures == report.kinds["order"].requests > 0
 
 
-def test_an_unanswered_cart_write_is_no_lost_session_whether_it_was_done_or_not() -> None:
+def test_unacknowledged_cart_write_is_never_a_lost_session() -> None:
     def prepare(shop: ShopServer, _probe: Probe) -> None:
         writes = iter(range(1_000_000))
 
@@ -246,7 +246,7 @@ def test_an_unanswered_cart_write_is_no_lost_session_whether_it_was_done_or_not(
     assert report.kinds["cart-read"].requests > 0
 
 
-def test_lost_and_doubled_orders_are_found() -> None:
+def test_detects_lost_and_duplicate_orders() -> None:
     def prepare(shop: ShopServer, _probe: Probe) -> None:
         shop.keep_orders = lambda number: {4: 0, 7: 2}.get(number, 1)
 
@@ -261,7 +261,7 @@ def test_lost_and_doubled_orders_are_found() -> None:
     assert not report.ok
 
 
-def test_one_number_for_two_customers_is_a_duplicate() -> None:
+def test_same_order_number_for_two_clients_is_a_duplicate() -> None:
     def prepare(shop: ShopServer, _probe: Probe) -> None:
         shop.same_number = True
 
@@ -269,7 +269,7 @@ def test_one_number_for_two_customers_is_a_duplicate() -> None:
     assert report.total.failures_by_kind[FailureKind.ORDER_DUPLICATE] > 0
 
 
-def test_replication_may_lag_but_not_for_ever() -> None:
+def test_tolerates_replication_lag_up_to_the_timeout() -> None:
     def lag(shop: ShopServer, _probe: Probe) -> None:
         shop.replication_delay = 1.5
 
@@ -279,7 +279,7 @@ def test_replication_may_lag_but_not_for_ever() -> None:
     assert report.orders.missing == report.total.failures_by_kind[FailureKind.ORDER_LOST] > 0
 
 
-def test_a_node_that_cannot_be_asked_is_not_a_lost_order_and_not_a_success(capsys: pytest.CaptureFixture[str]) -> None:
+def test_unreachable_node_leaves_orders_unverified_not_lost(capsys: pytest.CaptureFixture[str]) -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         url = f"http://127.0.0.1:{unused.getsockname()[1]}"
@@ -288,11 +288,11 @@ def test_a_node_that_cannot_be_asked_is_not_a_lost_order_and_not_a_success(capsy
     assert not report.orders.verified
     assert report.orders.nodes[0].error is not None
     show_report(output_for(False), report)
-    assert "not looked for on every node" in capsys.readouterr().out
+    assert "not verified on every node" in capsys.readouterr().out
     assert not report.ok
 
 
-def test_corrupt_media_is_seen() -> None:
+def test_detects_corrupt_media() -> None:
     def corrupt(shop: ShopServer, _probe: Probe) -> None:
         shop.corrupt_media = True
 
@@ -300,7 +300,7 @@ def test_corrupt_media_is_seen() -> None:
     assert report.kinds["media-read"].failures_by_kind == {FailureKind.BAD_BODY: report.kinds["media-read"].requests}
 
 
-def test_connection_close_and_idle_closes_are_no_failures() -> None:
+def test_connection_close_and_idle_closes_are_not_failures() -> None:
     report, shop = run_probe(failing(Fault(close_after=True), lambda request: request.nth % 5 == 0))
     assert report.ok
     assert max(request.nth for request in shop.requests) == 5
@@ -309,7 +309,7 @@ def test_connection_close_and_idle_closes_are_no_failures() -> None:
     assert report.ok, report.failures
 
 
-def test_an_idle_close_in_the_very_moment_of_the_next_request_is_noticed_before_sending() -> None:
+def test_detects_an_idle_close_just_before_sending() -> None:
     async def run() -> ProbeReport:
         async with ShopServer() as shop:
             quick = {**QUICK, "rate": 20.0, "clients": 1}
@@ -322,7 +322,7 @@ def test_an_idle_close_in_the_very_moment_of_the_next_request_is_noticed_before_
 
             work = asyncio.ensure_future(probe.run())
             while not work.done():
-                # Both ends share this event loop: holding it makes close and next request due at once.
+                # Both ends share this event loop, so blocking it makes the close and the next request coincide.
                 await asyncio.sleep(0.07)
                 time.sleep(0.06)
             return work.result()
@@ -330,13 +330,13 @@ def test_an_idle_close_in_the_very_moment_of_the_next_request_is_noticed_before_
     assert asyncio.run(run()).ok
 
 
-def test_chunked_answers_are_read() -> None:
+def test_reads_chunked_responses() -> None:
     report, _ = run_probe(failing(Fault(chunked=True)))
     assert report.ok, report.failures
 
 
 def test_load_is_open_loop_and_latency_counts_from_the_schedule() -> None:
-    """One request at a time, 100 ms each, but one due every 10 ms: each waits longer than the last."""
+    """Requests take 100 ms, run one at a time and are due every 10 ms, so each waits longer than the last."""
     report, _ = run_probe(
         failing(Fault(delay=0.1)),
         weights=only("home"), rate=100.0, duration=0.1, timeout=5.0, clients=1, max_in_flight=1,
@@ -345,7 +345,7 @@ def test_load_is_open_loop_and_latency_counts_from_the_schedule() -> None:
     assert report.total.requests == 10
     assert report.total.latency_ms.maximum > 900
     assert report.total.latency_ms.p50 > 400
-    # With room for all of them none waits for another, though all are slow.
+    # With enough concurrency, no request waits for another.
     report, _ = run_probe(
         failing(Fault(delay=0.3)),
         weights=only("home"),
@@ -359,19 +359,19 @@ def test_load_is_open_loop_and_latency_counts_from_the_schedule() -> None:
     assert report.seconds < 1.0
 
 
-def test_waiting_for_ones_turn_beyond_the_timeout_is_a_failure() -> None:
+def test_queueing_beyond_the_timeout_is_a_failure() -> None:
     report, _ = run_probe(failing(Fault(delay=0.4)), weights=only("home"), max_in_flight=1, clients=1, timeout=0.5)
     assert set(report.total.failures_by_kind) <= {FailureKind.TIMEOUT, FailureKind.CONNECT_TIMEOUT}
     assert report.total.failures > 100
 
 
-def test_a_request_that_is_late_already_is_not_sent() -> None:
+def test_does_not_send_a_request_past_its_deadline() -> None:
     async def run() -> int:
         async with ShopServer() as shop:
             endpoint = await Endpoint.resolve(shop.url, host=None, insecure=False)
             visitor = Visitor(endpoint, Session(), keep_alive=True, connect_timeout=1.0)
             exchange = Exchange("home", "GET", "/", lambda response: None)
-            with pytest.raises(RequestFailed, match="timeout: not even sent"):
+            with pytest.raises(RequestFailed, match="timeout: timed out before it was sent"):
                 await visitor.perform(exchange, asyncio.get_running_loop().time() - 0.001)
             return shop.connections
 
@@ -392,11 +392,11 @@ def test_marks_split_the_timeline() -> None:
     assert sum(figures.requests for figures in report.phases.values()) == 150
     assert all(figures.requests > 30 for figures in report.phases.values())
     assert report.phases["during"].failures > 30
-    assert report.phases["before"].failures <= 5  # those on their way
+    assert report.phases["before"].failures <= 5  # requests in flight at the phase change
     assert report.phases["after"].failures == 0
 
 
-def test_stop_waits_for_answers_and_hurry_does_not() -> None:
+def test_stop_waits_for_responses_and_hurry_does_not() -> None:
     async def stop(_shop: ShopServer, probe: Probe) -> None:
         await asyncio.sleep(0.2)
         probe.stop()
@@ -415,13 +415,13 @@ def test_stop_waits_for_answers_and_hurry_does_not() -> None:
     assert not report.ok
 
 
-def test_failures_are_kept_up_to_fifty_and_counted_beyond() -> None:
+def test_lists_fifty_failures_and_counts_all() -> None:
     report, _ = run_probe(failing(Fault(status=500)))
     assert len(report.failures) == 50
     assert report.total.failures == 120
 
 
-def test_a_shop_that_cannot_be_reached_at_the_start_is_an_error() -> None:
+def test_unreachable_shop_at_the_start_is_an_error() -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         url = f"http://127.0.0.1:{unused.getsockname()[1]}"
@@ -435,22 +435,22 @@ def test_a_shop_that_cannot_be_reached_at_the_start_is_an_error() -> None:
         ({"urls": ()}, "at least one"),
         ({"urls": ("ftp://shop",)}, "base URL"),
         ({"urls": ("http://shop:99999",)}, "base URL"),
-        ({"urls": ("http://a", "http://a")}, "twice"),
+        ({"urls": ("http://a", "http://a")}, "must be unique"),
         ({"rate": 0.0}, "rate"),
         ({"rate": float("nan")}, "rate"),
         ({"duration": 1e9}, "duration"),
         ({"weights": {"home": 0.0}}, "zero"),
         ({"weights": {"home": -1.0}}, "negative"),
-        ({"weights": {"blog": 1.0}}, "nothing that contract demo weighs"),
-        ({"contract": "blog"}, "no contract 'blog'; it has demo"),
+        ({"weights": {"blog": 1.0}}, "workload demo has no operation 'blog'"),
+        ({"contract": "blog"}, "unknown probe workload 'blog'; choose from demo"),
     ],
 )
-def test_bad_settings_are_refused(settings: dict[str, Any], message: str) -> None:
+def test_rejects_invalid_settings(settings: dict[str, Any], message: str) -> None:
     with pytest.raises(InputError, match=message):
         ProbeSettings(**{"urls": ("http://shop",), **settings})
 
 
-def test_https_is_verified_unless_told_otherwise(tmp_path: Path) -> None:
+def test_verifies_certificates_unless_insecure(tmp_path: Path) -> None:
     key, certificate = tmp_path / "key.pem", tmp_path / "certificate.pem"
     command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop -days 1"
     subprocess.run([*command.split(), "-keyout", str(key), "-out", str(certificate)], check=True, capture_output=True)

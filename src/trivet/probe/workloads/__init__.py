@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contracts that the probe knows, one module for each kind of application."""
+"""The probe's workloads, with one module per kind of application."""
 
 from __future__ import annotations
 
@@ -12,15 +12,11 @@ from trivet.probe.workloads.magento import MAGENTO
 from trivet.probe.workloads.pages import PAGES
 
 DEFAULT = DEMO.name
-CONTRACTS: Mapping[str, Contract] = {contract.name: contract for contract in (DEMO, MAGENTO, PAGES)}
+CONTRACTS: Mapping[str, Contract] = {workload.name: workload for workload in (DEMO, MAGENTO, PAGES)}
 
 
 def contract_named(name: str) -> Contract:
-    """The contract of a name.
-
-    Raises:
-        InputError: There is none.
-    """
+    """Return the named workload. Raise InputError if there is none."""
     if name not in CONTRACTS:
-        raise InputError(f"the probe has no contract {name!r}; it has {', '.join(CONTRACTS)}")
+        raise InputError(f"unknown probe workload {name!r}; choose from {', '.join(CONTRACTS)}")
     return CONTRACTS[name]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of the demo shop (`demo/store`): pages, search, carts in sessions, orders and uploads as JSON."""
+"""The workload for the demo shop (`demo/store`): pages, search, session carts, orders and uploads."""
 
 from __future__ import annotations
 
@@ -23,62 +23,61 @@ from trivet.probe.report import Described
 
 JSON_ONLY = {"Accept": "application/json"}
 KEY = "Idempotency-Key"
-"""What has it may be sent twice without harm, by a proxy too (draft-ietf-httpapi-idempotency-key-header)."""
+"""Makes a request safe to resend, also for a proxy (draft-ietf-httpapi-idempotency-key-header)."""
 FORM = {**JSON_ONLY, "Content-Type": "application/x-www-form-urlencoded"}
 MAXIMUM_CART_LINES = 3
 MEDIA_BYTES = 2048
 REMEMBERED_MEDIA = 64
 MAXIMUM_PRODUCTS = 20
 CLOCK_MARGIN = timedelta(seconds=60)
-"""How far the clocks of the nodes may be apart when orders are listed by time."""
+"""Allowed clock skew between nodes when orders are listed by time."""
 
 PAGE_SECONDS = 10.0
-"""For one page of a node's list of orders."""
-HINT = "Where the application is not the demo shop, `--contract pages` asks any site, by GET alone."
+"""Timeout for each page of a node's order list."""
+HINT = "If the application is not the demo shop, use `--workload pages`, which sends only GET requests."
 
 _RELEASE = re.compile(r"<!-- release: (\w+) -->")
-"""What each template says of itself, and the process that made the page."""
+"""Each template, and the process that rendered the page, writes its release in this comment."""
 _PRODUCT_LINK = re.compile(r"/product/([A-Za-z0-9._~%-]+)")
 
 
 class CartSession(Session):
-    """What one customer knows of their session: cookies, and a cart that the shop has confirmed."""
+    """A client's cookies and the cart contents that it expects."""
 
     def __init__(self) -> None:
         super().__init__()
         self.lines: dict[str, int] = {}
         """Acknowledged: these must be in the cart."""
         self.uncertain: dict[str, int] = {}
-        """Sent, never acknowledged: these may be in the cart."""
+        """Sent but not acknowledged: these may be in the cart."""
         self.unread = False
 
     @property
     def ready(self) -> bool:
-        """An order needs a cart that was read back."""
+        """Whether the cart has items and has been read back since the last write."""
         return bool(self.lines) and not self.unread
 
     @property
     def must_read(self) -> bool:
-        """Whether the cart is read next, not written."""
-        # A write that was never answered may still be at work, and would race with another one.
+        """Whether the next cart request must be a read."""
+        # An unacknowledged write may still be running, and would race with another write.
         return self.unread or bool(self.uncertain) or len(self.lines) >= MAXIMUM_CART_LINES
 
-    def begin_anew(self) -> None:
-        """Leave the cart and the cookies behind, as a new customer."""
-        super().begin_anew()
+    def reset(self) -> None:
+        super().reset()
         self.lines, self.uncertain, self.unread = {}, {}, False
 
 
 @dataclass(frozen=True, slots=True)
 class Catalogue:
-    """What the shop sold at the start: names by SKU; `time` is the shop's clock then, less a margin."""
+    """Product names by SKU at the start of the run. `time` is the shop's clock then, minus CLOCK_MARGIN."""
 
     products: dict[str, str]
     time: datetime
 
 
 class Shop:
-    """Makes the requests of all customers of one run."""
+    """Builds the requests for all clients of a run."""
 
     def __init__(self, catalogue: Catalogue, seed: int) -> None:
         self.ledger = Ledger()
@@ -92,15 +91,13 @@ class Shop:
 
     @property
     def targets(self) -> int:
-        """How many products are asked for."""
         return len(self._products)
 
     def new_session(self) -> CartSession:
-        """A customer with an empty cart."""
         return CartSession()
 
     def exchange(self, operation: str, session: Session, note_order: NoteOrder) -> Exchange:
-        """A request of an operation. Before anything can be read it must be uploaded."""
+        """Build a request for an operation. A media read becomes an upload until a file has been uploaded."""
         assert isinstance(session, CartSession)
         match operation:
             case "home":
@@ -118,22 +115,23 @@ class Shop:
             case _:
                 return _cart_read(session) if session.must_read else self._cart_write(session)
 
-    async def listed(self, endpoint: Endpoint) -> list[ListedOrder]:
-        """All pages of one node's list. Raises RequestFailed."""
-        listed: list[ListedOrder] = []
+    async def list_orders(self, endpoint: Endpoint) -> list[ListedOrder]:
+        orders: list[ListedOrder] = []
         while True:
-            after = listed[-1].number if listed else 0
+            after = orders[-1].number if orders else 0
             target = orders_target(self._since, after)
             try:
                 async with asyncio.timeout(PAGE_SECONDS):
                     page = order_page(await get_once(endpoint, target, JSON_ONLY, PAGE_SECONDS))
             except TimeoutError:
-                raise RequestFailed(FailureKind.TIMEOUT, f"no list of orders in {PAGE_SECONDS:.0f} s") from None
+                raise RequestFailed(
+                    FailureKind.TIMEOUT, f"listing orders timed out after {PAGE_SECONDS:.0f} s"
+                ) from None
             if not page:
-                return listed
+                return orders
             if page[0].number <= after:
-                raise RequestFailed(FailureKind.BAD_BODY, f"the list of orders does not go on after {after}")
-            listed += page
+                raise RequestFailed(FailureKind.BAD_BODY, f"the order list does not advance past order {after}")
+            orders += page
 
     def _product(self) -> Exchange:
         sku = self._random.choice(self._skus)
@@ -141,8 +139,8 @@ class Shop:
         def accept(response: Response) -> None:
             product = json_of(response, dict)
             if product.get("sku") != sku:
-                got = product.get("sku")
-                raise RequestFailed(FailureKind.BAD_BODY, f"asked for product {sku}, got {got}")
+                actual = product.get("sku")
+                raise RequestFailed(FailureKind.BAD_BODY, f"requested product {sku}, got {actual}")
 
         return Exchange("product", "GET", f"/product/{quote(sku, safe='')}", accept, JSON_ONLY)
 
@@ -152,7 +150,7 @@ class Shop:
         def accept(response: Response) -> None:
             products = json_of(response, dict).get("products")
             if not isinstance(products, list):
-                raise RequestFailed(FailureKind.BAD_BODY, "the answer to a search has no list of products")
+                raise RequestFailed(FailureKind.BAD_BODY, "the search response has no product list")
             if not any(isinstance(product, dict) and product.get("sku") == sku for product in products):
                 raise RequestFailed(FailureKind.BAD_BODY, f"a search for {name!r} did not find {sku}")
 
@@ -177,16 +175,16 @@ class Shop:
         sku, quantity = self._random.choice(unused), self._random.randint(1, 3)
 
         def accept(response: Response) -> None:
-            shown = _cart_lines(response)
+            actual = _cart_lines(response)
             session.lines[sku] = session.uncertain.pop(sku)
             session.unread = True
-            _check_cart(session, shown)
+            _check_cart(session, actual)
 
         def failed() -> None:
             if not session.lines:
-                session.begin_anew()  # nothing was acknowledged, so nothing can be lost
+                session.reset()  # nothing was acknowledged, so nothing can be lost
 
-        # Until the shop has answered the line may or may not be in the cart.
+        # Until the shop responds, the line may or may not be in the cart.
         session.uncertain[sku] = quantity
         body = urlencode({"sku": sku, "qty": quantity, "mode": "set"}).encode()
         headers = {**FORM, KEY: str(uuid.uuid4())}
@@ -198,29 +196,25 @@ class Shop:
 
         def accept(response: Response) -> None:
             if response.status == 409:
-                raise RequestFailed(FailureKind.SESSION_LOST, f"acknowledged was {lines}, checkout found no cart")
+                raise RequestFailed(FailureKind.SESSION_LOST, f"checkout found no cart; expected {lines}")
             number = json_of(response, dict).get("order")
             if not isinstance(number, int) or isinstance(number, bool):
                 raise RequestFailed(FailureKind.BAD_BODY, f"no order number in {excerpt(response)}")
             if number in self.ledger.acknowledged:
-                raise RequestFailed(FailureKind.ORDER_DUPLICATE, f"order {number} was given to two customers")
-            session.begin_anew()
+                raise RequestFailed(FailureKind.ORDER_DUPLICATE, f"order {number} was returned to two clients")
+            session.reset()
             note_order(number, key)
 
         def failed() -> None:
             self.ledger.unacknowledged.add(key)
-            session.begin_anew()
+            session.reset()
 
         headers = {**FORM, KEY: key}
         return Exchange("order", "POST", "/checkout", accept, headers, failed=failed)
 
 
 async def find(search: Search) -> Shop:
-    """The shop, with what it sells by the links of its home page.
-
-    Raises:
-        ProbeError: No URL shows the demo shop.
-    """
+    """Discover the shop's products from the links on its home page."""
     catalogue = await find_first(search, lambda endpoint: _catalogue(endpoint, search.timeout), HINT)
     return Shop(catalogue, search.seed)
 
@@ -229,7 +223,7 @@ async def _catalogue(endpoint: Endpoint, timeout: float) -> Catalogue:
     home = await get_once(endpoint, "/", {"Accept": "text/html"}, timeout)
     links = dict.fromkeys(_PRODUCT_LINK.findall(text_of(home)))
     if not links:
-        raise RequestFailed(FailureKind.BAD_BODY, "the home page links to no product")
+        raise RequestFailed(FailureKind.BAD_BODY, "the home page has no product links")
     products = {}
     for link in list(links)[:MAXIMUM_PRODUCTS]:
         product = json_of(await get_once(endpoint, f"/product/{link}", JSON_ONLY, timeout), dict)
@@ -242,18 +236,18 @@ async def _catalogue(endpoint: Endpoint, timeout: float) -> Catalogue:
 
 
 def orders_target(since: datetime, after: int) -> str:
-    """A page of the orders created since a time with numbers above `after`, as the asked node has them."""
+    """Return the path that lists a node's own orders created after `since` with numbers above `after`."""
     query = {"since": since.astimezone(UTC).isoformat(), "after": after, "node": "local"}
     return f"/orders?{urlencode(query)}"
 
 
 def order_page(response: Response) -> list[ListedOrder]:
-    """The orders of a page, by ascending number. Raises RequestFailed."""
+    """Parse a page of orders, sorted by number. Raises RequestFailed."""
     rows = json_of(response, list)
     try:
         page = [ListedOrder(int(row["order"]), str(row["key"])) for row in rows]
     except (KeyError, TypeError, ValueError):
-        raise RequestFailed(FailureKind.BAD_BODY, f"not a list of orders: {excerpt(response)}") from None
+        raise RequestFailed(FailureKind.BAD_BODY, f"invalid order list: {excerpt(response)}") from None
     return sorted(page, key=lambda order: order.number)
 
 
@@ -261,7 +255,7 @@ def _media_read(name: str, content: bytes) -> Exchange:
     def accept(response: Response) -> None:
         if check_ok(response).body != content:
             size = len(response.body)
-            raise RequestFailed(FailureKind.BAD_BODY, f"{name} is not what was uploaded ({size} bytes)")
+            raise RequestFailed(FailureKind.BAD_BODY, f"{name} differs from the uploaded file ({size} bytes)")
 
     return Exchange("media-read", "GET", f"/media/{name}", accept, headers={"Accept": "*/*"})
 
@@ -279,24 +273,24 @@ def _cart_lines(response: Response) -> dict[str, int]:
     try:
         return {str(item["sku"]): int(item["qty"]) for item in cart["items"]}
     except (KeyError, TypeError, ValueError):
-        raise RequestFailed(FailureKind.BAD_BODY, f"not a cart: {excerpt(response)}") from None
+        raise RequestFailed(FailureKind.BAD_BODY, f"invalid cart: {excerpt(response)}") from None
 
 
 def _check_cart(session: CartSession, shown: dict[str, int]) -> None:
-    """Every acknowledged line must be there, and nothing else but lines whose writing was never answered."""
+    """Check that the cart has every acknowledged line, and otherwise only lines from unacknowledged writes."""
     expected = dict(session.lines)
     if shown.items() - session.uncertain.items() != expected.items():
-        # One loss is one failure: the customer goes on with a new session.
-        session.begin_anew()
-        raise RequestFailed(FailureKind.SESSION_LOST, f"the cart shows {shown}, acknowledged was {expected}")
+        # Start a new session, so that one loss counts as one failure.
+        session.reset()
+        raise RequestFailed(FailureKind.SESSION_LOST, f"the cart contains {shown}; expected {expected}")
 
 
 def _check_home(response: Response) -> None:
     text = text_of(response)
     if not _PRODUCT_LINK.search(text):
-        raise RequestFailed(FailureKind.BAD_BODY, "the home page links to no product")
+        raise RequestFailed(FailureKind.BAD_BODY, "the home page has no product links")
     if len(releases := sorted(set(_RELEASE.findall(text)))) > 1:
-        raise RequestFailed(FailureKind.BAD_BODY, f"the home page was made of the releases {', '.join(releases)}")
+        raise RequestFailed(FailureKind.BAD_BODY, f"the home page mixes the releases {', '.join(releases)}")
 
 
 DEMO = Contract(

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The contract of a Magento 2 shop: catalogue pages, search, the login page, and guest carts and orders by REST.
+"""The workload for Magento 2: catalogue pages, search, the login page, and guest carts and orders through REST.
 
-An order is five calls: the cart, an item, the shipping methods, the shipping address, the payment. It is `checkmo`, or
-the first payment method that the shop offers. The e-mail address of its customer is made of the cart's id.
+An order takes five calls: create a cart, add an item, list shipping methods, set the address, and pay. Payment is by
+`checkmo`, or else the first method offered. The order's email address contains the cart ID.
 
-Without a token a node is asked for each cart: the shop closes a cart and gives it the order's increment id after the
-order was committed, so that a node that shows the closed cart has the order. With the token of an integration
-(environment variable `TRIVET_PROBE_TOKEN`) a node is asked for the orders themselves, which shows doubles too.
+Without a token, orders are verified through their carts: Magento closes a cart and gives it the order's increment ID
+only after committing the order. With an integration token in `TRIVET_PROBE_TOKEN`, the orders are queried directly,
+which also reveals duplicates.
 """
 
 from __future__ import annotations
@@ -40,13 +40,13 @@ MAXIMUM_CATEGORIES = 10
 ABANDONED_ITEMS = 3
 ORDERS_PER_PAGE = 100
 QUESTIONS_AT_ONCE = 4
-"""When a node is asked for many carts."""
+"""Limits the cart queries to one node during verification."""
 PAGE_SECONDS = 10.0
 PREFERRED_PAYMENT = "checkmo"
 DOMAIN = "example.com"
 HINT = (
-    "The contract magento needs a Magento 2 with a simple product in stock, and its GraphQL. "
-    "`--contract pages` asks any site, by GET alone."
+    "The magento workload needs Magento 2 with GraphQL and a simple product in stock. "
+    "For any other site, use `--workload pages`, which sends only GET requests."
 )
 CATALOGUE = (
     '{products(filter:{price:{from:"0.01"}},pageSize:100){items{__typename sku name url_key url_suffix stock_status'
@@ -67,7 +67,7 @@ PREFERRED_COUNTRY, PREFERRED_REGION = "US", "TX"
 
 @dataclass(frozen=True, slots=True)
 class Product:
-    """A simple product that was in stock; `page` is the path of its page."""
+    """A simple product that is in stock. `page` is the path of its product page."""
 
     sku: str
     name: str
@@ -76,7 +76,7 @@ class Product:
 
 @dataclass(frozen=True, slots=True)
 class Catalogue:
-    """What the shop sold at the start."""
+    """The shop's products and categories at the start of the run, and an address that it ships to."""
 
     products: tuple[Product, ...]
     categories: tuple[str, ...]
@@ -84,7 +84,7 @@ class Catalogue:
 
 
 class GuestSession(Session):
-    """What one guest knows: the cart's id, and how far the five calls have come."""
+    """A guest's cart ID and progress through the checkout."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -94,32 +94,24 @@ class GuestSession(Session):
         """Carrier and method."""
         self.payment: str | None = None
         self.abandoned: GuestSession | None = None
-        """Another cart, which is filled and never ordered."""
+        """A second cart that is filled but never ordered."""
 
     @property
     def steps(self) -> int:
-        """How many of the five calls are done."""
         return sum(map(bool, (self.cart, self.items, self.shipping, self.payment)))
 
     @property
     def ready(self) -> bool:
-        """Four of the five calls are done: the last one places the order."""
+        """Whether only the last call, which places the order, remains."""
         return self.payment is not None
 
-    def begin_anew(self) -> None:
-        """Leave the cart and the cookies behind, as a new guest."""
-        super().begin_anew()
+    def reset(self) -> None:
+        super().reset()
         self.cart, self.items, self.shipping, self.payment = None, 0, None, None
 
 
 class Shop:
-    """Makes the requests of all customers of one run.
-
-    Args:
-        catalogue: What the shop sold at the start.
-        seed: Makes the order of requests repeatable.
-        token: Of an integration, for what guests may not ask.
-    """
+    """Builds the requests for all clients of a run. `token` is an integration token for restricted endpoints."""
 
     def __init__(self, catalogue: Catalogue, seed: int, token: str | None) -> None:
         self.ledger = Ledger()
@@ -130,15 +122,13 @@ class Shop:
 
     @property
     def targets(self) -> int:
-        """How many products are asked for."""
         return len(self._catalogue.products)
 
     def new_session(self) -> GuestSession:
-        """A guest without a cart."""
         return GuestSession()
 
     def exchange(self, operation: str, session: Session, note_order: NoteOrder) -> Exchange:
-        """A request of an operation. What the shop does not let guests see becomes the page of a product."""
+        """Build a request for an operation, falling back to a product page if the operation is unavailable."""
         assert isinstance(session, GuestSession)
         match operation:
             case "home":
@@ -163,8 +153,7 @@ class Shop:
                 product = self._random.choice(self._catalogue.products)
                 return _page("product", product.page, product.name)
 
-    async def listed(self, endpoint: Endpoint) -> list[ListedOrder]:
-        """The orders of this run that a node has. Raises RequestFailed."""
+    async def list_orders(self, endpoint: Endpoint) -> list[ListedOrder]:
         if self._authorized:
             return await self._listed_by_token(endpoint, self._authorized)
         return await self._closed_carts(endpoint)
@@ -174,7 +163,7 @@ class Shop:
         target = f"/catalogsearch/result/?{urlencode({'q': product.name})}"
 
         def accept(response: Response) -> None:
-            # An exact match of one product, or a redirect set up by the shop, leads to a page.
+            # Magento redirects for an exact match on one product, and for search terms with a configured redirect.
             if not _leads_somewhere(response) and not _shows(response, product.name):
                 raise RequestFailed(FailureKind.BAD_BODY, f"a search for {product.name!r} did not find it")
 
@@ -184,9 +173,9 @@ class Shop:
         product = self._random.choice(self._catalogue.products)
 
         def accept(response: Response) -> None:
-            found = json_of(response, dict).get("items")
-            if not isinstance(found, list) or not found:
-                raise RequestFailed(FailureKind.BAD_BODY, f"a search for {product.name!r} by REST found nothing")
+            items = json_of(response, dict).get("items")
+            if not isinstance(items, list) or not items:
+                raise RequestFailed(FailureKind.BAD_BODY, f"a REST search for {product.name!r} found nothing")
 
         criteria = {
             "searchCriteria[requestName]": "quick_search_container",
@@ -199,13 +188,13 @@ class Shop:
         sku = self._random.choice(self._catalogue.products).sku
 
         def accept(response: Response) -> None:
-            if (got := json_of(response, dict).get("sku")) != sku:
-                raise RequestFailed(FailureKind.BAD_BODY, f"asked for product {sku}, got {got}")
+            if (actual := json_of(response, dict).get("sku")) != sku:
+                raise RequestFailed(FailureKind.BAD_BODY, f"requested product {sku}, got {actual}")
 
         return Exchange("product-rest", "GET", f"/rest/V1/products/{quote(sku, safe='')}", accept, headers)
 
     def _cart_step(self, session: GuestSession) -> Exchange:
-        """The next of the four calls before the order; a guest who is ready looks at the cart once more."""
+        """Build the next of the four calls before the order. A guest that is ready reads the cart instead."""
         if session.cart is None:
             return _make_cart(session)
         if not session.items:
@@ -226,8 +215,8 @@ class Shop:
         item = {"cartItem": {"quote_id": session.cart, "sku": product.sku, "qty": 1}}
 
         def accept(response: Response) -> None:
-            if (got := json_of(_cart_answer(response, session), dict).get("sku")) != product.sku:
-                raise RequestFailed(FailureKind.BAD_BODY, f"put {product.sku} into the cart, got {got}")
+            if (actual := json_of(_cart_answer(response, session), dict).get("sku")) != product.sku:
+                raise RequestFailed(FailureKind.BAD_BODY, f"added {product.sku} to the cart, got {actual}")
             session.items += 1
 
         return _call(session, "cart-item", "items", item, accept)
@@ -275,8 +264,8 @@ class Shop:
         def accept(response: Response) -> None:
             number = _order_number(_cart_answer(response, session))
             if number in self.ledger.acknowledged:
-                raise RequestFailed(FailureKind.ORDER_DUPLICATE, f"order {number} was given to two customers")
-            session.begin_anew()
+                raise RequestFailed(FailureKind.ORDER_DUPLICATE, f"order {number} was returned to two clients")
+            session.reset()
             note_order(number, cart)
 
         def failed() -> None:
@@ -288,7 +277,7 @@ class Shop:
         return f"probe-{self._run}-{cart}@{DOMAIN}"
 
     async def _closed_carts(self, endpoint: Endpoint) -> list[ListedOrder]:
-        """The orders of the carts that a node shows as closed, by their increment ids."""
+        """List the acknowledged orders that have a closed cart on a node."""
         slots = asyncio.Semaphore(QUESTIONS_AT_ONCE)
         orders = list(self.ledger.acknowledged.values())
 
@@ -297,56 +286,52 @@ class Shop:
                 return await _increment_id(endpoint, cart)
 
         increments = await asyncio.gather(*(increment(order.key) for order in orders))
-        first: dict[str, int] = {}
-        listed = []
+        first_order: dict[str, int] = {}
+        result = []
         for order, increment_id in zip(orders, increments, strict=True):
             if increment_id is None:
                 continue
-            listed.append(ListedOrder(order.number, order.key))
-            # One increment id for two carts: two customers have one order.
-            other = first.setdefault(increment_id, order.number)
+            result.append(ListedOrder(order.number, order.key))
+            # Two carts with the same increment ID mean that two clients share one order.
+            other = first_order.setdefault(increment_id, order.number)
             if other != order.number:
-                listed.append(ListedOrder(other, order.key))
-        return listed
+                result.append(ListedOrder(other, order.key))
+        return result
 
     async def _listed_by_token(self, endpoint: Endpoint, headers: dict[str, str]) -> list[ListedOrder]:
         prefix, suffix = self._email("").partition("@")[0], f"@{DOMAIN}"
-        listed: list[ListedOrder] = []
+        orders: list[ListedOrder] = []
         page = 1
         while True:
-            answer = json_of(await _get(endpoint, _orders_target(prefix, page), headers), dict)
-            for row in _rows(answer):
+            body = json_of(await _get(endpoint, _orders_target(prefix, page), headers), dict)
+            for row in _rows(body):
                 email = str(row.get("customer_email", ""))
                 if email.startswith(prefix) and email.endswith(suffix):
-                    listed.append(ListedOrder(int(row["entity_id"]), email[len(prefix) : -len(suffix)]))
-            if page * ORDERS_PER_PAGE >= int(answer.get("total_count", 0)):
-                return listed
+                    orders.append(ListedOrder(int(row["entity_id"]), email[len(prefix) : -len(suffix)]))
+            if page * ORDERS_PER_PAGE >= int(body.get("total_count", 0)):
+                return orders
             page += 1
 
 
 async def find(search: Search) -> Shop:
-    """The shop, with simple products that are in stock.
-
-    Raises:
-        ProbeError: No URL shows such a Magento.
-    """
+    """Discover the shop's in-stock simple products through GraphQL."""
     catalogue = await find_first(search, _catalogue, HINT)
     return Shop(catalogue, search.seed, os.environ.get(TOKEN_VARIABLE) or None)
 
 
 async def _catalogue(endpoint: Endpoint) -> Catalogue:
-    answer = json_of(await _get(endpoint, f"/graphql?{urlencode({'query': CATALOGUE})}", JSON_BOTH), dict)
+    body = json_of(await _get(endpoint, f"/graphql?{urlencode({'query': CATALOGUE})}", JSON_BOTH), dict)
     try:
-        data = answer["data"]
+        data = body["data"]
         rows = [row for row in data["products"]["items"] if _sold(row)]
         products = [Product(str(row["sku"]), str(row["name"]), _path(row["url_key"], row)) for row in rows]
         branches = [branch for root in data["categoryList"] or () for branch in root["children"] or ()]
         categories = [_path(branch["url_path"], branch) for branch in branches if branch.get("url_path")]
         address = _address(data["countries"])
     except (KeyError, IndexError, TypeError):
-        raise RequestFailed(FailureKind.BAD_BODY, f"its GraphQL tells no catalogue: {str(answer)[:160]!r}") from None
+        raise RequestFailed(FailureKind.BAD_BODY, f"invalid GraphQL catalogue response: {str(body)[:160]!r}") from None
     if not products:
-        raise RequestFailed(FailureKind.BAD_BODY, "it has no simple product in stock")
+        raise RequestFailed(FailureKind.BAD_BODY, "the shop has no simple product in stock")
     return Catalogue(tuple(products[:MAXIMUM_PRODUCTS]), tuple(categories[:MAXIMUM_CATEGORIES]), address)
 
 
@@ -356,7 +341,7 @@ def _sold(row: dict[str, Any]) -> bool:
 
 
 def _address(countries: list[dict[str, Any]]) -> dict[str, Any]:
-    """An address in a country that the shop sends to. The ids of regions differ from shop to shop."""
+    """Build an address in a country that the shop ships to. Region IDs differ between shops."""
     country = _preferred(countries, "id", PREFERRED_COUNTRY)
     address = {**ADDRESS, "country_id": str(country["id"])}
     if regions := country.get("available_regions"):
@@ -374,7 +359,7 @@ def _path(key: str, row: dict[str, Any]) -> str:
 
 
 def _page(kind: str, target: str, mark: str) -> Exchange:
-    """A page that must contain a mark."""
+    """Build a request for a page that must contain `marker`."""
 
     def accept(response: Response) -> None:
         if not _shows(response, mark):
@@ -384,7 +369,7 @@ def _page(kind: str, target: str, mark: str) -> Exchange:
 
 
 def _shows(response: Response, mark: str) -> bool:
-    """Whether the text of a page has a mark, escaped in whatever way."""
+    """Return whether a page contains `marker`, HTML-escaped or not."""
     text = text_of(response)
     return mark in text or mark in html.unescape(text)
 
@@ -404,10 +389,12 @@ def _read_cart(session: GuestSession) -> Exchange:
     def accept(response: Response) -> None:
         items = json_of(_cart_answer(response, session), dict).get("items")
         if not items:
-            raise RequestFailed(FailureKind.SESSION_LOST, f"cart {session.cart} is empty, an item was acknowledged")
+            raise RequestFailed(
+                FailureKind.SESSION_LOST, f"cart {session.cart} is empty although an item was acknowledged"
+            )
 
     target = f"/rest/V1/guest-carts/{session.cart}"
-    return Exchange("cart-read", "GET", target, accept, JSON_ONLY, failed=session.begin_anew)
+    return Exchange("cart-read", "GET", target, accept, JSON_ONLY, failed=session.reset)
 
 
 def _call(
@@ -418,41 +405,37 @@ def _call(
     accept: Callable[[Response], None],
     failed: Callable[[], None] = lambda: None,
 ) -> Exchange:
-    """One of the calls of a guest's cart. After a failure the guest begins anew: nobody knows what was done."""
+    """Build a guest cart call. A failure resets the session, because the cart's state is then unknown."""
 
-    def give_up() -> None:
+    def on_failure() -> None:
         failed()
-        session.begin_anew()
+        session.reset()
 
     target = f"/rest/V1/guest-carts/{session.cart}/{verb}"
-    return Exchange(kind, "POST", target, accept, JSON_BOTH, json.dumps(body).encode(), give_up)
+    return Exchange(kind, "POST", target, accept, JSON_BOTH, json.dumps(body).encode(), on_failure)
 
 
 def _cart_answer(response: Response, session: GuestSession) -> Response:
-    """The response itself.
-
-    Raises:
-        RequestFailed: The cart that the shop had acknowledged is not there.
-    """
+    """Return the response. Raise RequestFailed if it reports that the acknowledged cart does not exist."""
     if response.status == 404 and b"cartId" in response.body:
-        raise RequestFailed(FailureKind.SESSION_LOST, f"the shop made cart {session.cart} and does not know it")
+        raise RequestFailed(FailureKind.SESSION_LOST, f"the shop created cart {session.cart} but no longer finds it")
     return response
 
 
 def _order_number(response: Response) -> int:
-    """The order's entity id: REST gives it as a number or as a string of digits."""
-    if found := re.fullmatch(rb'\s*"?(\d{1,18})"?\s*', check_ok(response).body):
-        return int(found[1])
+    """Parse the order's entity ID, which REST returns as a number or a string of digits."""
+    if match := re.fullmatch(rb'\s*"?(\d{1,18})"?\s*', check_ok(response).body):
+        return int(match[1])
     raise RequestFailed(FailureKind.BAD_BODY, f"no order number in {excerpt(response)}")
 
 
 async def _increment_id(endpoint: Endpoint, cart: str) -> str | None:
-    """The increment id of the order that closed a cart; None where the node has no such cart, or it is open."""
+    """Return the increment ID of the order that closed a cart, or None if the cart is open or missing."""
     response = await _get(endpoint, f"/rest/V1/guest-carts/{quote(cart, safe='')}", JSON_ONLY)
     if response.status == 404:
         return None
-    found = json_of(response, dict)
-    return None if found.get("is_active", True) else str(found.get("reserved_order_id") or "") or None
+    body = json_of(response, dict)
+    return None if body.get("is_active", True) else str(body.get("reserved_order_id") or "") or None
 
 
 def _orders_target(prefix: str, page: int) -> str:
@@ -472,7 +455,7 @@ def _orders_target(prefix: str, page: int) -> str:
 def _rows(answer: dict[str, Any]) -> list[dict[str, Any]]:
     rows = answer.get("items") or []
     if not all(isinstance(row, dict) and str(row.get("entity_id", "")).isdigit() for row in rows):
-        raise RequestFailed(FailureKind.BAD_BODY, f"not a list of orders: {str(answer)[:120]!r}")
+        raise RequestFailed(FailureKind.BAD_BODY, f"invalid order list: {str(answer)[:120]!r}")
     return rows
 
 
@@ -481,7 +464,7 @@ async def _get(endpoint: Endpoint, target: str, headers: dict[str, str]) -> Resp
         async with asyncio.timeout(PAGE_SECONDS):
             return await get_once(endpoint, target, headers, PAGE_SECONDS)
     except TimeoutError:
-        raise RequestFailed(FailureKind.TIMEOUT, f"no answer in {PAGE_SECONDS:.0f} s") from None
+        raise RequestFailed(FailureKind.TIMEOUT, f"no response within {PAGE_SECONDS:.0f} s") from None
 
 
 TOOLKIT = MappingProxyType(
@@ -496,14 +479,14 @@ TOOLKIT = MappingProxyType(
         "order": 8.0,
     }
 )
-"""The requests of 100 visits, by the shares of Magento's performance toolkit: 30 browse, 30 search, 28 leave a cart,
-8 order, 4 wish or compare; 6 of them log in. Here each sees the home page, a list and three products, and a cart is
-four calls."""
+"""The requests of 100 visits, in the proportions of Magento's performance toolkit: 30 browse, 30 search, 28 abandon a
+cart, 8 order, and 4 use the wishlist or compare; 6 of them log in. Each visit loads the home page, one list and three
+products, and a cart takes four calls."""
 
 MAGENTO = Contract(
     described=Described(
         name="magento",
-        mix="catalogue pages, search, the login page, guest carts and orders by REST",
+        mix="catalogue pages, search, the login page, guest carts and orders through REST",
         writes=("cart-create", "cart-item", "shipping", "order"),
         orders="orders",
     ),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which pages of a site a probe may ask for: sitemaps, links, robots.txt and what a link looks like. Pure."""
+"""Decide which pages of a site the probe may request, from its sitemaps, links and robots.txt. Pure."""
 
 from __future__ import annotations
 
@@ -23,19 +23,19 @@ _ACTS = re.compile(
     r"|checkout|logout|signout|unsubscribe|addtocart|delete",
     re.IGNORECASE,
 )
-"""Words of a path or query that stand for doing something. Better a harmless page too few."""
+"""Words in a path or query that suggest an action. Errs on the side of excluding harmless pages."""
 _PAGE_SUFFIXES = frozenset({"", ".html", ".htm", ".php", ".aspx", ".xhtml"})
 
 
 @dataclass(frozen=True, slots=True)
 class Robots:
-    """The rules of a robots.txt for this probe, in the order of the file, and the sitemaps that it names."""
+    """The robots.txt rules that apply to the probe, in file order, and the sitemaps that the file lists."""
 
     rules: tuple[tuple[bool, str], ...] = ()
     sitemaps: tuple[str, ...] = ()
 
     def allows(self, target: str) -> bool:
-        """Whether a path with its query may be asked for: the longest rule that fits decides (RFC 9309)."""
+        """Return whether a path and query may be requested. The longest matching rule wins (RFC 9309)."""
         best, allowed = -1, True
         for allow, pattern in self.rules:
             if _fits(pattern, target) and (len(pattern) > best or (len(pattern) == best and allow)):
@@ -44,11 +44,11 @@ class Robots:
 
 
 def robots_of(text: str) -> Robots:
-    """Read a robots.txt: the group of this probe, else that of everybody."""
+    """Parse robots.txt, using the probe's own group or else the ``*`` group."""
     groups: dict[str, list[tuple[bool, str]]] = {}
     sitemaps: list[str] = []
     agents: list[str] = []
-    heading = False
+    in_agent_list = False
     for line in text.splitlines():
         name, separator, value = line.partition("#")[0].partition(":")
         name, value = name.strip().lower(), value.strip()
@@ -57,38 +57,38 @@ def robots_of(text: str) -> Robots:
         if name == "sitemap":
             sitemaps.append(value)
         elif name == "user-agent":
-            agents = [*agents, value.lower()] if heading else [value.lower()]
-            heading = True
+            agents = [*agents, value.lower()] if in_agent_list else [value.lower()]
+            in_agent_list = True
             groups.setdefault(value.lower(), [])
         elif name in ("allow", "disallow"):
-            heading = False
+            in_agent_list = False
             for agent in agents if value else ():
                 groups[agent].append((name == "allow", value))
         else:
-            heading = False
+            in_agent_list = False
     return Robots(tuple(groups.get(ROBOT, groups.get("*", []))), tuple(sitemaps))
 
 
 def _fits(pattern: str, target: str) -> bool:
-    ended = pattern.endswith("$")
+    anchored = pattern.endswith("$")
     parts = pattern.rstrip("$").split("*")
     expression = ".*".join(re.escape(unquote(part)) for part in parts)
-    return re.match(expression + ("$" if ended else ""), unquote(target)) is not None
+    return re.match(expression + ("$" if anchored else ""), unquote(target)) is not None
 
 
 def sitemap_locations(body: bytes) -> tuple[list[str], list[str]]:
-    """The pages and the further sitemaps that a sitemap names; compressed ones are read too. Empty when it is none."""
+    """Return the pages and the nested sitemaps in a plain or gzipped sitemap. Both are empty if it is invalid."""
     text = _unpacked(body).decode("utf-8", "replace")
-    found = [html.unescape(location) for location in _LOCATION.findall(text)]
-    return ([], found) if "<sitemapindex" in text else (found, [])
+    locations = [html.unescape(location) for location in _LOCATION.findall(text)]
+    return ([], locations) if "<sitemapindex" in text else (locations, [])
 
 
 def _unpacked(body: bytes) -> bytes:
     if not body.startswith(b"\x1f\x8b"):
         return body
     try:
-        with gzip.GzipFile(fileobj=io.BytesIO(body)) as packed:
-            return packed.read(MAXIMUM_SITEMAP_BYTES)
+        with gzip.GzipFile(fileobj=io.BytesIO(body)) as archive:
+            return archive.read(MAXIMUM_SITEMAP_BYTES)
     except (OSError, EOFError):
         return b""
 
@@ -96,31 +96,29 @@ def _unpacked(body: bytes) -> bytes:
 class _Links(HTMLParser):
     def __init__(self) -> None:
         super().__init__()
-        self.found: list[str] = []
+        self.links: list[str] = []
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         values = dict(attrs)
         href = values.get("href")
         relation = (values.get("rel") or "").lower().split()
         if tag == "a" and href and "download" not in values and "nofollow" not in relation:
-            self.found.append(href)
+            self.links.append(href)
 
 
 def links_of(page: str) -> list[str]:
-    """Where the links of a page lead, but those that say that nobody should follow them."""
+    """Return a page's links, except ``nofollow`` and ``download`` links."""
     parser = _Links()
     parser.feed(page)
-    return parser.found
+    return parser.links
 
 
 def targets_of(locations: Iterable[str], base: str, hosts: frozenset[str], robots: Robots) -> list[str]:
-    """The paths (with query) of pages that may be asked for, each once, in their order.
+    """Return the paths (with query) that may be requested, in order and without duplicates.
 
     Args:
-        locations: Addresses, absolute or relative to `base`.
-        base: The address of the page that named them.
-        hosts: The names of the site; what leads elsewhere is left out.
-        robots: Its robots.txt.
+        locations: URLs, absolute or relative to `base`.
+        hosts: the site's host names. URLs on other hosts are dropped.
     """
     targets: dict[str, None] = {}
     for location in locations:
@@ -131,7 +129,7 @@ def targets_of(locations: Iterable[str], base: str, hosts: frozenset[str], robot
 
 
 def target_of(location: str, base: str, hosts: frozenset[str]) -> str | None:
-    """The path and query of an address on the site; None when it leads elsewhere or is no address."""
+    """Return the path and query of a URL on the site, or None if it is external or invalid."""
     try:
         parts = urlsplit(urljoin(base, location.strip()))
         host, port = (parts.hostname or "").lower(), parts.port
@@ -144,7 +142,7 @@ def target_of(location: str, base: str, hosts: frozenset[str]) -> str | None:
 
 
 def harmless(target: str) -> bool:
-    """Whether a path and its query look like a page to be read, not like something to be done."""
+    """Return whether a path and query look like a page to read rather than an action."""
     parts = urlsplit(target)
     if _ACTS.search(unquote(target)):
         return False
