@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A release of an application: its project files, its build, and the configuration that it runs with."""
+"""Application releases: project files, builds and runtime configuration."""

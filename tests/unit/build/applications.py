@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Applications for tests, read as a project's are."""
+"""Helpers that create applications from project files."""
 
 from __future__ import annotations
 
@@ -21,13 +21,12 @@ web:
 
 
 def write_project(directory: Path, text: str = PLAIN, more: str = "", **files: str) -> Path:
-    """Write a project of one application.
+    """Write a project with one application.
 
     Args:
-        directory: Where.
-        text: Its file.
-        more: Goes to the end of the file.
-        files: Further files by their name, two underscores for a slash.
+        text: Content of the application file.
+        more: Appended to the application file.
+        files: Other files by name, with two underscores for a slash.
     """
     directory.mkdir(parents=True, exist_ok=True)
     (directory / ".magento").mkdir(exist_ok=True)
@@ -44,12 +43,12 @@ def write_project(directory: Path, text: str = PLAIN, more: str = "", **files: s
 
 
 def read(directory: Path) -> Application:
-    """The only application of a project."""
+    """Return the only application of a project."""
     project = check(directory)
     assert not project.errors, project.errors
     return project.applications[0]
 
 
 def application(directory: Path, more: str = "", text: str = PLAIN) -> Application:
-    """An application of a file."""
+    """Write an application file and return it parsed."""
     return read(write_project(directory, text, more))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An archive has what a release may have and nothing else, and equal files give an equal archive."""
+"""Validation and reproducibility of release archives."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def packed(tmp_path: Path) -> Pack:
     return do
 
 
-def test_everything_becomes_roots_and_readable(packed: Pack) -> None:
+def test_normalizes_owner_and_mode(packed: Pack) -> None:
     long = "app/" + "d/" * 80 + "ünï.php"
     result, members = packed(
         entry("app/a", mode=0o600, content=b"abc"), entry("app/run", mode=0o700), entry(long), link("app/l", "a")
@@ -73,14 +73,14 @@ def test_everything_becomes_roots_and_readable(packed: Pack) -> None:
     assert (result.files, result.size_bytes) == (4, 3)
 
 
-def test_a_time_tells_the_content(packed: Pack) -> None:
+def test_derives_mtime_from_content(packed: Pack) -> None:
     _, first = packed(entry("app/a", content=b"one"), entry("app/b", content=b"two"))
     _, again = packed(entry("app/a", content=b"one"), entry("app/b", content=b"owt"))
     assert first[1].mtime == again[1].mtime and first[2].mtime != again[2].mtime
     assert first[1].mtime != first[2].mtime
 
 
-def test_equal_files_give_an_equal_archive(tmp_path: Path) -> None:
+def test_identical_files_give_an_identical_archive(tmp_path: Path) -> None:
     sums = set()
     for name in ("one", "two"):
         pack(handed_over(FOLDER, entry("app/a", content=b"x" * 3 * MIB)), tmp_path / name, rules())
@@ -91,36 +91,36 @@ def test_equal_files_give_an_equal_archive(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("bad", "said"),
     [
-        (entry("app/su", mode=0o4755), "/app/su would run with the rights of its owner"),
+        (entry("app/su", mode=0o4755), "/app/su has the setuid or setgid bit (mode 4755)"),
         (entry("app/sg", mode=0o2755), "mode 2755"),
-        (entry("app/d", tarfile.DIRTYPE, 0o2755), "/app/d would run"),
-        (entry("app/pipe", tarfile.FIFOTYPE), "/app/pipe is neither a file nor a folder nor a link"),
-        (entry("app/disk", tarfile.BLKTYPE), "/app/disk is neither"),
-        (entry("app/hard", tarfile.LNKTYPE, target="app/a"), "/app/hard is neither"),
-        (entry("/app/a"), "'/app/a', which lies outside of the application"),
-        (entry("etc/passwd"), "'etc/passwd', which lies outside"),
-        (entry("app/../etc/passwd"), "lies outside"),
+        (entry("app/d", tarfile.DIRTYPE, 0o2755), "/app/d has the setuid or setgid bit"),
+        (entry("app/pipe", tarfile.FIFOTYPE), "/app/pipe is not allowed in a release: it is not a file"),
+        (entry("app/disk", tarfile.BLKTYPE), "/app/disk is not allowed"),
+        (entry("app/hard", tarfile.LNKTYPE, target="app/a"), "/app/hard is not allowed"),
+        (entry("/app/a"), "'/app/a', which is outside the application"),
+        (entry("etc/passwd"), "'etc/passwd', which is outside"),
+        (entry("app/../etc/passwd"), "is outside"),
         (link("app/a", "/etc/passwd"), "/app/a is a link to /etc/passwd, which is not part of the release"),
         (link("app/a", "/application/x"), "not part of the release"),
-        (link("app/d/a", "../../etc"), "/app/d/a is a link to ../../etc, which leads out of the application"),
-        (link("app/a", ".."), "leads out"),
-        (entry("app/big", content=b"x" * (41 * MIB)), "/app/big has 42991616 bytes; a file of a release may have"),
+        (link("app/d/a", "../../etc"), "/app/d/a is a link to ../../etc, which is outside the application"),
+        (link("app/a", ".."), "is outside"),
+        (entry("app/big", content=b"x" * (41 * MIB)), "/app/big is 42991616 bytes; the limit for one file is"),
     ],
 )  # fmt: skip
-def test_what_a_release_must_not_have_is_refused_by_its_name(packed: Pack, bad: Entry, said: str) -> None:
+def test_rejects_a_forbidden_member_by_name(packed: Pack, bad: Entry, said: str) -> None:
     with pytest.raises(BuildError) as error:
         packed(bad)
     assert said in error.value.message
 
 
-def test_all_files_together_have_a_limit(packed: Pack) -> None:
-    with pytest.raises(BuildError, match="the application has 73400320 bytes and more"):
+def test_enforces_the_total_size_limit(packed: Pack) -> None:
+    with pytest.raises(BuildError, match="the application is at least 73400320 bytes"):
         packed(entry("app/a", content=b"x" * (35 * MIB)), entry("app/b", content=b"x" * (35 * MIB)))
 
 
-def test_a_link_that_leads_out_by_way_of_another_is_refused(packed: Pack) -> None:
-    # Read by itself, `x/y/up/../secret` lies in the application.
-    with pytest.raises(BuildError, match=r"/app/a is a link to x/y/up/../secret, which leads out"):
+def test_rejects_a_link_that_escapes_through_another_link(packed: Pack) -> None:
+    # Without following links, `x/y/up/../secret` is inside the application.
+    with pytest.raises(BuildError, match=r"/app/a is a link to x/y/up/../secret, which is outside"):
         packed(link("app/x/y/up", "../.."), link("app/a", "x/y/up/../secret"))
 
 
@@ -130,27 +130,27 @@ def test_a_link_into_app_becomes_relative(packed: Pack) -> None:
 
 
 @pytest.mark.parametrize("mount", ["pub/media", "pub"])
-def test_a_link_in_the_way_of_a_mount_is_refused(packed: Pack, mount: str) -> None:
-    with pytest.raises(BuildError, match=f"the mount `{mount}` would lead through /app/pub, a link to src"):
+def test_rejects_a_link_in_a_mount_path(packed: Pack, mount: str) -> None:
+    with pytest.raises(BuildError, match=f"the mount `{mount}` passes through /app/pub, a link to src"):
         packed(link("app/pub", "src"), mounts=[mount])
 
 
 @pytest.mark.parametrize("before", [0, MIB - 3, 20 * MIB])
-def test_a_secret_in_a_file_is_refused_by_its_name(packed: Pack, before: int) -> None:
-    """Between two pieces, too."""
+def test_rejects_a_file_that_contains_a_secret(packed: Pack, before: int) -> None:
+    """Includes a secret that spans two chunks."""
     content = b"x" * before + b"s3cret-value" + b"x" * 100
-    with pytest.raises(BuildError, match=r"/app/config.php has the value of a secret") as error:
+    with pytest.raises(BuildError, match=r"/app/config.php contains the value of a secret") as error:
         packed(entry("app/config.php", content=content), secrets={"KEY": "s3cret-value"})
     assert "s3cret" not in error.value.message
 
 
-def test_files_that_the_caller_wants_are_kept(packed: Pack) -> None:
+def test_returns_the_content_of_requested_files(packed: Pack) -> None:
     result, _ = packed(entry("app/composer.lock", content=b"{}"), entry("app/a"), keep=("composer.lock",))
     assert result.kept == {"composer.lock": b"{}"}
 
 
-def test_what_is_no_archive_is_told(tmp_path: Path) -> None:
-    with pytest.raises(BuildError, match="no readable archive"):
+def test_reports_an_invalid_archive(tmp_path: Path) -> None:
+    with pytest.raises(BuildError, match="cannot read the builder's archive"):
         pack(io.BytesIO(b"not a tar file" * 100), tmp_path / "archive", rules())
 
 
@@ -159,10 +159,10 @@ TARGETS = st.lists(st.sampled_from(["a", "b", "..", "."]), min_size=1, max_size=
 
 
 @given(st.dictionaries(NAMES.map("/".join), TARGETS.map("/".join), max_size=5), NAMES.map("/".join))
-def test_following_agrees_with_the_kernel(
+def test_link_resolution_agrees_with_the_kernel(
     tmp_path_factory: pytest.TempPathFactory, links: dict[str, str], name: str
 ) -> None:
-    """Where the kernel finds something, it lies inside exactly when the links say so."""
+    """A link that the kernel can resolve is accepted exactly if its target is inside the application."""
     base = tmp_path_factory.mktemp("links")
     app = base / "app"
     app.mkdir()
@@ -185,7 +185,7 @@ def test_following_agrees_with_the_kernel(
 
 
 @pytest.mark.parametrize("size", [0, 8 * MIB])
-def test_why_an_archive_cannot_be_written_is_told(tmp_path: Path, size: int) -> None:
-    """Also when zstd ends before it has read all."""
+def test_reports_why_the_archive_cannot_be_written(tmp_path: Path, size: int) -> None:
+    """Includes zstd exiting before it has read all input."""
     with pytest.raises(BuildError, match=r"No such file or directory"):
         pack(handed_over(FOLDER, entry("app/x", content=bytes(size))), tmp_path / "gone" / "archive", rules())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When a tree is built again, without a container."""
+"""Rebuilding a release, with the container build mocked."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ def _without_containers(monkeypatch: pytest.MonkeyPatch) -> None:
         names = {"release": name, "application": application.name}
         return {"format": 1, **names, "tree": "t", "commit": None, "created": "", "archive": archive}
 
-    # The package has a function of the module's name.
+    # The package exports a function with the same name as the module.
     monkeypatch.setattr(sys.modules[build_release.__module__], "_built", built)
 
 
 @pytest.mark.usefixtures("_without_containers")
-def test_a_release_that_was_damaged_is_built_again(tmp_path: Path) -> None:
+def test_rebuilds_a_damaged_release(tmp_path: Path) -> None:
     project = write_project(tmp_path / "project")
     settings, told = BuildSettings(cache=tmp_path / "cache"), list[str]()
 
@@ -49,5 +49,5 @@ def test_a_release_that_was_damaged_is_built_again(tmp_path: Path) -> None:
     assert "Reusing existing build" in build()
     archive = next((tmp_path / "store").glob("shop-*/archive.tar.zst"))
     archive.write_bytes(b"")
-    assert "is damaged" in (said := build()) and "it is built again" in said and "Reusing" not in said
+    assert "is damaged" in (said := build()) and "rebuilding it" in said and "Reusing" not in said
     assert "Reusing existing build" in build()

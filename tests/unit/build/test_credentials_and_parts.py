@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which repositories are asked with what, and what a list of parts says."""
+"""Composer credential checks and SBOM generation."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from trivet.release.build.sbom import list_of
 from trivet.release.build.settings import BuildSettings
 
 
-def test_repositories_of_packages_are_asked_and_no_others() -> None:
+def test_lists_only_composer_repositories() -> None:
     entries = [
         {"type": "composer", "url": "https://repo.example.com/"},
         {"type": "composer", "url": "satis"},
@@ -36,7 +36,7 @@ def test_repositories_of_packages_are_asked_and_no_others() -> None:
     assert repositories("") == repositories("{}") == ()
 
 
-def test_a_later_source_wins_and_is_named() -> None:
+def test_later_credential_source_takes_precedence() -> None:
     one = json.dumps({"http-basic": {"a.example.com": {"username": "u", "password": 'p"\\'}, "b": {}}})
     two = json.dumps({"bearer": {"a.example.com": "token"}})
     known = credentials({"auth.json": one, "COMPOSER_AUTH": ""})
@@ -47,13 +47,13 @@ def test_a_later_source_wins_and_is_named() -> None:
 
 
 @pytest.mark.parametrize("text", ["{", "[]"])
-def test_what_is_no_json_is_told_by_its_name(text: str) -> None:
-    with pytest.raises(BuildError, match=r"auth.json is no JSON"):
+def test_invalid_json_error_names_the_source(text: str) -> None:
+    with pytest.raises(BuildError, match=r"auth\.json (is not valid JSON|must contain a JSON object)"):
         credentials({"auth.json": text})
 
 
 class Packages(BaseHTTPRequestHandler):
-    """Gives an index to whoever shows the right header."""
+    """Serves a package index to requests with the right header."""
 
     def do_GET(self) -> None:
         wanted = {
@@ -67,12 +67,12 @@ class Packages(BaseHTTPRequestHandler):
         self.end_headers()
 
     def log_message(self, *_words: object) -> None:
-        """Say nothing."""
+        """Suppress request logging."""
 
 
 @pytest.fixture
 def host() -> Iterator[str]:
-    """A server of packages, and its name."""
+    """Start a package server and yield its host."""
     with ThreadingHTTPServer(("127.0.0.1", 0), Packages) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield f"127.0.0.1:{server.server_port}"
@@ -80,10 +80,10 @@ def host() -> Iterator[str]:
 
 
 def checked(entry: dict[str, object], auth: dict[str, object]) -> None:
-    """Ask a repository as a build does, by curl."""
+    """Check a repository with curl, as a build does."""
 
     def asked(command: list[str], given: str) -> subprocess.CompletedProcess[str]:
-        assert "secret" not in " ".join(command), "others of the builder read arguments"
+        assert "secret" not in " ".join(command), "other processes in the builder can read arguments"
         variables = {**os.environ, "no_proxy": "*"}
         return subprocess.run(command, input=given, capture_output=True, text=True, env=variables, check=False)
 
@@ -112,25 +112,27 @@ def checked(entry: dict[str, object], auth: dict[str, object]) -> None:
         ("basic", "client-certificate", {"local_cert": "/app/client.pem"}),
     ],
 )
-def test_each_method_of_composer_opens_its_repository(host: str, path: str, method: str, given: object) -> None:
+def test_supports_each_composer_auth_method(host: str, path: str, method: str, given: object) -> None:
     checked({"url": f"http://{host}/{path}"}, {method: {host: given}})
 
 
-def test_credentials_of_an_entry_are_shown_and_never_told(host: str) -> None:
+def test_sends_entry_credentials_without_printing_them(host: str) -> None:
     checked({"url": f"http://u%40x:secret@{host}/basic"}, {})
     checked({"url": f"http://{host}/own", "options": {"http": {"header": ["API-TOKEN: secret"]}}}, {})
     checked({"url": f"http://{host}/own", "options": {"ssl": {"local_cert": "client.pem"}}}, {})
-    with pytest.raises(BuildError, match=rf"http://{host}/basic refused the credentials that composer.json") as refused:
+    with pytest.raises(
+        BuildError, match=rf"http://{host}/basic rejected the credentials for {host} from composer.json"
+    ) as refused:
         checked({"url": f"http://u:s3cret@{host}/basic"}, {})
     assert "s3cret" not in refused.value.message
 
 
-def test_a_repository_that_refuses_is_named(host: str) -> None:
-    with pytest.raises(BuildError, match=r"wants credentials \(401\)"):
+def test_error_names_the_rejecting_repository(host: str) -> None:
+    with pytest.raises(BuildError, match=r"requires credentials \(401\)"):
         checked({"url": f"http://{host}/bearer"}, {})
-    with pytest.raises(BuildError, match=r"refused the credentials that COMPOSER_AUTH has"):
+    with pytest.raises(BuildError, match=r"rejected the credentials for .* from COMPOSER_AUTH"):
         checked({"url": f"http://{host}/bearer"}, {"bearer": {host: "wrong"}})
-    with pytest.raises(BuildError, match=r"gave no packages.json \(404\)"):
+    with pytest.raises(BuildError, match=r"did not return packages.json \(404\)"):
         checked({"url": f"http://{host}/none"}, {})
 
 
@@ -150,13 +152,13 @@ DEBIAN = "php8.2-cli 8.2.36-1~deb12u1 amd64\n"
 
 
 def parts(*names: str) -> dict[str, str]:
-    """Scope by package URL, of a list that the schema takes."""
+    """Validate an SBOM against the schema and return its scopes by package URL."""
     text = list_of("shop-1", "tree", {name: json.dumps(FILES[name]).encode() for name in names}, DEBIAN)
     assert JsonStrictValidator(SchemaVersion.V1_6).validate_str(text) is None
     return {item["purl"]: item["scope"] for item in json.loads(text)["components"]}
 
 
-def test_the_list_has_what_is_in_a_release_and_what_it_was_built_with() -> None:
+def test_sbom_lists_release_packages_and_build_tools() -> None:
     debian = "pkg:deb/debian/php8.2-cli@8.2.36-1~deb12u1?arch=amd64"
     assert parts(*FILES) == {
         debian: "excluded",
@@ -167,9 +169,9 @@ def test_the_list_has_what_is_in_a_release_and_what_it_was_built_with() -> None:
     assert parts("composer.lock") == {debian: "excluded", "pkg:composer/locked/alone@1": "required"}
 
 
-def test_an_application_without_packages_has_a_list(recwarn: pytest.WarningsRecorder) -> None:
+def test_sbom_allows_an_application_without_packages(recwarn: pytest.WarningsRecorder) -> None:
     assert len(parts()) == 1 and not recwarn.list
 
 
-def test_a_file_that_is_no_json_tells_nothing() -> None:
+def test_sbom_ignores_invalid_json() -> None:
     assert list_of("shop-1", "tree", {"composer.lock": b"{"}, "")

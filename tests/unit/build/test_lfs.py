@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pointers of Git LFS are named, and never built in the place of the files."""
+"""Git LFS pointers are reported and never end up in a release."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def tree(tmp_path: Path) -> Path:
 
 
 def work_in(app: Path, told: list[str]) -> Any:
-    """A build whose container is a folder of this machine."""
+    """Return a fake build that uses a local directory as its container."""
 
     def ask_script(script: str, given: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(["sh", "-c", script], input=given, cwd=app, capture_output=True, text=True, check=False)
@@ -38,15 +38,15 @@ def work_in(app: Path, told: list[str]) -> Any:
     return SimpleNamespace(builder=SimpleNamespace(ask_script=ask_script), log=SimpleNamespace(warning=told.append))
 
 
-def test_pointers_are_told_from_files(tree: Path) -> None:
+def test_distinguishes_pointers_from_files(tree: Path) -> None:
     assert pointers(tree, [*NAMES, "link", "picture", "about.md", "long"]) == NAMES
 
 
-def test_what_the_hook_leaves_is_refused(tree: Path) -> None:
-    told: list[str] = []
-    work = work_in(tree, told)
+def test_rejects_pointers_that_remain_after_the_hook(tree: Path) -> None:
+    log_lines: list[str] = []
+    work = work_in(tree, log_lines)
     warn_of_pointers(work, NAMES)
-    assert "pub/a b.jpg" in told[0]
+    assert "pub/a b.jpg" in log_lines[0]
     (tree / NAMES[0]).write_bytes(b"\xff\xd8\0picture")
     with pytest.raises(BuildError, match=r"pub/ü\.jpg") as refused:
         refuse_pointers(work, NAMES[:2])
@@ -57,6 +57,6 @@ def test_what_the_hook_leaves_is_refused(tree: Path) -> None:
         refuse_pointers(work, NAMES)
 
 
-def test_a_tree_without_pointers_asks_nothing() -> None:
+def test_skips_the_check_without_pointers() -> None:
     warn_of_pointers(SimpleNamespace(), ())
     refuse_pointers(SimpleNamespace(), ())

@@ -102,7 +102,7 @@ def test_a_failed_download_leaves_no_file(
     assert [path.suffix for path in (settings.cache / nodejs.CACHE_FOLDER).iterdir()] == [".lock"]
 
 
-def test_a_folder_can_be_the_mirror(settings: BuildSettings, tmp_path: Path) -> None:
+def test_supports_a_directory_as_mirror(settings: BuildSettings, tmp_path: Path) -> None:
     folder = tmp_path / "mirror" / "v22.1.0"
     folder.mkdir(parents=True)
     for name in nodejs.ARCHITECTURES.values():

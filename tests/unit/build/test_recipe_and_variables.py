@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a builder is made of, and what its programs find in their environment."""
+"""Builder image selection and build environment variables."""
 
 from __future__ import annotations
 
@@ -35,11 +35,11 @@ def test_packages_follow_the_application(tmp_path: Path) -> None:
     needs = needs_of(application(tmp_path, more), BuildSettings())
     assert {"npm", "php8.2-imagick"} == set(needs.image.packages) - set(plain.image.packages) - {"nodejs"}
     (warning,) = needs.warnings
-    assert "runtime.extensions: `ioncube` is not to be had here" in warning
+    assert "runtime.extensions: `ioncube` is not supported" in warning
     assert needs.image.alias != plain.image.alias
 
 
-def test_a_deploy_warns_of_a_vendor_whose_key_is_missing(tmp_path: Path) -> None:
+def test_warns_about_a_missing_vendor_key(tmp_path: Path) -> None:
     more = """
         runtime: {extensions: [xsl, newrelic, Blackfire]}
     """
@@ -52,13 +52,13 @@ def test_a_deploy_warns_of_a_vendor_whose_key_is_missing(tmp_path: Path) -> None
     ("runtime", "release", "package"),
     [("php:8.2", "bookworm", "php8.2-cli"), ("php:8.4", "trixie", "php8.4-cli"), ("nodejs:20", "trixie", "nodejs")],
 )
-def test_the_builder_has_the_debian_of_the_runtime(tmp_path: Path, runtime: str, release: str, package: str) -> None:
+def test_selects_the_debian_release_of_the_runtime(tmp_path: Path, runtime: str, release: str, package: str) -> None:
     image = needs_of(application(tmp_path, text=f"name: a\ntype: {runtime}\n"), BuildSettings()).image
     assert image.release == release and package in image.packages and release in image.name
 
 
 @pytest.mark.parametrize(("line", "wanted"), [("npm ci", True), ("cd x && npx gulp", True), ("# npm ci", False)])
-def test_a_hook_that_uses_node_has_it(tmp_path: Path, line: str, wanted: bool) -> None:
+def test_installs_nodejs_if_the_hook_uses_it(tmp_path: Path, line: str, wanted: bool) -> None:
     needs = needs_of(application(tmp_path, f"hooks: {{build: '{line}'}}"), BuildSettings())
     assert ("npm" in needs.image.packages) == wanted
 
@@ -66,11 +66,11 @@ def test_a_hook_that_uses_node_has_it(tmp_path: Path, line: str, wanted: bool) -
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("name: a\ntype: php:8.1\n", "write `type: php:8.2` or `type: php:8.4`, or set a `php_source`"),
-        ("name: a\ntype: nodejs:22\n", "type: found `nodejs:22`"),
+        ("name: a\ntype: php:8.1\n", "write `type: php:8.2` or `type: php:8.4`, or set `php_source`"),
+        ("name: a\ntype: nodejs:22\n", "type: `nodejs:22` is not in any"),
     ],
 )
-def test_what_is_not_to_be_had_is_told(tmp_path: Path, text: str, said: str) -> None:
+def test_reports_unavailable_requirements(tmp_path: Path, text: str, said: str) -> None:
     with pytest.raises(BuildError) as error:
         needs_of(application(tmp_path, text=text), BuildSettings())
     assert said in error.value.message and ".magento.app.yaml" in error.value.message
@@ -90,7 +90,7 @@ def test_a_source_supplies_only_what_debian_lacks(
 
 
 def test_an_extension_without_a_package_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(BuildError, match=r"runtime\.extensions: found `nonsense`"):
+    with pytest.raises(BuildError, match=r"runtime\.extensions: Debian \w+ has no package for `nonsense`"):
         needs_of(replace(application(tmp_path), extensions=("nonsense",)), BuildSettings())
 
 
@@ -126,14 +126,14 @@ def test_the_environment_of_a_build(tmp_path: Path) -> None:
     assert ini_of(app, settings) == 'memory_limit = "2G"\ndate.timezone = "a\\"b"\n'
 
 
-def test_exports_are_read_by_sh_as_they_are_meant(tmp_path: Path) -> None:
+def test_exports_survive_shell_quoting(tmp_path: Path) -> None:
     script = tmp_path / "environment"
     script.write_text(exports({"A": 'it\'s $HOME `x`\n"two"', "BAD-NAME": "x"}))
     said = subprocess.run(["sh", "-c", f'. {script}; printf %s "$A"'], check=True, capture_output=True, text=True)
     assert said.stdout == 'it\'s $HOME `x`\n"two"'
 
 
-def test_a_name_tells_all_that_goes_into_a_build(tmp_path: Path) -> None:
+def test_release_name_covers_all_build_inputs(tmp_path: Path) -> None:
     app = application(tmp_path)
     names = [
         release_name("tree", app, BuildSettings()),
@@ -156,10 +156,10 @@ def test_a_name_tells_all_that_goes_into_a_build(tmp_path: Path) -> None:
         ("", False),
     ],
 )
-def test_who_uses_composer(tmp_path: Path, more: str, used: bool) -> None:
+def test_detects_composer_use(tmp_path: Path, more: str, used: bool) -> None:
     assert uses_composer(application(tmp_path, more)) == used
 
 
-def test_a_project_names_a_folder() -> None:
-    with pytest.raises(InputError, match="cannot name a project"):
+def test_project_name_must_be_a_valid_directory_name() -> None:
+    with pytest.raises(InputError, match="is not a valid project name"):
         BuildSettings(project="../x")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No line of a log has a secret, and every line is told with the platform's marks."""
+"""Secret masking and the format of the build log."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from trivet.release.build.secrets import Secrets
 AUTH = '{"http-basic": {"repo.example.com": {"username": "public-name", "password": "hidden-key"}}}'
 
 
-def test_values_are_masked_the_longest_first() -> None:
+def test_masks_the_longest_value_first() -> None:
     secrets = Secrets({"A": "abcdef", "B": "abcdefghi", "SHORT": "abc"})
     assert secrets.masked("abcdefghi abcdef abc") == "*** *** abc"
 
 
-def test_a_json_document_is_as_many_secrets_as_it_has_texts() -> None:
+def test_masks_each_string_of_a_json_secret() -> None:
     secrets = Secrets({"COMPOSER_AUTH": AUTH})
     assert secrets.masked("user public-name with hidden-key") == "user public-name with ***"
     assert secrets.stand_in(b'..."hidden-key"') and not secrets.stand_in(b"public-name repo.example.com")
@@ -32,7 +32,7 @@ def test_each_line_of_a_key_is_masked() -> None:
     assert not secrets.stand_in(b"AAAABBBB alone") and secrets.stand_in(b"-----BEGIN-----\nAAAABBBB\nCC")
 
 
-def test_the_log_is_told_and_kept(tmp_path: Path) -> None:
+def test_log_is_streamed_and_saved(tmp_path: Path) -> None:
     told: list[str] = []
     log = Log(tmp_path / "build.log", told.append, Secrets({"A": "secret-1"}))
     log.line("Building application 'shop'")
@@ -45,7 +45,7 @@ def test_the_log_is_told_and_kept(tmp_path: Path) -> None:
 
 
 @given(st.lists(st.text(alphabet="ab\n", max_size=6)))
-def test_lines_are_those_of_the_whole_however_they_come(chunks: list[str]) -> None:
+def test_line_splitting_is_independent_of_chunking(chunks: list[str]) -> None:
     told: list[str] = []
     lines = Lines(told.append)
     for chunk in chunks:
@@ -59,11 +59,11 @@ def test_lines_are_those_of_the_whole_however_they_come(chunks: list[str]) -> No
     [
         ([b"10 %\r50 %\r100 %\r\n"], ["100 %"]),
         ([b"caf\xc3", b"\xa9 \xff\n"], ["café �"]),
-        ([b"x" * LONGEST_LINE, b"x", b"\nnext\n"], [f"(a line of more than {LONGEST_LINE} bytes is left out)", "next"]),
-        ([b"x" * (LONGEST_LINE + 1)], [f"(a line of more than {LONGEST_LINE} bytes is left out)"]),
+        ([b"x" * LONGEST_LINE, b"x", b"\nnext\n"], [f"(a line of more than {LONGEST_LINE} bytes was omitted)", "next"]),
+        ([b"x" * (LONGEST_LINE + 1)], [f"(a line of more than {LONGEST_LINE} bytes was omitted)"]),
     ],
 )
-def test_odd_lines(chunks: list[bytes], told: list[str]) -> None:
+def test_handles_unusual_lines(chunks: list[bytes], told: list[str]) -> None:
     got: list[str] = []
     lines = Lines(got.append)
     for chunk in chunks:

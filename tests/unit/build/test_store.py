@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A store has whole releases alone, verifies what it hands out, and keeps as many as it is told."""
+"""Publishing, verification and retention in the release store."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def publish(store: Store, name: str, created: str = "2026-01-01T00:00:00Z", cont
         return store.publish(folder, name, manifest)
 
 
-def test_what_was_published_is_there(tmp_path: Path) -> None:
+def test_finds_a_published_release(tmp_path: Path) -> None:
     store = Store(tmp_path / "releases")
     assert store.list() == () and not store.has("shop-1")
     release = publish(store, "shop-1")
@@ -37,7 +37,7 @@ def test_what_was_published_is_there(tmp_path: Path) -> None:
     assert {path.name for path in store.directory.iterdir()} == {".lock", "shop-1"}
 
 
-def test_what_was_not_published_is_not_there(tmp_path: Path) -> None:
+def test_discards_an_unpublished_release(tmp_path: Path) -> None:
     store = Store(tmp_path)
     with pytest.raises(ZeroDivisionError), store.staged("shop-1") as folder:
         (folder / "release.json").write_text("{}")
@@ -46,7 +46,7 @@ def test_what_was_not_published_is_not_there(tmp_path: Path) -> None:
     assert [path.name for path in tmp_path.iterdir()] == [".lock"]
 
 
-def test_a_damaged_release_is_not_handed_out(tmp_path: Path) -> None:
+def test_rejects_a_damaged_release(tmp_path: Path) -> None:
     store = Store(tmp_path)
     release = publish(store, "shop-1")
     release.archive.write_bytes(b"other")
@@ -57,17 +57,17 @@ def test_a_damaged_release_is_not_handed_out(tmp_path: Path) -> None:
         store.get("shop-1")
     manifest = release.directory / "release.json"
     manifest.write_text(json.dumps({**release.manifest, "format": 2}))
-    with pytest.raises(BuildError, match="a later Trivet made it"):
+    with pytest.raises(BuildError, match="written by a newer Trivet"):
         store.get("shop-1")
     manifest.write_text("{")
     with pytest.raises(BuildError, match=r"release.json cannot be read"):
         store.get("shop-1")
     for name in ("missing", "../x"):
-        with pytest.raises(BuildError, match="there is no release"):
+        with pytest.raises(BuildError, match=r"release .* not found"):
             store.get(name)
 
 
-def test_a_copy_of_another_machines_release_is_kept_only_when_whole(tmp_path: Path) -> None:
+def test_adopts_only_an_intact_copy(tmp_path: Path) -> None:
     there, here = publish(Store(tmp_path / "there"), "shop-1"), Store(tmp_path / "here")
     with pytest.raises(BuildError, match="damaged"), here.staged("copy") as folder:
         shutil.copytree(there.directory, folder, dirs_exist_ok=True)
@@ -87,7 +87,7 @@ def test_a_damaged_release_does_not_hide_the_others(tmp_path: Path) -> None:
     assert [release.name for release in store.list()] == ["shop-1"]
 
 
-def test_the_newest_of_each_application_stay_and_those_in_use(tmp_path: Path) -> None:
+def test_retains_the_newest_releases_and_those_in_use(tmp_path: Path) -> None:
     store = Store(tmp_path)
     for day in range(1, 6):
         publish(store, f"shop-{day}", f"2026-01-0{day}T00:00:00Z")
@@ -97,14 +97,14 @@ def test_the_newest_of_each_application_stay_and_those_in_use(tmp_path: Path) ->
     assert [release.name for release in store.list()] == ["shop-5", "shop-4", "shop-1", "other-1"]
 
 
-def test_what_a_killed_build_left_goes_and_what_a_running_one_has_stays(tmp_path: Path) -> None:
+def test_removes_only_abandoned_staging_directories(tmp_path: Path) -> None:
     store = Store(tmp_path)
     (tmp_path / ".building-shop-1").mkdir()
     with store.staged("shop-2") as running, store.staged("shop-3"):
         assert running.is_dir() and not (tmp_path / ".building-shop-1").exists()
 
 
-def test_a_release_that_was_built_again_with_other_content_has_another_name(tmp_path: Path) -> None:
+def test_a_rebuild_with_different_content_gets_a_new_name(tmp_path: Path) -> None:
     store = Store(tmp_path)
     first = publish(store, "shop-000000000001")
     assert store.name_for("shop-000000000002", first.sha256) == "shop-000000000002"
@@ -112,7 +112,7 @@ def test_a_release_that_was_built_again_with_other_content_has_another_name(tmp_
     other = store.name_for(first.name, "another")
     assert other != first.name and other.startswith("shop-") and len(other) == len(first.name)
     store.supersede(first.name, other)
-    assert store.newest(first.name) == first.name, "it is not there yet, or was removed"
+    assert store.newest(first.name) == first.name, "the successor does not exist yet, or was removed"
     publish(store, other, content=b"another")
     assert store.newest(first.name) == other
     store.supersede(other, first.name)

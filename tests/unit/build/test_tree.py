@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The id of a tree is Git's, wherever its files come from, and a repository that is asked stays as it was."""
+"""Tree ids match Git's for every kind of source, and reading a repository does not modify it."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def git(directory: Path, *arguments: str) -> str:
 
 @pytest.fixture
 def repository(tmp_path: Path) -> Path:
-    """Two files, a program, a link, a folder, and something that Git ignores."""
+    """A repository with two files, an executable, a symlink, a directory and an ignored file."""
     folder = tmp_path / "repository"
     (folder / "sub").mkdir(parents=True)
     (folder / "index.php").write_text("<?php\n")
@@ -50,7 +50,7 @@ def test_a_clean_work_tree_has_the_id_of_its_commit(repository: Path, root: str,
     assert tree.contents(root).uncommitted == ()
 
 
-def test_what_is_not_committed_counts_and_what_is_ignored_does_not(repository: Path) -> None:
+def test_includes_uncommitted_files_and_excludes_ignored_ones(repository: Path) -> None:
     before = git(repository, "status", "--porcelain")
     (repository / "new").write_text("")
     (repository / "sub" / "ünï code").write_text("changed\n")
@@ -65,13 +65,13 @@ def test_what_is_not_committed_counts_and_what_is_ignored_does_not(repository: P
     assert contents.id == git(repository, "write-tree")
 
 
-def test_a_folder_inside_of_a_work_tree_is_a_tree_of_its_own(repository: Path) -> None:
+def test_a_subdirectory_has_its_own_tree(repository: Path) -> None:
     tree = tree_of_directory(repository / "sub")
     assert tree.id_of("/") == git(repository, "rev-parse", "HEAD:sub")
     assert tree.contents("/").files == ("ünï code",)
 
 
-def test_a_folder_that_git_ignores_is_taken_whole(repository: Path) -> None:
+def test_includes_all_files_of_an_ignored_directory(repository: Path) -> None:
     assert tree_of_directory(repository / "var").contents("/").files == ("ignored",)
     assert tree_of_directory(repository / "var").commit is None
 
@@ -88,8 +88,8 @@ def test_an_export_has_the_id_of_its_commit(repository: Path, tmp_path: Path) ->
         assert not tree.directory.exists()
 
 
-def test_a_commit_is_read_in_the_hook_of_a_push(repository: Path, tmp_path: Path) -> None:
-    """New objects are in quarantine then, and GIT_DIR is set."""
+def test_reads_a_commit_in_a_push_hook(repository: Path, tmp_path: Path) -> None:
+    """In a push hook, new objects are in quarantine and GIT_DIR is set."""
     bare = tmp_path / "bare.git"
     git(tmp_path, "init", "--quiet", "--bare", "bare.git")
     hook = bare / "hooks" / "pre-receive"
@@ -109,10 +109,10 @@ def test_a_commit_is_read_in_the_hook_of_a_push(repository: Path, tmp_path: Path
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="gives a folder to another user")
-def test_what_git_must_not_read_is_no_plain_folder(
+def test_rejects_a_repository_that_git_refuses_to_read(
     repository: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Else the files that it ignores are built, such as credentials."""
+    """Treating it as a plain directory would build ignored files, such as credentials."""
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.delenv("SUDO_UID", raising=False)
     for path in (repository, repository / ".git"):
@@ -123,13 +123,13 @@ def test_what_git_must_not_read_is_no_plain_folder(
     assert "var/ignored" not in tree_of_directory(repository).contents("/").files
 
 
-def test_a_damaged_repository_is_no_plain_folder(repository: Path) -> None:
+def test_rejects_a_damaged_repository(repository: Path) -> None:
     (repository / ".git" / "config").write_text("[core")
     with pytest.raises(InputError, match="bad config"):
         tree_of_directory(repository)
-    # As a power cut leaves it.
+    # Simulate damage from a power failure.
     (repository / ".git" / "HEAD").write_text("")
-    with pytest.raises(InputError, match=r"\.git is no repository that Git can read"):
+    with pytest.raises(InputError, match=r"\.git is not a readable Git repository"):
         tree_of_directory(repository)
 
 
@@ -141,7 +141,7 @@ def test_a_repository_without_a_commit_is_built(tmp_path: Path) -> None:
 
 
 def test_an_export_that_lacks_a_submodule_is_refused(tmp_path: Path) -> None:
-    """As GitHub's archives are: the folder is there and empty, or not there."""
+    """As in GitHub's archives, the submodule directory is empty or missing."""
     (tmp_path / "shop" / "module").mkdir(parents=True)
     (tmp_path / "shop" / "index.php").write_text("")
     (tmp_path / ".gitmodules").write_text('[submodule "m"]\n\tpath = shop/module\n\turl = https://example.com/m\n')
@@ -158,16 +158,16 @@ def test_a_submodule_is_refused(repository: Path) -> None:
     (inner / "file").write_text("")
     git(inner, "add", "file")
     git(inner, "commit", "--quiet", "--message", "inner")
-    with pytest.raises(InputError, match="module is a Git repository of its own"):
+    with pytest.raises(InputError, match="module is a Git submodule"):
         tree_of_directory(repository).id_of("/")
 
 
 @pytest.mark.parametrize(
     ("root", "said"),
     [
-        ("/missing", "has no folder missing"),
-        ("/../..", "has no folder"),
-        ("/link", "has no folder"),
+        ("/missing", "root missing is not a directory"),
+        ("/../..", "is not a directory"),
+        ("/link", "is not a directory"),
         ("/empty", "has no files"),
     ],
 )
@@ -179,17 +179,17 @@ def test_a_root_with_nothing_to_build_is_refused(tmp_path: Path, root: str, said
         tree_of_directory(tmp_path / "project").id_of(root)
 
 
-def test_what_is_no_folder_and_no_commit_is_refused(repository: Path, tmp_path: Path) -> None:
-    with pytest.raises(InputError, match="is no folder"):
+def test_rejects_a_missing_directory_or_commit(repository: Path, tmp_path: Path) -> None:
+    with pytest.raises(InputError, match="is not a directory"):
         tree_of_directory(tmp_path / "missing")
     with pytest.raises(InputError, match="git rev-parse failed"), tree_of_commit(repository, "nowhere"):
         pass
-    with pytest.raises(InputError, match="is no Git repository"), tree_of_commit(tmp_path / "missing", "HEAD"):
+    with pytest.raises(InputError, match="is not a Git repository"), tree_of_commit(tmp_path / "missing", "HEAD"):
         pass
 
 
 @pytest.mark.parametrize("through", ["directly", "by a folder", "by another link", "relatively"])
-def test_a_link_to_a_file_of_this_machine_is_refused(repository: Path, tmp_path: Path, through: str) -> None:
+def test_rejects_a_link_to_a_host_file(repository: Path, tmp_path: Path, through: str) -> None:
     secrets = tmp_path / "secrets"
     secrets.mkdir()
     (secrets / "password").write_text("secret")
@@ -205,13 +205,13 @@ def test_a_link_to_a_file_of_this_machine_is_refused(repository: Path, tmp_path:
     git(repository, "add", "--all")
     git(repository, "commit", "--quiet", "--message", "link")
     with (
-        pytest.raises(InputError, match="is a link that leads out of the repository"),
+        pytest.raises(InputError, match="is a link to a path outside the repository"),
         tree_of_commit(repository, "HEAD"),
     ):
         pass
 
 
-def test_links_within_and_to_what_is_not_here_are_kept(repository: Path) -> None:
+def test_keeps_internal_and_dangling_links(repository: Path) -> None:
     (repository / "media").symlink_to("/app/nonexistent/media")
     git(repository, "add", "--all")
     git(repository, "commit", "--quiet", "--message", "link")
@@ -220,9 +220,9 @@ def test_links_within_and_to_what_is_not_here_are_kept(repository: Path) -> None
         assert (tree.directory / "media").is_symlink()
 
 
-def test_a_folder_that_git_does_not_know_has_the_id_that_git_would_give(tmp_path: Path) -> None:
+def test_computes_the_git_id_of_a_plain_directory(tmp_path: Path) -> None:
     plain, known = tmp_path / "plain", tmp_path / "known"
-    # Git sorts a folder as if its name ended with a slash: `a.php` comes before `a`, and `a0` after it.
+    # Git sorts a directory as if its name ended with a slash: `a.php` comes before `a`, and `a0` after it.
     for name in ("a/b", "a.php", "a0", "a-b/c/d", "z/\u00fc x", "empty/x"):
         (plain / name).parent.mkdir(parents=True, exist_ok=True)
         (plain / name).write_text(f"{name}\r\n")
@@ -237,7 +237,7 @@ def test_a_folder_that_git_does_not_know_has_the_id_that_git_would_give(tmp_path
         assert tree_of_directory(plain).contents(root) == tree_of_directory(known).contents(root)
     (plain / "a" / "inner").mkdir()
     git(plain / "a" / "inner", "init", "--quiet")
-    with pytest.raises(InputError, match="a/inner is a Git repository of its own"):
+    with pytest.raises(InputError, match="a/inner is a Git submodule"):
         tree_of_directory(plain).id_of("/")
 
 
@@ -253,7 +253,7 @@ def test_a_folder_that_git_does_not_know_has_the_id_that_git_would_give(tmp_path
     ],
     ids=lambda commands: commands[0][1],
 )
-def test_the_id_is_that_of_the_files_on_disk(repository: Path, tmp_path: Path, hiding: list[tuple[str, ...]]) -> None:
+def test_id_reflects_the_files_on_disk(repository: Path, tmp_path: Path, hiding: list[tuple[str, ...]]) -> None:
     plain = Path(shutil.copytree(repository, tmp_path / "plain", symlinks=True))
     for command in hiding:
         git(repository, *command)

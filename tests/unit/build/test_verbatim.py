@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Verbatim files go into the last build, and the archive is the one that a builder would have handed over."""
+"""Splicing verbatim files into an earlier build gives the same archive as a full build."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def built(tmp_path):
 
 
 @pytest.mark.parametrize("content", [b"", b"\0" * 512, b"<p>\xff" * 300], ids=len)
-def test_the_archive_is_that_of_a_whole_build(built, tmp_path, content):
+def test_spliced_archive_equals_a_full_build(built, tmp_path, content):
     changed = dict.fromkeys(["0", "a/a", "a/c/d", "a+", "zz/ü \udcff\n", "long/" + "m" * 200])
     changed |= dict.fromkeys([PAGE, "n" * 96, "long/" + "n" * 200], blob_id(b"x"))
     for name in changed:
@@ -58,19 +58,19 @@ def test_the_archive_is_that_of_a_whole_build(built, tmp_path, content):
 @pytest.mark.parametrize(
     ("changed", "absent", "why"),
     [
-        ({PAGE: blob_id(b"before a patch")}, (), "wrote"),
-        ({PAGE: None}, (), "wrote"),
+        ({PAGE: blob_id(b"before a patch")}, (), "modified"),
+        ({PAGE: None}, (), "modified"),
         ({"a/gone": blob_id(b"x")}, (), "removed a/gone"),
-        ({"link" * 40 + "/below": None}, (), "made link"),
-        ({PAGE: blob_id(b"x")}, ("large",), "made large"),
+        ({"link" * 40 + "/below": None}, (), "created link"),
+        ({PAGE: blob_id(b"x")}, ("large",), "created large"),
     ],
 )
-def test_what_the_build_has_touched_is_built_again(built, tmp_path, changed, absent, why):
+def test_refuses_to_splice_files_that_the_build_changed(built, tmp_path, changed, absent, why):
     with pytest.raises(Unfit, match=why):
         splice(tmp_path / "base", tmp_path / "got", built, changed, rules(), absent)
 
 
-def test_no_secret_gets_in_this_way(built, tmp_path):
+def test_rejects_a_spliced_file_with_a_secret(built, tmp_path):
     put(built, PAGE, b"very-secret")
     with pytest.raises(BuildError, match="value of a secret"):
         splice(tmp_path / "base", tmp_path / "got", built, {PAGE: blob_id(b"x")}, rules({"KEY": "very-secret"}), ())
@@ -100,7 +100,7 @@ def sources(shop, hook=HOOK):
         ("m2-hotfixes/templates/a.phtml", False),
     ],
 )
-def test_every_other_file_makes_another_build(shop, name, is_verbatim):
+def test_other_files_require_a_full_build(shop, name, is_verbatim):
     before = sources(shop)
     put(shop, name)
     after = sources(shop)
@@ -131,6 +131,6 @@ DESCRIBE = "php ./vendor/bin/ece-tools schema:generate || true"
         ({"post-install-cmd": "@own", "own": "@post-install-cmd"}, False),
     ],
 )
-def test_so_do_scripts_of_composer_but_that_of_the_official_template(shop, scripts, runs):
+def test_composer_scripts_require_a_full_build_except_the_cloud_template(shop, scripts, runs):
     put(shop, "composer.json", json.dumps({"scripts": scripts}).encode())
     assert (sources(shop) is None) == runs

@@ -43,14 +43,14 @@ def test_several_applications_in_one_file(tmp_path: Path, text: str) -> None:
     ]
 
 
-def test_it_may_stand_beside_the_file_of_an_application(tmp_path: Path) -> None:
+def test_can_be_combined_with_an_application_file(tmp_path: Path) -> None:
     beside = {".magento.app.yaml": FILES[".magento.app.yaml"]}
     found = project(tmp_path, "front: {type: 'nodejs:20', source: {root: front}}\n", **beside)
     assert found.ok and [item.name for item in found.applications] == ["shop", "front"]
     twice = project(tmp_path, "shop: {type: 'php:8.2'}\n", **beside)
-    assert "is the name of the application in .magento.app.yaml, too" in twice.errors[0].message
+    assert "is already used by the application in .magento.app.yaml" in twice.errors[0].message
 
 
-def test_a_mistake_is_told_with_the_application_s_name(tmp_path: Path) -> None:
+def test_error_includes_the_application_name(tmp_path: Path) -> None:
     found = project(tmp_path, MAPPING + "  disk: 1\nother: 5\n")
     assert [(item.line, item.key) for item in found.errors] == [(11, "front.disk"), (12, "other")]

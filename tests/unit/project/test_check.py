@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a check refuses, and what its command prints."""
+"""Project validation and the output of `trivet project check`."""
 
 from __future__ import annotations
 
@@ -53,41 +53,44 @@ def test_a_small_project_is_accepted(tmp_path: Path) -> None:
     ("changed", "wanted"),
     [
         ({"app": APPLICATION + "mounts:\n  var: {source: lokal}\n"}, "did you mean `local`?"),
-        ({"app": APPLICATION + "mounts:\n  /: shared:files/x\n"}, "leads out of it"),
+        ({"app": APPLICATION + "mounts:\n  /: shared:files/x\n"}, "must be inside the application"),
         ({"app": APPLICATION + "timezone: Europe/Berln\n"}, "did you mean `Europe/Berlin`?"),
         ({"app": APPLICATION + "mounts:\n  a: shared:files/a\n  a/b: {source: local}\n"}, "inside the mount `a`"),
-        ({"app": APPLICATION + "mounts:\n  a: {source: local, source_path: ../../etc}\n"}, "out of the source"),
-        ({"app": APPLICATION + "mounts:\n  a: shared:files/../../etc\n"}, "out of the source"),
-        ({"app": APPLICATION + "web:\n  locations:\n    /: {root: pub/../../etc}\n"}, "out of the application"),
-        ({"app": APPLICATION + "web:\n  locations:\n    /: {passthru: /a/$x}\n"}, "`$x` is no group"),
+        ({"app": APPLICATION + "mounts:\n  a: {source: local, source_path: ../../etc}\n"}, "inside the mount's source"),
+        ({"app": APPLICATION + "mounts:\n  a: shared:files/../../etc\n"}, "inside the mount's source"),
+        ({"app": APPLICATION + "web:\n  locations:\n    /: {root: pub/../../etc}\n"}, "inside the application"),
+        ({"app": APPLICATION + "web:\n  locations:\n    /: {passthru: /a/$x}\n"}, "`$x` is not a capture group"),
         (
             {"app": APPLICATION + "web:\n  locations:\n    /: {rules: {'^/(?<a>.)(.)': {passthru: '/$a$2$3'}}}\n"},
-            "`$3` is no group",
+            "`$3` is not a capture group",
         ),
-        ({"app": APPLICATION + "web:\n  locations:\n    /: {headers: {X-A: a$b}}\n"}, "may not have a `$`"),
-        ({"app": APPLICATION.replace("* * * * *", "61 * * * *")}, "`61` is no minute"),
+        ({"app": APPLICATION + "web:\n  locations:\n    /: {headers: {X-A: a$b}}\n"}, "must not contain `$`"),
+        ({"app": APPLICATION.replace("* * * * *", "61 * * * *")}, "`61` is not a valid minute"),
         ({"app": APPLICATION.replace(", cmd: run", "")}, "`cmd` (or `commands.start`) is missing"),
         ({"app": APPLICATION.replace("name: shop\n", "")}, "`name` is missing"),
-        ({"app": APPLICATION.replace("php:8.2", "java:17")}, "not served here"),
-        ({"app": APPLICATION.replace("disk: 512", "disk: lots")}, "must be a whole number, not `lots`"),
-        ({"app": APPLICATION + "web:\n  locations:\n    media: {}\n"}, "begins with a slash"),
-        ({"app": APPLICATION + "web:\n  locations:\n    /: {expires: 3 weeks}\n"}, "no duration"),
+        ({"app": APPLICATION.replace("php:8.2", "java:17")}, "not supported"),
+        ({"app": APPLICATION.replace("disk: 512", "disk: lots")}, "must be an integer, not `lots`"),
+        ({"app": APPLICATION + "web:\n  locations:\n    media: {}\n"}, "must start with a slash"),
+        ({"app": APPLICATION + "web:\n  locations:\n    /: {expires: 3 weeks}\n"}, "not a valid duration"),
         ({"app": APPLICATION + "workers:\n  queue: {}\n"}, "`commands.start` is missing"),
         ({"services": "mysql:\n  type: mysqk:10.6\n"}, "did you mean `mysql`?"),
         ({"services": SERVICES + "  configuration:\n    properties: {max_allowed_packet: 500}\n"}, "between 1 and 100"),
-        ({"services": SERVICES + "  configuration:\n    endpoints: {mysql: {privileges: {main: all}}}\n"}, "no right"),
+        (
+            {"services": SERVICES + "  configuration:\n    endpoints: {mysql: {privileges: {main: all}}}\n"},
+            "not a valid privilege",
+        ),
         ({"services": "mysql:\n  disk: 512\n"}, "`type` is missing"),
-        ({"routes": "'{default}/': {type: upstream}\n"}, "begins with http:// or https://"),
+        ({"routes": "'{default}/': {type: upstream}\n"}, "must start with http:// or https://"),
         ({"routes": ROUTES.replace("shop:http", "shopp:http")}, "did you mean `shop`?"),
-        ({"routes": ROUTES.replace("'}", "', cache: {headers: [Cookie]}}")}, "write `cookies`"),
-        ({"routes": ROUTES.replace("'}", "', cache: {headers: [TE]}}")}, "cannot be kept by `TE`"),
-        ({"routes": ROUTES.replace("'}", "', cache: {default_ttl: -1}}")}, "no number of seconds"),
+        ({"routes": ROUTES.replace("'}", "', cache: {headers: [Cookie]}}")}, "use `cookies`"),
+        ({"routes": ROUTES.replace("'}", "', cache: {headers: [TE]}}")}, "`TE` cannot be part of the cache key"),
+        ({"routes": ROUTES.replace("'}", "', cache: {default_ttl: -1}}")}, "must be 0 or more seconds"),
         ({"routes": ROUTES.replace("'}", "', cache: 'yes'}")}, "must be a mapping"),
         ({"routes": "'https://{default}/': {type: redirect, to: 'https://a.example/'}\n"}, "every route is a redirect"),
-        ({"routes": ROUTES + "'https://x.{default}/': {type: redirect}\n"}, "needs `to`"),
+        ({"routes": ROUTES + "'https://x.{default}/': {type: redirect}\n"}, "needs a target URL in `to`"),
         (
             {"routes": ROUTES.replace("'}", "', redirects: {paths: {/a: {to: '/b$1'}}}}")},
-            "`$1` is no group of the path's expression",
+            "`$1` is not a capture group of the path's pattern",
         ),
         ({"env": "stage:\n  deploy:\n    SCD_STRATEGI: quick\n"}, "did you mean `SCD_STRATEGY`?"),
         (
@@ -102,7 +105,7 @@ def test_a_mistake_is_one_error(tmp_path: Path, changed: dict[str, str], wanted:
     assert len(found) == 1 and wanted in found[0]
 
 
-def test_a_redirect_that_comes_back_is_a_loop(tmp_path: Path) -> None:
+def test_detects_a_redirect_loop(tmp_path: Path) -> None:
     looping = (
         "'https://{default}/':\n  type: upstream\n  upstream: 'shop:http'\n  redirects:\n    paths:\n"
         "      /sale: {to: 'https://sale.example.com/'}\n"
@@ -122,51 +125,51 @@ def test_a_redirect_that_comes_back_is_a_loop(tmp_path: Path) -> None:
         (", cache: {default_ttl: 5, cookies: [], headers: [X-A]}", Cache(5, (), ("X-A",))),
     ],
 )
-def test_what_a_route_keeps(tmp_path: Path, written: str, read: Cache | None) -> None:
+def test_parses_route_cache_settings(tmp_path: Path, written: str, read: Cache | None) -> None:
     write(tmp_path, {**FILES, ".magento/routes.yaml": ROUTES.replace("'}", f"'{written}}}")})
     project = check(tmp_path)
     (route,) = (item for item in project.routes if item.type == "upstream")
     assert (project.errors, route.cache) == ((), read)
 
 
-def test_a_folder_without_an_application_is_refused(tmp_path: Path) -> None:
-    assert "no application file" in check(tmp_path).errors[0].message
+def test_rejects_a_directory_without_an_application(tmp_path: Path) -> None:
+    assert "no application found" in check(tmp_path).errors[0].message
 
 
-def test_two_applications_of_one_name_are_refused(tmp_path: Path) -> None:
+def test_rejects_duplicate_application_names(tmp_path: Path) -> None:
     write(tmp_path, {**FILES, "other/.magento.app.yaml": "name: shop\ntype: php:8.2\n"})
-    assert "name of the application in .magento.app.yaml" in check(tmp_path).errors[0].message
+    assert "already used by the application in .magento.app.yaml" in check(tmp_path).errors[0].message
 
 
-def test_the_repositories_of_others_are_passed_over(tmp_path: Path) -> None:
+def test_skips_third_party_directories(tmp_path: Path) -> None:
     write(tmp_path, {**FILES, "vendor/x/y/.magento.app.yaml": "name: [", ".magento/local/project.yaml": "\t"})
     assert check(tmp_path).ok
 
 
-def test_unknown_keys_warn_and_unserved_ones_are_named(tmp_path: Path) -> None:
+def test_warns_about_unknown_and_unsupported_keys(tmp_path: Path) -> None:
     write(
         tmp_path,
         {**FILES, ".magento.app.yaml": APPLICATION + "realtionships: {}\npreflight: {enabled: false}\n.common: 1\n"},
     )
     messages = {item.key: item.message for item in check(tmp_path).warnings}
     assert "did you mean `relationships`?" in messages["realtionships"]
-    assert "not served here" in messages["preflight"] and len(messages) == 2
+    assert "not supported" in messages["preflight"] and len(messages) == 2
 
 
 @pytest.mark.parametrize(
     "spec", ["* * * * *", "*/5 * * * *", "0/5 * * * *", "1,15 7-16 * * Sat", "H 3 * jan-mar 1-5/2"]
 )
-def test_specifications_of_real_shops_are_taken(spec: str) -> None:
+def test_accepts_real_world_cron_expressions(spec: str) -> None:
     assert cron.problem(spec) is None
 
 
 @pytest.mark.parametrize("spec", ["", "* * * *", "* * * * * *", "60 * * * *", "*/0 * * * *", "5-1 * * * *", "@daily"])
-def test_specifications_that_never_run_are_refused(spec: str) -> None:
+def test_rejects_cron_expressions_that_never_run(spec: str) -> None:
     assert cron.problem(spec) is not None
 
 
 @given(st.dictionaries(st.sampled_from(sorted(FILES)), st.text(alphabet="nametype:php8 -[]{}'\"\n*&", max_size=60)))
-def test_whatever_the_files_say_a_check_ends(tmp_path_factory: pytest.TempPathFactory, files: dict[str, str]) -> None:
+def test_never_raises_on_arbitrary_files(tmp_path_factory: pytest.TempPathFactory, files: dict[str, str]) -> None:
     # must not raise
     check(write(tmp_path_factory.mktemp("project"), {**FILES, **files}))
 
@@ -176,7 +179,7 @@ def run(*words: str) -> tuple[int, str]:
     return result.exit_code, result.output
 
 
-def test_the_command_prints_the_verdict_last(tmp_path: Path) -> None:
+def test_command_prints_the_result_last(tmp_path: Path) -> None:
     code, output = run(str(write(tmp_path, FILES)))
     assert code == 0 and output.strip().endswith("accepted") and "mysql:10.6" in output
     write(tmp_path, {".magento.app.yaml": APPLICATION.replace("512", "64")})
@@ -185,7 +188,7 @@ def test_the_command_prints_the_verdict_last(tmp_path: Path) -> None:
     assert "rejected: 1 error; nothing was changed" in output
 
 
-def test_the_command_s_json_has_the_promised_keys(tmp_path: Path) -> None:
+def test_json_output_has_the_documented_keys(tmp_path: Path) -> None:
     code, output = run(str(write(tmp_path, FILES)), "--json", "--domain", "shop.example")
     data: dict[str, Any] = json.loads(output)
     assert code == 0 and data["ok"] is True

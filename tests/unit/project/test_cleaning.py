@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``.trivet/cleaning.yaml``: rules for personal data, of the project's own and those that come with Trivet."""
+"""Sanitization rules in ``.trivet/cleaning.yaml`` and the built-in preset."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ def said(folder: Path, text: str) -> Path:
     return write(folder, {**FILES, FILE: text})
 
 
-def test_without_a_file_nothing_is_said(tmp_path: Path) -> None:
+def test_no_file_means_no_rules(tmp_path: Path) -> None:
     assert cleaning_rules(write(tmp_path, FILES)) is None
 
 
-def test_a_project_adds_to_the_rules_for_magento_and_takes_some_back(tmp_path: Path) -> None:
+def test_project_rules_extend_and_override_the_preset(tmp_path: Path) -> None:
     text = """
 like: magento
 tables:
@@ -47,15 +47,15 @@ target: {after: [true]}
 @pytest.mark.parametrize(
     ("text", "told"),
     [
-        ("like: magneto\n", "1: like: there are no rules for `magneto`; did you mean `magento`?"),
-        ("tables:\n  a: drop\n", "2: tables.a: `drop` is neither `truncate` nor a mapping"),
+        ("like: magneto\n", "1: like: unknown preset `magneto`; did you mean `magento`?"),
+        ("tables:\n  a: drop\n", "2: tables.a: must be `truncate` or a mapping with `columns` or `keep`, not `drop`"),
         (
             "tables:\n  a:\n    columns:\n      b: mail\n",
-            "4: tables.a.columns.b: `mail` is no method; did you mean `email`",
+            "4: tables.a.columns.b: `mail` is not a valid method; did you mean `email`",
         ),
     ],
 )
-def test_what_is_wrong_is_told_with_its_place(tmp_path: Path, text: str, told: str) -> None:
+def test_reports_errors_with_their_location(tmp_path: Path, text: str, told: str) -> None:
     folder = said(tmp_path, text)
     assert check(folder).errors[0].text.startswith(f"{FILE}:{told}")
     with pytest.raises(InputError) as error:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The twelve example sets, each as its ``expect.md`` says."""
+"""Example projects 01 to 12, checked against their ``expect.md``."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def test_an_accepted_set_has_exactly_these_warnings(name: str, warnings: list[tu
     assert (project.errors, told(project.warnings)) == ((), warnings)
 
 
-def test_the_shop_of_today() -> None:
+def test_current_magento_project() -> None:
     project = read("01-shop-2.4", domains=["shop.example"])
     (application,) = project.applications
     assert (application.name, application.runtime, application.version, application.root) == (
@@ -100,7 +100,7 @@ def test_the_shop_of_today() -> None:
     ]
 
 
-def test_the_relic_is_read_to_the_end() -> None:
+def test_parses_a_magento_2_1_project() -> None:
     project = read("02-shop-2.1-relic")
     assert project.applications[0].crons[0].command == "php bin/magento cron:run && php bin/magento cron:run"
     assert project.applications[0].locations["/"]["index"] == ["index.html", "index.php"]
@@ -118,7 +118,7 @@ def test_aliased_locations_are_copies() -> None:
     assert any("certificate" in note.message for note in project.notes)
 
 
-def test_the_platform_s_names() -> None:
+def test_platform_sh_file_names() -> None:
     project = read("04-platform-names")
     (application,) = project.applications
     assert [(item.name, item.service, item.endpoint) for item in application.relationships] == [
@@ -156,7 +156,7 @@ def test_two_applications() -> None:
     assert any(note.key == "variables.env.PORT" for note in project.notes)
 
 
-def test_files_of_a_windows_editor() -> None:
+def test_files_saved_by_a_windows_editor() -> None:
     project = read("06-windows-editor")
     (application,) = project.applications
     assert application.name == "mymagento"
@@ -188,20 +188,20 @@ def test_redirects_and_the_cache() -> None:
         "^/senses/(.*)$": (308, False, False, True),
     }
     assert shop.cache == Cache(0, ("PHPSESSID", "/^mage-/"), ("Accept", "Accept-Language")) and not shop.includes
-    # Outside of production another domain becomes one below the environment's own.
+    # Outside production, a literal domain becomes a subdomain of the environment's domain.
     assert urls["https://sale.example.com.shop.example/"].to == "https://shop.example/sale-2024"
     production = read("08-redirects-and-cache", domains=["shop.example"])
     assert "https://sale.example.com/" in {route.url for route in production.routes}
 
 
-def test_a_tab_is_told_with_its_line_made_visible() -> None:
+def test_tab_error_shows_the_line() -> None:
     project = read("09-tab-in-env")
     (error,) = project.errors
     assert (error.file, error.line) == (".magento.env.yaml", 8)
     assert "column 1" in error.message and "→SCD_MAX_EXECUTION_TIME: 7200" in error.message
 
 
-def test_relationships_that_lead_nowhere_are_told_in_one_answer() -> None:
+def test_reports_all_unknown_relationship_targets() -> None:
     project = read("10-typo-in-relationship")
     assert told(project.errors) == [
         (".magento.app.yaml", 8, "relationships.redis-session"),
@@ -212,11 +212,13 @@ def test_relationships_that_lead_nowhere_are_told_in_one_answer() -> None:
     assert "did you mean `redis-session`?" in messages[0]
     assert "services of that kind: `opensearch` (opensearch:2)" in messages[1]
     assert "has no endpoint `amqp`; its endpoint is `rabbitmq`" in messages[2]
-    # That two services are unused then is a consequence, and is not told as well.
-    assert project.warnings == () and not any("no application relates" in note.message for note in project.notes)
+    # The two unused services follow from these errors, so they are not reported.
+    assert project.warnings == () and not any(
+        "no application has a relationship" in note.message for note in project.notes
+    )
 
 
-def test_a_key_that_is_given_twice() -> None:
+def test_reports_a_duplicate_key() -> None:
     (error,) = read("11-runtime-twice").errors
     assert (error.file, error.line, error.key) == (".magento.app.yaml", 31, "runtime")
     assert "first at line 7" in error.message

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What only several files show together: routes to a Varnish service, missing folders, combined names."""
+"""Cross-file checks: routes to a Varnish service, missing directories and combined names."""
 
 from __future__ import annotations
 
@@ -58,10 +58,10 @@ def test_the_first_relationship_of_varnish_decides(tmp_path: Path, relationships
 def test_varnish_without_a_known_application_is_refused(tmp_path: Path, relationships: Any) -> None:
     varnish = {"type": "varnish:7.3", "relationships": relationships}
     project = project_of(tmp_path, TWO_APPLICATIONS, {(SERVICES, "edge"): varnish, (ROUTES, URL, "upstream"): "edge"})
-    assert ["relates to no application" in item.message for item in project.errors] == [True]
+    assert ["has no relationship to an application" in item.message for item in project.errors] == [True]
 
 
-def test_a_missing_source_folder_is_a_warning(tmp_path: Path) -> None:
+def test_warns_about_a_missing_source_directory(tmp_path: Path) -> None:
     project = project_of(tmp_path, {(APP, "source", "root"): "gone"})
     assert project.ok and [item.key for item in project.warnings] == ["source.root"]
 
@@ -81,7 +81,7 @@ def test_the_check_and_the_deploy_refuse_the_same_database_names(tmp_path: Path)
     ("edits", "message"),
     [
         ({(APP, "relationships", "prices"): "api:grpc"}, "has only `http`"),
-        ({(APP, "crons", "c" * 60): {"spec": "* * * * *", "cmd": "run"}}, "must fit into 63 characters"),
+        ({(APP, "crons", "c" * 60): {"spec": "* * * * *", "cmd": "run"}}, "must be at most 63 characters"),
         (
             {
                 (SERVICES, "more"): {"type": "solr:9", "configuration": {"cores": {"one": {}}}},

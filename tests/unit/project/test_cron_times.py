@@ -19,7 +19,7 @@ def cron(spec: str) -> Cron:
 
 
 def at(text: str) -> int:
-    """The minute of a moment of this machine."""
+    """Return the epoch minute of a local time."""
     return int(time.mktime(time.strptime(text, "%Y-%m-%d %H:%M"))) // 60
 
 
@@ -39,7 +39,7 @@ def at(text: str) -> int:
         ("0 4 * * Sat", "2026-11-30 04:00", False),
         ("0 0 1 jan *", "2027-01-01 00:00", True),
         ("0 0 1 jan *", "2027-02-01 00:00", False),
-        # Both days are restricted: one of them is enough (crontab(5)).
+        # Both day fields are restricted, so matching one is enough (crontab(5)).
         ("0 0 13 * Fri", "2026-11-13 00:00", True),
         ("0 0 13 * Fri", "2026-11-27 00:00", True),
         ("0 0 13 * Fri", "2026-11-30 00:00", False),
@@ -49,7 +49,7 @@ def test_a_cron_is_due(spec: str, moment: str, due: bool) -> None:
     assert cron(spec).due(at(moment)) is due
 
 
-def test_a_cron_is_due_by_the_time_zone_of_its_application() -> None:
+def test_uses_the_application_time_zone() -> None:
     summer, winter = 1_782_864_000 // 60, 1_798_761_600 // 60  # 2026-07-01 and 2027-01-01, 00:00 UTC
     here = replace(cron("0 2 * * *"), timezone="Europe/Berlin")
     assert here.due(summer) and not here.due(winter) and here.due(winter + 60)
@@ -64,20 +64,20 @@ def test_a_cron_is_due_by_the_time_zone_of_its_application() -> None:
         ("30 2 * * Sat", "Europe/Berlin", "2026-03-29", []),
         ("0 3 * * *", "Europe/Berlin", "2026-03-29", ["01:00"]),
         ("30 * * * *", "Europe/Berlin", "2026-03-29", ["00:30", "01:30", "02:30"]),
-        # 02:00 to 03:00 comes twice.
+        # 02:00 to 03:00 occurs twice.
         ("30 2 * * *", "Europe/Berlin", "2026-10-25", ["00:30"]),
         ("0 3 * * *", "Europe/Berlin", "2026-10-25", ["02:00"]),
         ("30 * * * *", "Europe/Berlin", "2026-10-25", ["00:30", "01:30", "02:30"]),
         ("*/30 0-6 * * *", "Europe/Berlin", "2026-10-25", ["00:00", "00:30", "01:00", "01:30", "02:00", "02:30"]),
-        # By half an hour, from 02:00 to 02:30.
+        # The clock advances by half an hour, from 02:00 to 02:30.
         ("15 2 * * *", "Australia/Lord_Howe", "2026-10-03", ["15:30"]),
         ("30 2 * * *", "UTC", "2026-03-29", ["02:30"]),
     ],
 )
-def test_when_clocks_change_nothing_is_left_out_or_done_twice(
+def test_clock_changes_neither_skip_nor_repeat_a_run(
     spec: str, zone: str, day: str, runs: list[str], here: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """By the time zone of the application, and by that of the node."""
+    """Covers both the application's and the node's time zone."""
     first = int(datetime.fromisoformat(f"{day}T00:00+00:00").timestamp()) // 60
     first += 15 * 60 if zone.startswith("Australia") else 0
     asked = cron(spec) if here else replace(cron(spec), timezone=zone)
@@ -92,7 +92,7 @@ def test_when_clocks_change_nothing_is_left_out_or_done_twice(
     assert [f"{minute // 60 % 24:02}:{minute % 60:02}" for minute in found] == runs
 
 
-def test_h_is_the_same_each_time_and_within_its_bounds() -> None:
+def test_h_is_stable_and_within_its_bounds() -> None:
     assert times("H * * * *", "one") == times("H * * * *", "one")
     assert len({times("H * * * *", f"shop/{number}")[0] for number in range(50)}) > 10
     (minute,) = times("H(10-19) * * * *", "one")[0]
@@ -101,7 +101,7 @@ def test_h_is_the_same_each_time_and_within_its_bounds() -> None:
     assert len(minutes) == 4 and minutes[1] - minutes[0] == 15
 
 
-def test_the_minutes_in_which_a_cron_was_due() -> None:
+def test_lists_the_due_minutes() -> None:
     minute = at("2026-11-30 04:00")
     assert due_minutes(cron("* * * * *"), minute, minute + 2) == [minute + 1, minute + 2]
     assert due_minutes(cron("0 4 * * *"), minute - 3, minute + 2) == [minute]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Project files as people type, copy and save them: the example sets from 13 on, each as its ``expect.md`` says."""
+"""Common typing, copying and encoding mistakes: example projects 13 and up, checked against their ``expect.md``."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def messages(project: Project) -> list[str]:
     return [finding.message for finding in project.errors]
 
 
-def test_a_variable_arrives_as_it_is_written() -> None:
+def test_variable_keeps_its_source_text() -> None:
     project = read("13-values-that-look-like-numbers")
     assert project.applications[0].environment == {
         "SERVICE_PHONE": "0612345670",
@@ -37,10 +37,10 @@ def test_a_variable_arrives_as_it_is_written() -> None:
         "ASSETS_COMMIT": "12e34",
     }
     assert project.ok and [line for _, line, _ in told(project.warnings)] == [28, 29, 30, 31]
-    assert "put quotes around it" in project.warnings[0].message
+    assert "quote it" in project.warnings[0].message
 
 
-def test_numbers_are_texts_wherever_a_text_is_wanted(tmp_path: Path) -> None:
+def test_numbers_are_accepted_as_strings(tmp_path: Path) -> None:
     text = (
         "dependencies: {php: {composer/composer: 2.10}}\nvariables: {php: {date.timezone: 007}}\n"
         "web: {locations: {/: {headers: {X-Postcode: 01067}}}}\n"
@@ -54,10 +54,10 @@ def test_numbers_are_texts_wherever_a_text_is_wanted(tmp_path: Path) -> None:
 def test_a_password_that_begins_with_a_bang_needs_quotes() -> None:
     project = read("14-a-password-with-a-bang")
     assert told(project.errors) == [(".magento.app.yaml", 28, "variables.env.SMTP_PASSWORD")]
-    assert messages(project) == ["`!Summer-2026` is a tag in YAML and no text; put quotes around it"]
+    assert messages(project) == ["YAML reads `!Summer-2026` as a tag, not a string; quote it"]
 
 
-def test_an_unknown_source_of_a_mount_is_refused_in_both_spellings(tmp_path: Path) -> None:
+def test_rejects_an_unknown_mount_source_in_both_forms(tmp_path: Path) -> None:
     project = read("15-a-mount-with-a-typo")
     assert told(project.errors) == [(".magento.app.yaml", 18, "mounts.pub/media")]
     assert messages(project)[0].endswith("did you mean `shared`?")
@@ -66,7 +66,7 @@ def test_an_unknown_source_of_a_mount_is_refused_in_both_spellings(tmp_path: Pat
     assert [(mount.source, mount.source_path) for mount in application.mounts] == [("shared", "media")] * 2
 
 
-def test_other_words_for_true_and_false_are_understood() -> None:
+def test_accepts_alternative_boolean_words() -> None:
     project = read("16-truth-in-other-words")
     location = project.applications[0].locations["/"]
     assert (location["scripts"], location["allow"]) == (True, False)
@@ -74,12 +74,12 @@ def test_other_words_for_true_and_false_are_understood() -> None:
     assert "fastcgi_request_buffering off" in server(project.applications[0], PLACES)
 
 
-def test_a_passthru_in_other_words_is_no_path(tmp_path: Path) -> None:
+def test_boolean_word_in_passthru_is_not_a_path(tmp_path: Path) -> None:
     text = APPLICATION + "web: {locations: {/: {passthru: yes}}}\n"
     assert check(write(tmp_path, {**FILES, ".magento.app.yaml": text})).applications[0].locations["/"]["passthru"]
 
 
-def test_hosts_have_no_letter_case_and_the_browsers_spelling() -> None:
+def test_normalizes_host_names() -> None:
     project = read("17-hosts-as-people-type-them", domains=["Shop.Example.com", "müller.example"])
     assert [line for _, line, _ in told(project.errors)] == [1, 12]
     assert "did you mean `{default}`?" in messages(project)[0] and "write `https://{default}`" in messages(project)[1]
@@ -88,7 +88,7 @@ def test_hosts_have_no_letter_case_and_the_browsers_spelling() -> None:
     assert routes["https://xn--mller-kva.example/"].type == "upstream"
 
 
-def test_what_a_web_page_brings_along_is_told_with_its_place() -> None:
+def test_reports_characters_pasted_from_a_web_page() -> None:
     project = read("18-copied-from-a-web-page")
     assert [(line, key) for _, line, key in told(project.errors)] == [
         (1, ""),
@@ -96,35 +96,35 @@ def test_what_a_web_page_brings_along_is_told_with_its_place() -> None:
         (25, "crons.cronrun.cmd"),
     ]
     first, second, third = messages(project)
-    assert first.startswith("column 6: a no-break space (U+00A0)")
-    assert "behind `php`" in second and "typographic quotes" in third
+    assert first.startswith("column 6: found a no-break space (U+00A0)")
+    assert "after `php`" in second and "typographic quotes" in third
 
 
 @pytest.mark.parametrize("name", ["19-tabs-that-are-allowed", "22-empty-stages"])
-def test_what_the_platform_reads_is_read(name: str) -> None:
+def test_accepts_what_the_platform_accepts(name: str) -> None:
     project = read(name)
     assert (project.errors, project.warnings) == ((), ())
 
 
-def test_a_missing_space_is_told_at_its_own_line() -> None:
+def test_reports_a_missing_space_on_its_own_line() -> None:
     project = read("20-no-space-after-the-colon")
     assert told(project.errors) == [(".magento.app.yaml", 15, "")]
     assert "a space is missing after `disk:`" in messages(project)[0]
 
 
-def test_numbers_and_truth_in_quotes_are_understood() -> None:
+def test_accepts_quoted_numbers_and_booleans() -> None:
     project = read("21-numbers-in-quotes")
     assert project.ok and project.applications[0].disk_mb == 2048
     assert [line for _, line, _ in told(project.warnings)] == [13, 15]
 
 
-def test_truth_is_no_command_that_decides_whether_requests_wait() -> None:
+def test_rejects_a_boolean_as_hold_command() -> None:
     project = read("23-hold-true")
     assert told(project.errors) == [(".trivet.yaml", 3, "applications.lamps.hold")]
-    assert messages(project) == ["`true` is none of auto, always, never; did you mean `always`?"]
+    assert messages(project) == ["`true` is not one of auto, always, never; did you mean `always`?"]
 
 
-def test_a_cleaning_rule_that_nobody_reads_stops_the_sync() -> None:
+def test_unknown_sanitization_key_is_an_error() -> None:
     project = read("24-cleaning-with-a-typo")
     assert [(line, key) for _, line, key in told(project.errors)] == [
         (4, "tables.loyalty_card.column"),
@@ -135,7 +135,7 @@ def test_a_cleaning_rule_that_nobody_reads_stops_the_sync() -> None:
     assert "write `@shop.example` for the whole domain" in refused.value.message
 
 
-def test_production_has_no_letter_case() -> None:
+def test_production_is_case_insensitive() -> None:
     project = read("29-a-branch-in-capitals", environment="Production", domains=["shop.example.com"])
     assert project.ok and "https://outlet.example.com/" in {route.url for route in project.routes}
 
@@ -143,7 +143,7 @@ def test_production_has_no_letter_case() -> None:
 def large(folder: Path, kind: str, number: int) -> tuple[Project, float]:
     shutil.copytree(SETS / "31-large-input", folder)
     subprocess.run([sys.executable, folder / "make.py", kind, str(number), folder], check=True)
-    # A collection would also go through all that earlier tests have left.
+    # Garbage collection would also scan the objects left by earlier tests.
     gc.freeze()
     try:
         start = time.process_time()
@@ -153,25 +153,25 @@ def large(folder: Path, kind: str, number: int) -> tuple[Project, float]:
 
 
 @pytest.mark.parametrize(("kind", "number"), [("variables", 8000), ("redirects", 6000)])
-def test_ten_times_the_input_takes_about_ten_times_the_time(tmp_path: Path, kind: str, number: int) -> None:
+def test_run_time_scales_linearly(tmp_path: Path, kind: str, number: int) -> None:
     few, seconds = large(tmp_path / "few", kind, number // 10)
     many, more_seconds = large(tmp_path / "many", kind, number)
     assert few.ok and many.ok
-    # What compared all with all took 24 to 72 times as long.
+    # Quadratic algorithms take 24 to 72 times as long.
     assert more_seconds < 20 * max(seconds, 0.02)
 
 
 def test_a_file_above_the_limit_is_refused_before_it_is_read(tmp_path: Path) -> None:
     project, seconds = large(tmp_path / "x", "variables", 80_000)
-    assert messages(project) == [f"has 4.9 MiB; a file has {LARGEST_MIB} at most"] and seconds < 1
+    assert messages(project) == [f"is 4.9 MiB; the limit is {LARGEST_MIB} MiB"] and seconds < 1
 
 
-def test_nesting_has_a_limit_that_is_told_with_its_line(tmp_path: Path) -> None:
+def test_reports_excessive_nesting_with_its_line(tmp_path: Path) -> None:
     project, _ = large(tmp_path / "x", "deep", 1000)
     assert told(project.errors) == [(".magento.env.yaml", 3, "")] and "more than 100 levels" in messages(project)[0]
 
 
-def test_a_long_list_has_nothing_to_do_with_aliases(tmp_path: Path) -> None:
+def test_long_list_does_not_hit_the_alias_limit(tmp_path: Path) -> None:
     assert large(tmp_path / "x", "pages", 100_001)[0].ok
 
 
@@ -179,13 +179,13 @@ def test_a_long_list_has_nothing_to_do_with_aliases(tmp_path: Path) -> None:
     ("text", "wanted"),
     [
         (APPLICATION.replace("php:8.2", "PHP:8,2"), "did you mean `php:8.2`?"),
-        (APPLICATION + "mounts: {var: 'shared:files/a', /var: 'shared:files/b'}\n", "line 8, too"),
+        (APPLICATION + "mounts: {var: 'shared:files/a', /var: 'shared:files/b'}\n", "the mount on line 8"),
         (APPLICATION + "mounts:\n  pub\\static: shared:files/a\n", "write `pub/static`"),
         (APPLICATION + "web: {locations: {/: {request_buffering: {max_request_size: 250 MB}}}}\n", "write `250m`"),
         (APPLICATION + "web: {locations: {/: {request_buffering: {max_request_size: 0.5g}}}}\n", "such as `250m`"),
         (APPLICATION + "dependencies: {php: [composer/composer]}\n", "must be a mapping"),
-        (APPLICATION + "source: {root: ../other}\n", "leads out of the project"),
-        (f"```yaml\n{APPLICATION}```\n", "a fence of Markdown"),
+        (APPLICATION + "source: {root: ../other}\n", "inside the project"),
+        (f"```yaml\n{APPLICATION}```\n", "a Markdown code fence"),
         (APPLICATION + "hooks:\n  build: 'make\n", "a quote is opened and never closed"),
         (APPLICATION.replace("disk: 512", "disk: “512”"), "typographic quotes"),
         (APPLICATION.replace("* * * * *", "@daily"), "write `0 0 * * *`"),
@@ -194,7 +194,7 @@ def test_a_long_list_has_nothing_to_do_with_aliases(tmp_path: Path) -> None:
         (APPLICATION.replace("disk: 512", "\ufeffdisk: 512"), "a byte order mark (U+FEFF)"),
     ],
 )
-def test_a_slip_in_an_application_is_one_error_with_its_cause(tmp_path: Path, text: str, wanted: str) -> None:
+def test_application_typo_gives_one_error(tmp_path: Path, text: str, wanted: str) -> None:
     found = errors(tmp_path, app=text)
     assert len(found) == 1 and wanted in found[0], found
 
@@ -204,37 +204,37 @@ def test_a_slip_in_an_application_is_one_error_with_its_cause(tmp_path: Path, te
     [
         (ROUTES.replace("{default}", "${default}"), "did you mean `{default}`?"),
         (ROUTES.replace("{default}", "{defualt}"), "did you mean `{default}`?"),
-        (ROUTES.replace("{default}", "shop.example.com:443"), "a route has no port"),
-        (ROUTES.replace("{default}", "shop..example.com"), "is no host name"),
+        (ROUTES.replace("{default}", "shop.example.com:443"), "must not have a port"),
+        (ROUTES.replace("{default}", "shop..example.com"), "is not a valid host name"),
         (ROUTES + "a\n", "could not find"),
         (ROUTES.replace("type: upstream", "type: Upstream"), "did you mean `upstream`?"),
     ],
 )
-def test_a_slip_in_a_route_is_one_error_with_its_cause(tmp_path: Path, text: str, wanted: str) -> None:
+def test_route_typo_gives_one_error(tmp_path: Path, text: str, wanted: str) -> None:
     found = errors(tmp_path, routes=text)
     assert len(found) == 1 and wanted in found[0], found
 
 
-def test_one_text_is_a_list_of_one(tmp_path: Path) -> None:
+def test_scalar_is_accepted_as_a_list(tmp_path: Path) -> None:
     text = APPLICATION + "web: {locations: {/: {root: pub, index: index.html}}}\n"
     project = check(write(tmp_path, {**FILES, ".magento.app.yaml": text}))
     assert project.applications[0].locations["/"]["index"] == ["index.html"]
     assert project.ok and "write `[index.html]`" in project.warnings[0].message
 
 
-def test_a_size_that_php_reads_as_a_few_bytes_is_warned_of(tmp_path: Path) -> None:
+def test_warns_about_a_size_that_php_misreads(tmp_path: Path) -> None:
     text = APPLICATION + "variables: {php: {memory_limit: 2GB}}\n"
     (warning,) = check(write(tmp_path, {**FILES, ".magento.app.yaml": text})).warnings
     assert warning.message == "PHP reads `2GB` as 2 bytes; write `2g`"
 
 
-def test_another_ending_is_told_and_its_consequences_are_not(tmp_path: Path) -> None:
+def test_reports_a_yml_extension_without_follow_up_errors(tmp_path: Path) -> None:
     files = {name: text for name, text in FILES.items() if "services" not in name}
     project = check(write(tmp_path, {**files, ".magento/services.yml": SERVICES}))
-    assert messages(project) == ["is not there, and nobody reads services.yml; rename it to services.yaml"]
+    assert messages(project) == ["is missing, and services.yml is not read; rename that file to services.yaml"]
 
 
-def test_settings_of_php_in_another_encoding_are_refused(tmp_path: Path) -> None:
+def test_rejects_a_php_ini_that_is_not_utf8(tmp_path: Path) -> None:
     write(tmp_path, FILES)
     (tmp_path / "php.ini").write_bytes("; a\n; für\n".encode("cp1252"))
     (error,) = check(tmp_path).errors
@@ -247,7 +247,7 @@ def test_commands_may_have_typography_in_quotes_and_comments(tmp_path: Path, cha
     assert errors(tmp_path, app=APPLICATION + hook) == []
 
 
-def test_php_ini_with_a_size_that_php_misreads_is_told(tmp_path: Path) -> None:
+def test_warns_about_a_misread_size_in_php_ini(tmp_path: Path) -> None:
     lines = ["; memory_limit = 1GB", "memory_limit = 2GB ; more", 'post_max_size="64 MB"', "upload_max_filesize = 64M"]
     (tmp_path / ".magento.app.yaml").write_text(APPLICATION)
     (tmp_path / "php.ini").write_text("\r\n".join(lines))

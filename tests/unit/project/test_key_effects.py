@@ -110,7 +110,7 @@ def composed(project: Project, folder: Path) -> Composed:
 
 
 def deployed(project: Project, folder: Path) -> object:
-    """What nodes get, without the instance's unique name and without the copy of the application's file."""
+    """Return what nodes receive, without the unique instance name and the copy of the application file."""
     result = composed(project, folder)
     instance = result.instance.to_dict()
     for prefix in ("MAGENTO_CLOUD", "PLATFORM"):
@@ -119,7 +119,7 @@ def deployed(project: Project, folder: Path) -> object:
 
 
 def built(project: Project, folder: Path) -> object:
-    """The builder's image, its files and what it is asked to do; not its variables, which copy the whole file."""
+    """Return the builder's image, files and commands, but not its variables, which contain the whole file."""
     application, settings, builder = project.applications[0], BuildSettings(), Mock()
     builder.execute.return_value = 0
     needs, contents = needs_of(application, settings), tree_of_directory(folder).contents(application.root)
@@ -155,8 +155,8 @@ class Case:
 
     Attributes:
         effect: what the value must change; None when it must produce a warning instead.
-        names: for each ``*`` in the key's path; by default those of ``NAMES``.
-        before: changes that both compared projects have.
+        names: a value for each ``*`` in the key's path; defaults to ``NAMES``.
+        before: changes applied to both compared projects.
         also: changes that must come with the value.
     """
 
@@ -365,7 +365,7 @@ def test_a_key_takes_effect_or_produces_a_warning(tmp_path: Path, file: str, pat
     if case.effect is None:
         named = path.removesuffix(".max_allowed_packet").removesuffix(".*").rpartition(".")[2]
         assert [item.key.rpartition(".")[2] for item in changed.warnings] == [named]
-        assert "nobody reads" not in changed.warnings[0].message
+        assert "unknown key" not in changed.warnings[0].message
     else:
         assert KEYS[file, path].use is keys.Use.SERVED and changed.warnings == ()
         assert case.effect(changed, tmp_path / "with") != case.effect(without, tmp_path / "without")
@@ -406,7 +406,7 @@ def test_a_key_of_a_location_takes_effect_or_warns_in_a_rule(tmp_path: Path, pat
         ({(APP, "type"): "nodejs:20"}, "not deployed"),
         ({(APP, "dependencies", "ruby"): {"sass": "*"}}, "builds install only php and nodejs"),
         ({(APP, "timezone"): "Europe/Berlin", (APP, "crons"): REMOVE}, "without `crons`"),
-        ({(*CRON, "cmd"): "tock"}, "beside `cmd`"),
+        ({(*CRON, "cmd"): "tock"}, "when `cmd` is set"),
         ({(*CRON, "timeout"): 0}, "default of 86400"),
         ({(*CRON, "shutdown_timeout"): -1}, "default of 10"),
         ({(*CRON, "spec"): "H 3 30,31 feb *"}, "never runs"),
@@ -419,10 +419,10 @@ def test_a_key_of_a_location_takes_effect_or_warns_in_a_rule(tmp_path: Path, pat
         ({(*LOCATION, "rules"): {"a": {"allow": False, "expires": "1h"}}}, "with `allow: false`"),
         ({(*LOCATION, "index"): ["a"], (*LOCATION, "rules"): {"a": {"index": []}}}, "when it is empty"),
         ({(APP, "web", "locations", "/.git"): {"root": "pub"}}, "never served"),
-        ({(SERVICES, "Other_One"): {"type": "redis:7.0"}}, "branch environments refuse"),
+        ({(SERVICES, "Other_One"): {"type": "redis:7.0"}}, "not valid in branch environments"),
         ({(SERVICES, "redis", "configuration", "schemas"): ["a"]}, "of type `redis`"),
         ({(*MYSQL, "cores"): {}}, "of type `mysql`"),
-        ({(SERVICES, "sessions", "configuration", "endpoints"): {"a": {"privileges": {}}}}, "only the names"),
+        ({(SERVICES, "sessions", "configuration", "endpoints"): {"a": {"privileges": {}}}}, "only the endpoint names"),
         ({(*MYSQL, "schemas"): ["main", "log", "old"]}, "`old` is not created"),
         ({(*MYSQL, "endpoints", "read"): {}}, "has no `privileges`"),
         ({(*MYSQL, "endpoints", "read"): None}, "has no `privileges`"),
@@ -430,14 +430,14 @@ def test_a_key_of_a_location_takes_effect_or_warns_in_a_rule(tmp_path: Path, pat
         ({(*SOLR, "configsets"): {"own": "ARCHIVE conf"}}, "no core uses it"),
         (
             {(*SOLR, "cores", "one"): {"conf_dir": "ARCHIVE conf", "core_properties": "configSet=a"}},
-            "beside `conf_dir`",
+            "when `conf_dir` is set",
         ),
         ({(ROUTES, URL, "to"): OUTLET}, "with `type: upstream`"),
         ({(ROUTES, WWW, "cache"): {"enabled": True}}, "with `type: redirect`"),
         ({(ROUTES, WWW, "primary"): True}, "with `type: redirect`"),
         ({(ROUTES, OUTLET.rstrip("/")): UPSTREAM}, "has the same URL"),
         ({(ROUTES, "http://{default}/"): {**UPSTREAM, "ssi": {"enabled": True}}}, "apply to both schemes"),
-        ({(ROUTES, URL, "cache", "cookies"): ["*", "store"]}, "beside `*`"),
+        ({(ROUTES, URL, "cache", "cookies"): ["*", "store"]}, "together with `*`"),
         ({(ROUTES, URL, "cache", "cookies"): ["/^mage"]}, "between two slashes"),
         ({(ROUTES, OUTLET, "redirects"): {"expires": "1h"}}, "without `paths`"),
         ({(*PATHS, "/old"): {"to": "/new", "regexp": True, "prefix": True}}, "with `regexp: true`"),
@@ -455,8 +455,8 @@ def test_a_value_without_effect_produces_a_warning(tmp_path: Path, edits: Edits,
     [
         ({(APP, "dependencies", "nodejs"): {"yarn": None}}, "with a version"),
         ({(APP, "dependencies", "php"): {"repositories": [{"type": "vcs"}]}}, "with a version"),
-        ({(*CRON, "spec"): "*/00 * * * *"}, "is no minute"),
-        ({(APP, "variables", "env", "LARGE"): "x" * 2**17}, "put the value into a file"),
+        ({(*CRON, "spec"): "*/00 * * * *"}, "is not a valid minute"),
+        ({(APP, "variables", "env", "LARGE"): "x" * 2**17}, "put the value in a file"),
         ({(*LOCATION, "rules"): {"*.css": {}}}, "nothing to repeat"),
         ({(*LOCATION, "rules"): {r"\.(css|js$": {}}}, "parentheses"),
         ({(*PATHS, "^/[a-z+"): {"to": "/", "regexp": True}}, "is not closed"),
@@ -506,7 +506,7 @@ def test_what_the_check_accepts_the_deploy_accepts(tmp_path: Path, place: str) -
 
 
 @pytest.mark.parametrize("place", ["cron name", "variable name", "setting", "index", "rule", "served mount"])
-def test_an_application_that_deploys_leave_out_does_not_stop_them(tmp_path: Path, place: str) -> None:
+def test_an_undeployed_application_does_not_block_deploys(tmp_path: Path, place: str) -> None:
     edits = TEXTS[place]("*${a}")
     assert not project_of(tmp_path, edits).ok
     assert project_of(tmp_path, edits, {(APP, "type"): "nodejs:20"}).ok
@@ -520,7 +520,7 @@ def test_a_variable_that_trivet_sets_produces_a_warning(tmp_path: Path) -> None:
     assert overridden and {item.key.rpartition(".")[2] for item in project.warnings} == overridden
 
 
-def test_values_in_other_spellings_reach_the_nodes_as_meant(tmp_path: Path) -> None:
+def test_alternative_spellings_reach_the_nodes_normalized(tmp_path: Path) -> None:
     edits: Edits = {
         MYSQL: {"schemas": "log"},
         (APP, "relationships"): {"database": "mysql"},

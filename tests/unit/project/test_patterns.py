@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Groups of regular expressions of PCRE."""
+"""Capture groups and syntax checks for PCRE patterns."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def test_groups_are_renamed_for_nginx(written: str, numbered: bool, wanted: str)
     assert pattern(written, numbered=numbered).text == wanted
 
 
-def test_a_text_takes_groups_by_name_and_number() -> None:
+def test_substitutes_groups_by_name_and_number() -> None:
     variables = pattern("^/(?<a>.)/(.)", numbered=True).variables
     assert filled("/$a-$1/${a}x$2z", variables) == "/${t_a}-${t_a}/${t_a}x${t_2}z"
     assert references("$1a$b_c") == ("1", "b_c")
@@ -44,10 +44,10 @@ def test_a_text_takes_groups_by_name_and_number() -> None:
         r"a\\",
     ],
 )
-def test_a_valid_pattern_has_no_problem(written: str) -> None:
+def test_accepts_a_valid_pattern(written: str) -> None:
     assert problem(written) is None
 
 
 @pytest.mark.parametrize("written", ["*.css", "a|+b", "(a", "a)(", "[a-z", "a\\"])
-def test_a_common_mistake_is_a_problem(written: str) -> None:
+def test_detects_common_syntax_errors(written: str) -> None:
     assert "is not a valid regular expression" in str(problem(written))

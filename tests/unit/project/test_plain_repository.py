@@ -59,7 +59,7 @@ def test_a_shop_passes_and_names_its_php(tmp_path, arguments, php, debian, warni
 
 
 @pytest.mark.parametrize("lock", [True, False])
-def test_a_php_7_shop_is_told_to_upgrade(tmp_path, lock):
+def test_php_7_shop_gets_an_upgrade_hint(tmp_path, lock):
     project = check(shop(tmp_path, "2.3.7", lock=lock))
     assert any("upgrade Magento" in finding.message for finding in project.warnings)
     with pytest.raises(InputError, match=r"needs PHP 7\.4"):
@@ -95,7 +95,7 @@ def test_a_damaged_lock_file_is_one_error(tmp_path, content):
         (("8.4",), None, "8.3"),
     ],
 )
-def test_the_active_php_is_kept_while_it_fits(tmp_path, available, active, chosen):
+def test_keeps_the_active_php_while_it_is_compatible(tmp_path, available, active, chosen):
     project = check(shop(tmp_path, "2.4.7-p7"), target=Target(available, active_php=lambda: active))
     assert project.applications[0].version == chosen
 
@@ -141,7 +141,7 @@ def test_files_that_git_ignores_do_not_count(tmp_path):
     assert project.requirements["magento"].credentials == ("repo.magento.com",)
 
 
-def test_a_shop_in_an_ignored_folder_is_read_whole(tmp_path):
+def test_reads_all_files_in_an_ignored_directory(tmp_path):
     subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
     write(tmp_path, {".gitignore": "/downloads\n"})
     project = check(shop(tmp_path / "downloads" / "shop"))
@@ -186,7 +186,7 @@ def test_init_changes_nothing_in_the_check_and_overwrites_nothing(tmp_path):
     after = check(tmp_path, domains=["shop.example"])
     assert after.to_dict() == before.to_dict() and not after.generated
     assert (tmp_path / ".trivet.yaml").read_text() == settings[".trivet.yaml"]
-    with pytest.raises(InputError, match="exists already"):
+    with pytest.raises(InputError, match="already exists"):
         init_project(tmp_path)
 
 

@@ -44,24 +44,24 @@ def error(content: bytes) -> tuple[int, str, str]:
         ("", None),
     ],
 )
-def test_a_plain_scalar_is_what_symfony_makes_of_it(text: str, wanted: object) -> None:
+def test_plain_scalars_follow_symfony(text: str, wanted: object) -> None:
     assert evaluated(text) == wanted and type(evaluated(text)) is type(wanted)
 
 
-def test_quotes_keep_text() -> None:
+def test_quoted_scalars_stay_strings() -> None:
     assert value("a: '9200'\nb: \"true\"\nc: '061_'\n") == {"a": "9200", "b": "true", "c": "061_"}
 
 
 @pytest.mark.parametrize("tag", [r"!php/const:\PDO::X", r"!php/const \PDO::X"])
-def test_a_constant_of_php_may_be_a_key(tag: str) -> None:
+def test_php_constant_can_be_a_key(tag: str) -> None:
     assert value(f"options:\n  {tag} : 1\n  1001: 2\n") == {"options": {r"!php/const \PDO::X": 1, "1001": 2}}
 
 
-def test_a_constant_of_php_may_be_a_value() -> None:
+def test_php_constant_can_be_a_value() -> None:
     assert value("a: !php/const:\\PDO::X\n") == {"a": r"!php/const \PDO::X"}
 
 
-def test_merged_keys_are_no_duplicates_and_own_keys_win() -> None:
+def test_explicit_keys_override_merged_keys() -> None:
     assert value("a: &a {x: 1, y: 2}\nb:\n  <<: *a\n  y: 3\n") == {"a": {"x": 1, "y": 2}, "b": {"x": 1, "y": 3}}
 
 
@@ -69,20 +69,20 @@ def test_duplicates_are_found_at_every_depth() -> None:
     assert error(b"a:\n  b:\n    c: 1\n    c: 1\n") == (
         4,
         "a.b.c",
-        "key `c` is given a second time (first at line 3); put both under the first",
+        "key `c` is defined twice (first at line 3); merge the two definitions",
     )
 
 
-def test_a_merge_conflict_is_told_as_one() -> None:
+def test_reports_a_merge_conflict() -> None:
     assert error(b"a: 1\n<<<<<<< HEAD\nb: 2\n")[:1] == (2,)
 
 
-def test_bytes_that_are_no_text_are_told_with_their_line() -> None:
+def test_reports_invalid_encoding_with_its_line() -> None:
     line, _, message = error(b"a: 1\nb: \xff\n")
     assert line == 2 and "UTF-8" in message
 
 
-def test_a_file_that_is_no_mapping_is_refused() -> None:
+def test_rejects_a_file_that_is_not_a_mapping() -> None:
     assert "mapping" in error(b"- a\n- b\n")[2]
 
 
@@ -90,19 +90,19 @@ def test_an_alias_that_contains_itself_is_refused() -> None:
     assert "alias" in error(b"a: &a\n  b: *a\n")[2]
 
 
-def test_aliases_that_never_end_are_refused() -> None:
+def test_rejects_excessive_alias_expansion() -> None:
     rows = ["a0: &a0 [1, 1, 1, 1, 1, 1, 1, 1, 1, 1]"]
     rows += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 9)]
-    assert "aliases make more than" in error("\n".join(rows).encode())[2]
+    assert "aliases expand to more than" in error("\n".join(rows).encode())[2]
 
 
 @given(st.binary(max_size=200))
-def test_whatever_is_in_a_file_nothing_raises(content: bytes) -> None:
+def test_never_raises_on_arbitrary_bytes(content: bytes) -> None:
     # must not raise
     read(content, "file.yaml", Report())
 
 
 @given(st.text(alphabet="abc:-[]{}&*!<>|'\"#\n\t \\@%,?~", max_size=80))
-def test_whatever_yaml_is_in_a_file_nothing_raises(content: str) -> None:
+def test_never_raises_on_arbitrary_yaml(content: str) -> None:
     # must not raise
     read(content.encode(), "file.yaml", Report())

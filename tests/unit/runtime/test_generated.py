@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which mounts belong to a release."""
+"""Per-release mounts."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ def shop(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_settings_and_what_is_generated_belong_to_a_release(shop: Path) -> None:
+def test_settings_and_generated_files_are_per_release(shop: Path) -> None:
     assert own(shop) == OWN
     found = with_own_folders(application("01-shop-2.4"), shop, {})
     paths = [mount.path for mount in found.mounts]
     assert len(paths) == len(set(paths)) and "var" in paths
 
 
-def test_what_is_made_on_demand_is_shared(shop: Path) -> None:
+def test_on_demand_static_content_stays_shared(shop: Path) -> None:
     assert own(shop, SCD_ON_DEMAND="true") == {"app/etc": "settings"}
     (shop / ".magento.env.yaml").write_text("stage:\n  global:\n    SCD_ON_DEMAND: true\n")
     assert own(shop) == {"app/etc": "settings"}
@@ -44,13 +44,13 @@ def test_another_application_keeps_its_mounts(tmp_path: Path) -> None:
     assert own(tmp_path) == {}
 
 
-def test_a_folder_of_the_node_stays_one(shop: Path) -> None:
+def test_local_mount_stays_local(shop: Path) -> None:
     given = application("01-shop-2.4")
     local = replace(given, mounts=tuple(replace(mount, source="local") for mount in given.mounts))
     assert with_own_folders(local, shop, {}).mounts == local.mounts
 
 
-def test_a_release_of_which_no_files_are_left_is_known_by_its_parts(tmp_path: Path) -> None:
+def test_detects_magento_from_the_sbom(tmp_path: Path) -> None:
     parts = tmp_path / "sbom.cdx.json"
     parts.write_text('{"components": [{"purl": "pkg:composer/magento/magento2-base@2.4.8"}]}')
     found = with_own_folders(application("01-shop-2.4"), tmp_path, {}, parts)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a Magento that was built takes the MariaDB of the nodes."""
+"""Whether a built Magento accepts the MariaDB version on the nodes."""
 
 from __future__ import annotations
 
@@ -36,11 +36,11 @@ def written(root: Path, files: dict[str, str]) -> Path:
 
 
 @pytest.mark.parametrize("place", ["app", "init/app", "vendor/magento/magento2-base/app"])
-def test_a_magento_that_does_not_know_the_mariadb_is_refused_with_both_ways_out(tmp_path: Path, place: str) -> None:
+def test_rejects_an_unlisted_mariadb_and_suggests_both_fixes(tmp_path: Path, place: str) -> None:
     release = written(tmp_path, {f"{place}/etc/di.xml": di(OLD)})
     with pytest.raises(InputError) as told:
         check_built(release, TRIXIE, "production")
-    assert "MySQL-8, MySQL-5.7, MariaDB-(10.2-10.6), and production has MariaDB 11.8" in told.value.message
+    assert "MySQL-8, MySQL-5.7, MariaDB-(10.2-10.6), but production has MariaDB 11.8" in told.value.message
     remedy = str(told.value.next_command)
     assert "database_series" in remedy and "magento_allow_unlisted_database: true" in remedy
 
@@ -103,7 +103,7 @@ def test_a_module_of_the_shop_adds_a_pattern(tmp_path: Path, module: str) -> Non
         check_built(release, TRIXIE, "shop")
 
 
-def test_xml_as_people_write_it(tmp_path: Path) -> None:
+def test_accepts_xml_formatting_variations(tmp_path: Path) -> None:
     text = f"""\ufeff{HEAD}
     <!-- <item name="MariaDB-12">^12</item> of {PROVIDER} -->
     <type name="Another"><arguments><argument name="supportedVersionPatterns" xsi:type="array">
@@ -139,16 +139,16 @@ def test_xml_as_people_write_it(tmp_path: Path) -> None:
     ],
     ids=["another class", "a plugin", "a constant", "broken", "says nothing", "empty"],
 )
-def test_what_cannot_be_compared_refuses_nothing(tmp_path: Path, text: str) -> None:
+def test_accepts_patterns_that_cannot_be_evaluated(tmp_path: Path, text: str) -> None:
     check_built(written(tmp_path, {"app/etc/di.xml": text}), TRIXIE, "shop")
 
 
-def test_what_is_no_magento_passes(tmp_path: Path) -> None:
+def test_accepts_other_applications(tmp_path: Path) -> None:
     check_built(tmp_path, TRIXIE, "shop")
     check_built(written(tmp_path, {"vendor/composer/autoload_files.php": LISTED}), TRIXIE, "shop")
 
 
-def test_no_folder_is_searched_that_composer_does_not_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_searches_only_directories_listed_by_composer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     deep = {f"vendor/acme/library/a{number}/etc/di.xml": di({"all": "."}) for number in range(20)}
     release = written(tmp_path, {"app/etc/di.xml": di(OLD), "vendor/composer/autoload_files.php": LISTED, **deep})
     with pytest.raises(InputError):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What mounts are made of."""
+"""Host paths of mounts."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def application(name: str, *added: Mount) -> Application:
     return replace(found, mounts=(*found.mounts, *added))
 
 
-def test_a_mount_s_source_follows_its_kind() -> None:
+def test_mount_source_depends_on_its_kind() -> None:
     found = {mount.target: mount.source for mount in mounts(application("04-platform-names"), PLACES)}
     assert found["/app/pub/media"] == "/srv/local/x/media" and found["/app/tmp"] == "/srv/local/x/tmp/tmp"
     assert mounts(application("01-shop-2.4"), PLACES)[0] == BindMount("/srv/shared/x/etc", "/app/app/etc")
@@ -34,7 +34,7 @@ def test_parents_come_first() -> None:
     assert order.index("/app/var") < order.index("/app/var/log")
 
 
-def test_a_path_below_a_mount_is_the_mount_s() -> None:
+def test_path_under_a_mount_resolves_into_the_mount() -> None:
     shop = application("01-shop-2.4", Mount("pub/media/in", "local", "elsewhere", 1))
     assert PLACES.on_host(shop, "pub") == "/srv/releases/x/app/pub"
     assert PLACES.on_host(shop, "pub/media/a/../b") == "/srv/shared/x/media/b"
@@ -43,6 +43,6 @@ def test_a_path_below_a_mount_is_the_mount_s() -> None:
 
 
 @pytest.mark.parametrize("mount", [Mount("../x", "shared", "x", 1), Mount("x", "shared", "../../etc", 1)])
-def test_a_mount_that_leads_out_is_refused(mount: Mount) -> None:
-    with pytest.raises(InputError, match="leads out"):
+def test_rejects_a_mount_that_escapes(mount: Mount) -> None:
+    with pytest.raises(InputError, match="is outside"):
         mounts(application("01-shop-2.4", mount), PLACES)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The variables of the platform, and the access to services that stands in them."""
+"""The platform's environment variables, including service connection details."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def decoded(found: dict[str, str], name: str) -> Any:
     return json.loads(base64.b64decode(found[name]))
 
 
-def test_every_promised_variable_has_both_names() -> None:
+def test_every_platform_variable_has_both_prefixes() -> None:
     found = made(check(SETS / "01-shop-2.4"))
     assert {name for name in found if name.startswith(("MAGENTO_CLOUD_", "PLATFORM_"))} == {
         f"{prefix}{name}" for prefix in ("MAGENTO_CLOUD_", "PLATFORM_") for name in PROMISED
@@ -124,7 +124,7 @@ def test_an_application_may_be_an_endpoint() -> None:
     }
 
 
-def test_the_routes_variable_is_the_platform_s() -> None:
+def test_routes_variable_has_the_platform_format() -> None:
     found = decoded(made(check(SETS / "08-redirects-and-cache")), "PLATFORM_ROUTES")
     assert found["https://shop.example/"] == {
         "type": "upstream",
@@ -140,7 +140,7 @@ def test_the_routes_variable_is_the_platform_s() -> None:
     assert twice == found
 
 
-def test_exactly_one_route_is_primary_where_none_says_so() -> None:
+def test_exactly_one_route_is_primary_by_default() -> None:
     found = decoded(made(check(SETS / "01-shop-2.4")), "PLATFORM_ROUTES")
     assert [url for url, route in found.items() if route["primary"]] == ["https://shop.example/"]
 
@@ -151,7 +151,7 @@ def test_the_application_has_its_mounts_and_hooks() -> None:
     assert found["hooks"]["deploy"].startswith("php ./vendor/bin/ece-tools") and found["type"] == "php:8.2"
 
 
-def test_variables_of_the_environment_go_where_their_prefix_says() -> None:
+def test_splits_variables_by_prefix() -> None:
     custom = {"ADMIN_EMAIL": "a@b.example", "env:CRM_ENABLED": "false", "php:memory_limit": "3G", "build:KEY": "k"}
     found = made(check(SETS / "04-platform-names"), custom)
     assert decoded(found, "PLATFORM_VARIABLES") == {"ADMIN_EMAIL": "a@b.example"}
@@ -161,12 +161,12 @@ def test_variables_of_the_environment_go_where_their_prefix_says() -> None:
 
 
 @pytest.mark.parametrize("custom", [{"env:A-B": "1"}, {"env:A": "x" * 131072}, {"x": "y" * 98304}, {"env:A": "a\0"}])
-def test_what_no_process_can_get_is_refused(custom: dict[str, str]) -> None:
+def test_rejects_invalid_variables(custom: dict[str, str]) -> None:
     with pytest.raises(InputError):
         made(check(SETS / "01-shop-2.4"), custom)
 
 
-def test_nobody_takes_the_platform_s_own_names() -> None:
+def test_platform_variables_cannot_be_overridden() -> None:
     assert made(check(SETS / "01-shop-2.4"), {"env:PLATFORM_PROJECT": "x"})["PLATFORM_PROJECT"] == "fernweh"
 
 

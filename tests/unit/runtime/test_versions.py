@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a project asks of its services, and what the nodes have."""
+"""Required service versions compared with the installed ones."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def service(label: str) -> Service:
 )
 def test_debian_13_has_what_magento_asks_for(label: str) -> None:
     check_versions([service(label)], terms_of({}), "shop")
-    with pytest.raises(InputError, match=":99, and shop has"):
+    with pytest.raises(InputError, match=":99, but shop has"):
         check_versions([service(f"{label.partition(':')[0]}:99")], terms_of({}), "shop")
 
 
@@ -38,18 +38,18 @@ def test_debian_13_has_what_magento_asks_for(label: str) -> None:
     ],
 )
 def test_debian_12_names_the_release_that_has_it(label: str, here: str, there: str) -> None:
-    with pytest.raises(InputError, match=f"type is {label}, and shop has {here}; that of Debian 13 is {there}") as told:
+    with pytest.raises(InputError, match=f"type is {label}, but shop has {here}; Debian 13 has {there}") as told:
         check_versions([service(label)], terms_of(BOOKWORM), "shop")
     assert "upgrade-debian.md" in str(told.value.next_command)
 
 
-def test_an_older_engine_by_setting_is_told_with_the_setting() -> None:
+def test_error_names_the_setting_that_selects_an_older_engine() -> None:
     with pytest.raises(InputError, match=r"shop has opensearch 2\.19\.4") as told:
         check_versions([service("opensearch:3")], terms_of({"search_version": "2.19.4"}), "shop")
     assert "set search_version: 3.8.0" in str(told.value.next_command)
 
 
-def test_what_another_program_answers_for_is_not_compared() -> None:
+def test_skips_services_provided_by_another_engine() -> None:
     check_versions([service("opensearch:3")], terms_of({"search_engine": "elasticsearch"}), "shop")
     with pytest.raises(InputError, match="shop has opensearch 2"):
         check_versions([service("opensearch:3")], terms_of({**BOOKWORM, "search_engine": "opensearch"}), "shop")

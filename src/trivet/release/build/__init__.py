@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds a release of an application: once for a tree, in a throw-away unprivileged container.
+"""Build application releases in ephemeral, unprivileged containers.
 
-A release is one archive with a manifest. Its name tells all that went into it: the tree, the settings of the build, the
-runtime and the builder. So a tree that was built is not built again, and a build that fails changes nothing.
+A release is an archive plus a manifest. Its name is a hash of all build inputs (Git tree, build settings, runtime and
+builder image), so the same inputs are built only once. A failed build changes nothing.
 """
 
 from __future__ import annotations

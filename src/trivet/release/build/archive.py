@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The archive of a release: what a builder hands over, checked file by file and written anew.
+"""Validate the builder's output file by file and repack it as a release archive.
 
-Nothing that a builder says is taken as it is: a release has folders, plain files and links inside of ``app/``, all of
-them root's, with the rights 0755 or 0644. Equal files give an equal archive. A file's time is made of its content: a
-browser that asks whether a file has changed since (``ETag``, ``If-Modified-Since``) gets the right answer after any
-deploy, and a copy by size and time finds what differs between two releases.
+The builder is untrusted. A release contains only directories, regular files and symlinks under ``app/``, owned by root
+with mode 0755 or 0644. Identical files produce an identical archive. Each file's mtime is derived from its content, so
+``ETag`` and ``If-Modified-Since`` stay correct across deploys, and comparing size and mtime finds changed files.
 """
 
 from __future__ import annotations
@@ -29,7 +28,7 @@ IN_MEMORY_BYTES = 16 * MIB
 CHUNK_BYTES = MIB
 FOLDER_TIME = 1_000_000_000
 TIME_SPAN = 2**29
-"""Times of files lie within 17 years after September 2001."""
+"""File mtimes fall within the 17 years after September 2001."""
 MOST_LINKS = 40
 SETUID = 0o6000
 COMPRESS = ("zstd", "-q", "-T2", "-5", "-f", "-o")
@@ -37,14 +36,13 @@ COMPRESS = ("zstd", "-q", "-T2", "-5", "-f", "-o")
 
 @dataclass(frozen=True)
 class Rules:
-    """What an archive may have.
+    """Limits that a release archive must satisfy.
 
     Attributes:
-        secrets: No file may have one.
-        mounts: Folders that something else is mounted over; no link may stand in their way.
-        largest_bytes: Of all files together.
-        largest_file_bytes: Of one file.
-        keep: Files whose content the caller wants, by their path in the application.
+        secrets: Values that no file may contain.
+        mounts: Mount points; their paths must not pass through a symlink.
+        largest_bytes: Maximum total size of all files.
+        keep: Paths, relative to the application, of files whose content is returned to the caller.
     """
 
     secrets: Secrets
@@ -56,13 +54,13 @@ class Rules:
 
 @dataclass
 class Packed:
-    """What an archive has in it.
+    """Summary of a packed archive.
 
     Attributes:
-        files: How many, links included.
-        size_bytes: Of all files.
-        links: The links' targets by their path.
-        kept: Content of the files that the rules name.
+        files: Number of files, including symlinks.
+        size_bytes: Total uncompressed size.
+        links: Symlink targets by path.
+        kept: Content of the files listed in the rules' ``keep``.
     """
 
     files: int = 0
@@ -72,40 +70,35 @@ class Packed:
 
 
 def pack(source: IO[bytes], archive: Path, rules: Rules) -> Packed:
-    """Write the archive of what a builder hands over.
-
-    Args:
-        source: A tar file, read once from its beginning.
-        archive: The file to write.
-        rules: What it may have.
+    """Validate the tar stream ``source`` and write it, compressed, to ``archive``.
 
     Raises:
-        BuildError: It has what a release must not have; names the file.
+        BuildError: A file is not allowed in a release.
     """
     packed = Packed()
     with (
-        tempfile.TemporaryFile() as complaint,
-        subprocess.Popen([*COMPRESS, str(archive)], stdin=subprocess.PIPE, stderr=complaint) as compressor,
+        tempfile.TemporaryFile() as stderr,
+        subprocess.Popen([*COMPRESS, str(archive)], stdin=subprocess.PIPE, stderr=stderr) as compressor,
     ):
         assert compressor.stdin is not None
         try:
             with (
-                tarfile.open(fileobj=source, mode="r|") as members,
-                tarfile.open(fileobj=compressor.stdin, mode="w|", format=tarfile.GNU_FORMAT) as written,
+                tarfile.open(fileobj=source, mode="r|") as reader,
+                tarfile.open(fileobj=compressor.stdin, mode="w|", format=tarfile.GNU_FORMAT) as writer,
             ):
-                for member in members:
-                    copy_member(member, members, written, rules, packed)
+                for member in reader:
+                    copy_member(member, reader, writer, rules, packed)
         except tarfile.TarError as error:
-            raise BuildError(f"the builder handed over no readable archive: {error}") from error
+            raise BuildError(f"cannot read the builder's archive: {error}") from error
         except BrokenPipeError:
-            # What zstd's exit code tells below is why.
+            # The exit code of zstd, checked below, gives the reason.
             pass
         with suppress(BrokenPipeError):
             compressor.stdin.close()
         if (code := compressor.wait()) != 0:
-            complaint.seek(0)
-            said = complaint.read().decode(errors="replace").strip() or f"zstd ended with {code}"
-            raise BuildError(f"the archive could not be compressed into {archive}: {said}")
+            stderr.seek(0)
+            reason = stderr.read().decode(errors="replace").strip() or f"zstd exited with code {code}"
+            raise BuildError(f"cannot compress the archive into {archive}: {reason}")
     _check_links(packed.links, rules.mounts)
     return packed
 
@@ -113,11 +106,7 @@ def pack(source: IO[bytes], archive: Path, rules: Rules) -> Packed:
 def copy_member(
     member: tarfile.TarInfo, members: tarfile.TarFile, written: tarfile.TarFile, rules: Rules, packed: Packed
 ) -> None:
-    """Write one member as a release has it.
-
-    Raises:
-        BuildError: A release must not have it.
-    """
+    """Validate one tar member and write it with normalized owner, mode and mtime."""
     name = _checked_name(member.name)
     entry = tarfile.TarInfo(name)
     entry.uname = entry.gname = "root"
@@ -136,7 +125,7 @@ def copy_member(
         entry.mode = 0o755 if member.mode & 0o100 else 0o644
         _copy_file(member, members, entry, written, rules, packed)
     else:
-        raise BuildError(f"{_shown(name)} is neither a file nor a folder nor a link: a release cannot have it")
+        raise BuildError(f"{_shown(name)} is not allowed in a release: it is not a file, directory or symlink")
 
 
 def _copy_file(
@@ -160,56 +149,51 @@ def _copy_file(
             content.write(chunk)
             if rules.secrets.stand_in(overlap + chunk):
                 raise BuildError(
-                    f"{_shown(entry.name)} has the value of a secret in it, which a release must not have;"
-                    " have the build hook leave it out"
+                    f"{_shown(entry.name)} contains the value of a secret, which is not allowed in a release;"
+                    " remove it in the build hook"
                 )
             overlap = (overlap + chunk)[-rules.secrets.overlap :] if rules.secrets.overlap else b""
         entry.size = content.tell()
         entry.mtime = FOLDER_TIME + int.from_bytes(digest.digest()[:4], "big") % TIME_SPAN
-        inner = entry.name.removeprefix(f"{ROOT}/")
+        relative_path = entry.name.removeprefix(f"{ROOT}/")
         content.seek(0)
-        if inner in rules.keep:
-            packed.kept[inner] = content.read()
+        if relative_path in rules.keep:
+            packed.kept[relative_path] = content.read()
             content.seek(0)
         written.addfile(entry, content)
 
 
 def refuse_size(name: str, size: int, total: int, rules: Rules) -> None:
-    """Refuse what is larger than a release may be.
-
-    Raises:
-        BuildError: The file is, or all files together are.
-    """
+    """Raise BuildError if a file or the running total exceeds its size limit."""
     if size > rules.largest_file_bytes:
         raise BuildError(
-            f"{_shown(name)} has {size} bytes; a file of a release may have {rules.largest_file_bytes}"
-            " (setting `largest_file_bytes` of the build)"
+            f"{_shown(name)} is {size} bytes; the limit for one file is {rules.largest_file_bytes}"
+            " (build setting `largest_file_bytes`)"
         )
     if total > rules.largest_bytes:
         raise BuildError(
-            f"the application has {total} bytes and more; a release may have {rules.largest_bytes}"
-            " (setting `largest_bytes` of the build)"
+            f"the application is at least {total} bytes; the limit for a release is {rules.largest_bytes}"
+            " (build setting `largest_bytes`)"
         )
 
 
 def _checked_name(name: str) -> str:
-    """Raises: BuildError: It lies outside of the application."""
     parts = name.rstrip("/").split("/")
     if parts[0] != ROOT or ".." in parts or "" in parts:
-        raise BuildError(f"the archive of the build has the name {name!r}, which lies outside of the application")
+        raise BuildError(f"the build archive contains {name!r}, which is outside the application")
     return "/".join(parts)
 
 
 def _refuse_rights(member: tarfile.TarInfo, name: str) -> None:
     if member.mode & SETUID:
         raise BuildError(
-            f"{_shown(name)} would run with the rights of its owner or group (mode {member.mode & 0o7777:04o});"
-            f" a release cannot have it: chmod ug-s {_shown(name)}"
+            f"{_shown(name)} has the setuid or setgid bit (mode {member.mode & 0o7777:04o}), which is not allowed"
+            f" in a release; run chmod ug-s {_shown(name)}"
         )
 
 
 def _relative_target(name: str, target: str) -> str:
-    """A link to ``/app/…`` is one within the application, and leads there from anywhere when it is relative."""
+    """Return a symlink target, made relative if it is under ``/app`` so that it resolves wherever it is unpacked."""
     if target == f"/{ROOT}" or target.startswith(f"/{ROOT}/"):
         return posixpath.relpath(target.lstrip("/"), posixpath.dirname(name))
     if target.startswith("/"):
@@ -222,39 +206,39 @@ def _relative_target(name: str, target: str) -> str:
 def _check_links(links: Mapping[str, str], mounts: Collection[str]) -> None:
     for name, target in sorted(links.items()):
         if not _stays_inside(name, links):
-            raise BuildError(f"{_shown(name)} is a link to {target}, which leads out of the application")
+            raise BuildError(f"{_shown(name)} is a link to {target}, which is outside the application")
     for mount in sorted(mounts):
         parts = mount.strip("/").split("/")
         for depth in range(1, len(parts) + 1):
             path = "/".join([ROOT, *parts[:depth]])
             if path in links:
                 raise BuildError(
-                    f"the mount `{mount}` would lead through {_shown(path)}, a link to {links[path]};"
-                    " make it a folder, or take it out of the build"
+                    f"the path of the mount `{mount}` passes through {_shown(path)}, a link to {links[path]};"
+                    " replace the link with a directory, or remove it from the build"
                 )
 
 
 def _stays_inside(name: str, links: Mapping[str, str]) -> bool:
-    """Whether following a link never leaves the application, the links on the way followed, too."""
-    at: list[str] = []
-    todo = name.split("/")[::-1]
+    """Return whether a symlink, followed through any other symlinks, stays inside the application."""
+    resolved: list[str] = []
+    remaining = name.split("/")[::-1]
     followed = 0
-    while todo:
-        part = todo.pop()
+    while remaining:
+        part = remaining.pop()
         if part == "..":
-            if len(at) <= 1:
+            if len(resolved) <= 1:
                 return False
-            at.pop()
+            resolved.pop()
         elif part not in ("", "."):
-            at.append(part)
-            target = links.get("/".join(at))
+            resolved.append(part)
+            target = links.get("/".join(resolved))
             if target is not None:
                 followed += 1
                 if followed > MOST_LINKS:
-                    # One that leads to itself leads nowhere.
+                    # A symlink loop cannot escape.
                     return True
-                at.pop()
-                todo += target.split("/")[::-1]
+                resolved.pop()
+                remaining += target.split("/")[::-1]
     return True
 
 
@@ -263,6 +247,5 @@ def _shown(name: str) -> str:
 
 
 def sha256_of(path: Path) -> str:
-    """Checksum of a file."""
     with path.open("rb") as stream:
         return hashlib.file_digest(stream, "sha256").hexdigest()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds a release: the steps of a build in the platform's order and words."""
+"""Run the steps of a build, in the same order and with the same log lines as Magento Cloud."""
 
 from __future__ import annotations
 
@@ -39,15 +39,10 @@ HOOK = f"{INSIDE}/build-hook"
 
 
 def release_name(tree_id: str, application: Application, settings: BuildSettings) -> str:
-    """Name of the release that a build makes: it tells all that goes into it.
-
-    Args:
-        tree_id: Git's id of the application's files.
-        application: What its file says.
-        settings: Those that change what is built.
+    """Return the release name: the application name plus a hash of all build inputs.
 
     Raises:
-        BuildError: The application asks for a runtime or an extension that is not to be had.
+        BuildError: The application requires a runtime or extension that is not available.
     """
     needs = needs_of(application, settings)
     parts = [
@@ -66,7 +61,7 @@ def release_name(tree_id: str, application: Application, settings: BuildSettings
 
 
 def _slow_digest(secrets: Mapping[str, str]) -> str:
-    """A name of a release is public: whoever guesses a secret is not to find out cheaply that he guessed right."""
+    """Hash the secrets with scrypt: release names are public and must not allow cheap guessing of a secret."""
     if not secrets:
         return ""
     text = json.dumps(dict(sorted(secrets.items()))).encode()
@@ -81,25 +76,21 @@ def build(
     settings: BuildSettings,
     output: Callable[[str], None],
 ) -> Release:
-    """Build a release, or take the one that was built of the same.
+    """Build a release, or reuse an existing one with the same inputs.
 
     Args:
-        tree: The project's files.
-        application: What its file says.
-        store: Where the release goes.
-        settings: What the build is given.
-        output: Is told each line of the log at once.
+        output: Called with each log line as it is written.
 
     Raises:
-        BuildError: It could not be built; the store has what it had, and the log under ``failed``.
-        InputError: The tree has no such folder.
-        GridError: This machine cannot make containers.
+        BuildError: The build failed. Existing releases are unchanged, and the log is saved under ``failed``.
+        InputError: The tree does not contain the application's root directory.
+        GridError: This machine cannot create containers.
     """
     contents = tree.contents(application.root)
     name = store.newest(release_name(contents.id, application, settings))
 
     def waiting() -> None:
-        output(f"Waiting for another build of application '{application.name}' to end.")
+        output(f"Waiting for another build of application '{application.name}' to finish.")
 
     with cache_of(settings, application.name, waiting) as cache, store.staged(name) as folder:
         log = Log(folder / LOG, output, Secrets(settings.secrets))
@@ -108,14 +99,14 @@ def build(
         _tell_uncommitted(contents, log)
         if store.has(name) and not settings.rebuild:
             try:
-                found = store.get(name)
+                existing = store.get(name)
             except BuildError as error:
-                # Who pushes cannot ask for a build anew.
-                log.warning(f"{error.message}: it is built again")
+                # A Git push has no way to request a rebuild.
+                log.warning(f"{error.message}; rebuilding it")
             else:
                 log.step("Reusing existing build for this tree ID")
                 log.close()
-                return found
+                return existing
         with _logged(log, store, folder, name):
             manifest = _made(_Order(tree, contents, application, settings, name, folder, log, store), cache)
         release = store.publish(folder, manifest["release"], manifest)
@@ -126,14 +117,14 @@ def build(
 
 @contextmanager
 def _logged(log: Log, store: Store, folder: Path, name: str) -> Iterator[None]:
-    """The log of a build that fails is kept, and what is raised names it."""
+    """Log any error; for a BuildError, save the log and name its path in the error."""
     try:
         yield
     except BuildError as error:
         log.line(f"E: Error building project: {error.message}")
         log.close()
-        kept = store.keep_log(folder, name)
-        raise BuildError(error.message, error.next_command or f"less {kept}") from error
+        log_path = store.keep_log(folder, name)
+        raise BuildError(error.message, error.next_command or f"less {log_path}") from error
     except TrivetError as error:
         log.line(f"E: {error.message}")
         raise
@@ -143,7 +134,7 @@ def _logged(log: Log, store: Store, folder: Path, name: str) -> Iterator[None]:
 
 @dataclass(frozen=True)
 class _Order:
-    """A release that is to be made in ``folder``."""
+    """The inputs of one build. ``folder`` is the staging directory of the new release."""
 
     tree: Tree
     contents: Contents
@@ -160,26 +151,26 @@ class _Order:
 
 
 def _made(order: _Order, cache: Path) -> dict[str, Any]:
-    """Make it by the shortest way; its manifest."""
-    given = release_name("", order.application, order.settings)
-    sources = verbatim.sources_of(order.contents, order.files, order.application, given)
+    """Create the release, by patching an earlier one if possible, and return its manifest."""
+    inputs_hash = release_name("", order.application, order.settings)
+    sources = verbatim.sources_of(order.contents, order.files, order.application, inputs_hash)
     if sources is None:
         return _built(order, cache)
     sources.keep(order.folder)
-    found = None if order.settings.rebuild else verbatim.base_for(sources, order.store)
-    if found is not None and not pointers(order.files, found[1]):
+    base = None if order.settings.rebuild else verbatim.base_for(sources, order.store)
+    if base is not None and not pointers(order.files, base[1]):
         try:
-            return _spliced(order, *found)
-        except Unfit as why:
-            order.log.step(f"Not reusing {found[0].name}: {why}.")
+            return _spliced(order, *base)
+        except Unfit as error:
+            order.log.step(f"Not reusing {base[0].name}: {error}.")
     return _built(order, cache)
 
 
 def _spliced(order: _Order, base: Release, changed: Mapping[str, str | None]) -> dict[str, Any]:
-    """Make it of another one.
+    """Create the release by replacing the ``changed`` files in ``base``, and return its manifest.
 
     Raises:
-        Unfit: The build of that one has touched the files.
+        CannotSplice: The build of ``base`` modified one of these files.
     """
     from trivet.release.build import sbom
 
@@ -187,14 +178,14 @@ def _spliced(order: _Order, base: Release, changed: Mapping[str, str | None]) ->
     packed = splice(base.archive, order.folder / ARCHIVE, order.files, changed, rules, verbatim.made_of(changed))
     order.log.step(f"Reusing the build of {base.name} with {_some(sorted(changed))}")
     manifest = _manifest(order, packed, base.manifest["built_with"])
-    parts = sbom.for_other(base.parts.read_text(encoding="utf-8"), manifest["release"], order.contents.id)
-    (order.folder / PARTS).write_text(parts, encoding="utf-8")
+    sbom_json = sbom.for_other(base.parts.read_text(encoding="utf-8"), manifest["release"], order.contents.id)
+    (order.folder / PARTS).write_text(sbom_json, encoding="utf-8")
     return manifest
 
 
 def _built(order: _Order, cache: Path) -> dict[str, Any]:
-    """Make it in a builder."""
-    # Its library is slow to load, and every command loads this module.
+    """Run a full build in a builder container and return the manifest."""
+    # Imported here because CycloneDX is slow to load and every command imports this module.
     from trivet.release.build import sbom
 
     application, settings, contents, log = order.application, order.settings, order.contents, order.log
@@ -208,11 +199,11 @@ def _built(order: _Order, cache: Path) -> dict[str, Any]:
         with_network=settings.network,
         memory_mib=settings.memory_mib,
         progress=log.step,
-    ) as made:
-        work = Work(made, application, settings, needs, contents, order.files, log)
-        stand_ins = pointers(work.folder, contents.files)
-        warn_of_pointers(work, stand_ins)
-        made.bring(work.folder, contents.files)
+    ) as container:
+        work = Work(container, application, settings, needs, contents, order.files, log)
+        lfs_pointers = pointers(work.folder, contents.files)
+        warn_of_pointers(work, lfs_pointers)
+        container.bring(work.folder, contents.files)
         environment = _configure(work)
         check_credentials(work, environment)
         if needs.nodejs_archive:
@@ -222,13 +213,13 @@ def _built(order: _Order, cache: Path) -> dict[str, Any]:
         magento.before_hook(work)
         _run_hook(work)
         magento.after_hook(work)
-        refuse_pointers(work, stand_ins)
+        refuse_pointers(work, lfs_pointers)
         packed = _packed(work, order.folder / ARCHIVE, sbom.READ)
-        debian = made.ask(sbom.DEBIAN_QUERY)
+        debian_packages = container.ask(sbom.DEBIAN_QUERY)
     log.step("Beaming package to its final destination.")
-    manifest = _manifest(order, packed, {"image": needs.image.alias, "packages": _versions(debian, needs)})
-    parts = sbom.list_of(manifest["release"], contents.id, packed.kept, debian)
-    (order.folder / PARTS).write_text(parts, encoding="utf-8")
+    manifest = _manifest(order, packed, {"image": needs.image.alias, "packages": _versions(debian_packages, needs)})
+    sbom_json = sbom.list_of(manifest["release"], contents.id, packed.kept, debian_packages)
+    (order.folder / PARTS).write_text(sbom_json, encoding="utf-8")
     return manifest
 
 
@@ -254,7 +245,7 @@ def _manifest(order: _Order, packed: Packed, built_with: Mapping[str, Any]) -> d
 
 def _tell_uncommitted(contents: Contents, log: Log) -> None:
     if contents.uncommitted:
-        log.warning(f"Changes that are not committed are built, too: {_some(contents.uncommitted)}")
+        log.warning(f"The build includes uncommitted changes: {_some(contents.uncommitted)}")
 
 
 def _some(names: Sequence[str]) -> str:
@@ -263,7 +254,7 @@ def _some(names: Sequence[str]) -> str:
 
 
 def _configure(work: Work) -> dict[str, str]:
-    """Write what PHP and the shell read at their start; the environment of the build."""
+    """Write the PHP and shell configuration into the builder, and return the build's environment variables."""
     work.log.step("Generating runtime configuration.")
     environment = environment_of(work.application, work.settings, work.contents.id)
     work.builder.write(ENVIRONMENT, exports(environment))
@@ -278,7 +269,7 @@ def _configure(work: Work) -> dict[str, str]:
 
 
 def _run_hook(work: Work) -> None:
-    """Run the hook: one script, so that its last status is its own."""
+    """Run the build hook as a single script; the last command determines its exit code."""
     script = work.application.hooks.get("build", "")
     if not script:
         return
@@ -301,7 +292,7 @@ def _rules(application: Application, settings: BuildSettings, keep: Sequence[str
 
 def _packed(work: Work, archive: Path, keep: Sequence[str]) -> Packed:
     rules = _rules(work.application, work.settings, keep)
-    # Whatever a hook left running would go on writing.
+    # Background processes started by a hook could still be writing files.
     work.builder.end_processes()
     check_result(work, rules)
     work.log.step("Compressing application.")
@@ -310,8 +301,8 @@ def _packed(work: Work, archive: Path, keep: Sequence[str]) -> Packed:
 
 
 def _versions(debian: str, needs: Needs) -> dict[str, str]:
-    """Versions of the packages that a release depends on most."""
-    told = ("composer", "nodejs", "npm", f"php{needs.php}-cli")
+    """Return the installed versions of PHP, Composer, Node.js and npm."""
+    reported = ("composer", "nodejs", "npm", f"php{needs.php}-cli")
     rows = (line.split() for line in debian.splitlines())
-    versions = {name: version for name, version, _architecture in rows if name in told}
+    versions = {name: version for name, version, _architecture in rows if name in reported}
     return versions | ({"nodejs": needs.nodejs_archive.version} if needs.nodejs_archive else {})

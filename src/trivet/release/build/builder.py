@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builders: throw-away containers with the runtime of an application and the tools of a build."""
+"""Builders: ephemeral containers with an application's runtime and the build tools."""
 
 from __future__ import annotations
 
@@ -23,17 +23,13 @@ from trivet.release.build.variables import AUTHORITIES, CACHE
 
 BUILDERS = ephemeral.Kind("trivet-build", "user.trivet.build", 11, "builds")
 PACKAGES = ("ca-certificates", "git", "zstd", *ephemeral.PACKAGES)
-"""Debian packages that a build needs on this machine beside those of a grid."""
+"""Debian packages that builds need on this machine, in addition to those of a grid."""
 INSIDE = "/run/trivet"
-"""Folder of a builder for what a build hands to it, outside of the application."""
+"""Directory in the builder, outside the application, for the build's own files."""
 
 
 class Builder:
-    """A running builder.
-
-    Args:
-        name: Of the instance.
-    """
+    """A running builder container; ``name`` is its Incus instance name."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -47,43 +43,29 @@ class Builder:
         seconds: float,
         user: int = USER_ID,
     ) -> int:
-        """Run a command in /app and tell what it says while it says it.
-
-        Args:
-            command: Program and arguments.
-            out: Takes each line of standard output.
-            err: Takes each line of standard error.
-            seconds: After which it is killed.
-            user: As whom it runs.
-
-        Returns:
-            Its exit code.
+        """Run a command in /app, pass each stdout line to ``out`` and stderr line to ``err``, and return the exit code.
 
         Raises:
-            BuildError: It took too long.
+            BuildError: The command was killed because it ran longer than ``seconds``.
         """
         with started(self._command(command, user), stderr=subprocess.PIPE) as process:
             assert process.stdout is not None and process.stderr is not None
             lines = {process.stdout.fileno(): Lines(out), process.stderr.fileno(): Lines(err)}
             if not _ended_in_time(lines, time.monotonic() + seconds):
-                raise BuildError(f"it did not end within {seconds:.0f} s, and was killed. Aborted build.")
+                raise BuildError(f"The command timed out after {seconds:.0f} s and was killed. Aborted build.")
             return process.wait()
 
     def ask(self, command: Iterable[str], *, user: int = USER_ID) -> str:
-        """What a command answers that must succeed.
-
-        Raises:
-            GridError: It failed.
-        """
+        """Run a command and return its stdout; raise GridError if it fails."""
         return run(self._command(command, user), own_session=True, timeout=300)
 
     def ask_script(self, script: str, given: str, *, user: int = USER_ID) -> subprocess.CompletedProcess[str]:
-        """The result of a script for ``sh`` that reads something on its standard input."""
+        """Run a ``sh`` script with the given text on stdin, without checking its exit code."""
         command = self._command(["sh", "-c", script], user)
         return attempt(command, stdin=given, own_session=True, timeout=300)
 
     def write(self, path: str, text: str, *, mode: str = "0400", owner: int = USER_ID) -> None:
-        """Write a file of the builder; the text is in no argument that others of this machine could read."""
+        """Write a file in the builder. The text goes through stdin, so it does not appear in the process list."""
         run(
             [
                 *("incus", "file", "push", "-q", "-p", "--uid", str(owner), "--gid", str(owner), "--mode", mode),
@@ -94,39 +76,31 @@ class Builder:
         )
 
     def bring(self, folder: Path, files: Iterable[str]) -> None:
-        """Copy files of this machine to /app, whose user owns them.
-
-        Raises:
-            BuildError: The builder did not take them.
-        """
+        """Copy files from this machine to /app, owned by the build user."""
         command = ["tar", "--extract", "--file=-", "--directory=/app", "--blocking-factor=128", "--ignore-zeros"]
-        # Python's tarfile takes a minute for the files of a shop.
-        packing = ["env", "--unset=TAR_OPTIONS", "tar", "--create", "--file=-", f"--directory={folder}"]
-        packing += ["--numeric-owner", "--blocking-factor=128", "--no-recursion", "--null", "--files-from=-"]
-        with tempfile.TemporaryFile() as names, tempfile.TemporaryFile() as said:
+        # Python's tarfile takes a minute for a Magento project.
+        pack_command = ["env", "--unset=TAR_OPTIONS", "tar", "--create", "--file=-", f"--directory={folder}"]
+        pack_command += ["--numeric-owner", "--blocking-factor=128", "--no-recursion", "--null", "--files-from=-"]
+        with tempfile.TemporaryFile() as names, tempfile.TemporaryFile() as stderr:
             names.writelines(os.fsencode(name) + b"\0" for name in files)
             names.seek(0)
-            with started(packing, stdin=names, stderr=said) as source:
+            with started(pack_command, stdin=names, stderr=stderr) as source:
                 assert source.stdout is not None
-                with started(self._command(command, USER_ID), stdin=source.stdout, stderr=said) as target:
+                with started(self._command(command, USER_ID), stdin=source.stdout, stderr=stderr) as target:
                     source.stdout.close()
                     codes = target.wait(), source.wait()
             if any(codes):
-                said.seek(0)
-                why = said.read().decode(errors="replace").strip()
-                raise BuildError(f"the files could not be copied into the builder: {why}")
+                stderr.seek(0)
+                reason = stderr.read().decode(errors="replace").strip()
+                raise BuildError(f"cannot copy the files into the builder: {reason}")
 
     def end_processes(self) -> None:
-        """End all that still runs for the build's user."""
+        """Kill all processes of the build user."""
         attempt(self._command(["pkill", "-KILL", "-u", str(USER_ID)], 0), own_session=True)
 
     @contextmanager
     def handed_over(self) -> Iterator[IO[bytes]]:
-        """A tar file of /app, without what a release never has.
-
-        Raises:
-            BuildError: It could not be read to its end.
-        """
+        """Yield a tar stream of /app without ``.git``, ``.magento`` and ``.platform``."""
         command = [
             *("tar", "--create", "--file=-", "--directory=/", "--sort=name", "--format=gnu", "--numeric-owner"),
             *("--hard-dereference", "--anchored", "--exclude=app/.magento", "--exclude=app/.platform"),
@@ -135,11 +109,11 @@ class Builder:
         with started(self._command(command, 0)) as process:
             assert process.stdout is not None
             yield process.stdout
-            # Beyond the end of the archive tar pads its last record.
+            # tar pads the last record beyond the end-of-archive marker.
             while process.stdout.read(65536):
                 pass
             if process.wait() != 0:
-                raise BuildError(f"/app could not be read in the builder: tar ended with {process.returncode}")
+                raise BuildError(f"cannot read /app in the builder: tar exited with code {process.returncode}")
 
     def _command(self, command: Iterable[str], user: int) -> list[str]:
         identity = ["--user", str(user), "--group", str(user), "--cwd", "/app"]
@@ -147,15 +121,15 @@ class Builder:
 
 
 def _ended_in_time(lines: Mapping[int, Lines], deadline: float) -> bool:
-    """Tell all that comes; False when it had not ended at the deadline."""
+    """Forward output until every stream is closed; return False if the deadline passes first."""
     with selectors.DefaultSelector() as selector:
         for descriptor in lines:
             selector.register(descriptor, selectors.EVENT_READ)
         while selector.get_map():
-            left = deadline - time.monotonic()
-            if left <= 0:
+            remaining = deadline - time.monotonic()
+            if remaining <= 0:
                 return False
-            for key, _events in selector.select(left):
+            for key, _events in selector.select(remaining):
                 chunk = os.read(key.fd, 65536)
                 if chunk:
                     lines[key.fd].feed(chunk)
@@ -169,18 +143,15 @@ def _ended_in_time(lines: Mapping[int, Lines], deadline: float) -> bool:
 def builder(
     recipe: Recipe, *, label: str, cache: Path, with_network: bool, memory_mib: int, progress: ephemeral.Progress
 ) -> Iterator[Builder]:
-    """A builder of its own, removed afterwards whatever happens.
+    """Start a new builder and always remove it on exit.
 
     Args:
-        recipe: Of its image.
-        label: Says whose build it is.
-        cache: Folder of this machine that it sees at /cache.
-        with_network: Whether it reaches what this machine reaches.
-        memory_mib: What it may use.
-        progress: Takes a line of progress.
+        label: Identifies the project and application being built.
+        cache: Host directory to mount at /cache.
+        with_network: Give the builder outbound network access.
 
     Raises:
-        GridError: This machine cannot make containers.
+        GridError: This machine cannot create containers.
     """
     os.chown(cache, USER_ID, USER_ID)
     with ephemeral.container(
@@ -194,6 +165,6 @@ def builder(
         packages=PACKAGES,
     ) as name:
         if with_network:
-            # It trusts whom this machine trusts: a company's own authority, too.
+            # Use the host's CA bundle, which may include a private CA.
             run(["incus", "file", "push", "-q", AUTHORITIES, f"{name}{AUTHORITIES}"], own_session=True)
         yield Builder(name)

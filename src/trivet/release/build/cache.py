@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The caches that survive builds: a folder for each application of a project, which one build at a time writes.
+"""Persistent build caches: one directory per application, locked by one build at a time.
 
-Projects share none: what one project's hook writes, another's would install.
+Projects never share a cache, because one project's hook could plant packages that another project installs.
 """
 
 from __future__ import annotations
@@ -17,31 +17,19 @@ from trivet.release.build.settings import BuildSettings
 
 @contextmanager
 def cache_of(settings: BuildSettings, application: str, waiting: Callable[[], None]) -> Iterator[Path]:
-    """The folder of an application, for this build alone.
-
-    Args:
-        settings: Of the build.
-        application: Its name.
-        waiting: Is called once when another build has it.
-    """
+    """Lock and yield an application's cache directory; call ``waiting`` once if another build holds the lock."""
     folder = settings.cache / settings.project / application
     with locked(folder.with_suffix(".lock"), waiting):
-        # A builder's root writes there as this machine's: nobody else gets in.
+        # Files written by root in a builder belong to root on the host, so keep other users out.
         settings.cache.chmod(0o700)
         folder.mkdir(parents=True, exist_ok=True)
         yield folder
 
 
 def clear_cache(cache: Path, project: str, application: str | None) -> tuple[str, ...]:
-    """Empty the caches of a project; one that a build uses is waited for.
+    """Clear the cache of one application, or of all if ``application`` is None, and return their names.
 
-    Args:
-        cache: Folder of all caches.
-        project: Name of the project.
-        application: One of its applications; every one when None.
-
-    Returns:
-        Names of the applications whose caches were emptied.
+    Waits for any build that is using a cache.
     """
     cleared = []
     for folder in sorted(path for path in (cache / project).glob(application or "*") if path.is_dir()):

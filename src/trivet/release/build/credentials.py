@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks the repositories of composer.json for their index before a build, so that a wrong key is told as one.
+"""Check the credentials for each repository in composer.json before a build.
 
-Composer itself tells of a refused package only, which may lie in a cache on one machine and not on another. What
-credentials look like is composer's documentation, articles/authentication-for-private-packages.md.
+Composer reports bad credentials only as a failed package download, which a cache may hide on one machine but not on
+another. The credential formats are in Composer's articles/authentication-for-private-packages.md.
 """
 
 from __future__ import annotations
@@ -24,18 +24,18 @@ AUTH_FILE, AUTH_VARIABLE, PROJECT_FILE = "auth.json", "COMPOSER_AUTH", "composer
 ASK_SECONDS = 20
 REFUSED = (401, 403)
 GITLAB = {"oauth2": "Authorization: Bearer ", "private-token": "PRIVATE-TOKEN: ", "gitlab-ci-token": "PRIVATE-TOKEN: "}
-"""Headers by the password that says that the name of the user is a token (composer, ``AuthHelper``)."""
+"""Header prefix for each special password that marks the username as a token (Composer's ``AuthHelper``)."""
 METHODS = ("gitlab-oauth", "gitlab-token", "http-basic", "bearer", "custom-headers")
-"""Those that are a header. Whether another one suffices is for composer to find out."""
+"""Authentication methods that are sent as a header. Other methods are left for Composer to check."""
 
 
 @dataclass(frozen=True)
 class Credential:
-    """What a host is shown.
+    """Credentials for one host.
 
     Attributes:
-        source: Where it stands.
-        option: Lines of curl's configuration; empty when composer alone knows what to do with it.
+        source: The file or variable that defines them.
+        option: curl configuration lines; empty for a method that only Composer supports.
     """
 
     source: str
@@ -44,11 +44,11 @@ class Credential:
 
 @dataclass(frozen=True)
 class Repository:
-    """A repository of packages.
+    """A Composer repository.
 
     Attributes:
-        url: Its address without credentials.
-        credential: What it is shown by its own entry; None for that of its host.
+        url: URL without credentials.
+        credential: Credentials from the repository's own entry; None to use those of its host.
     """
 
     url: str
@@ -56,51 +56,42 @@ class Repository:
 
     @property
     def host(self) -> str:
-        """The name that credentials are for."""
         return urlsplit(self.url).netloc
 
     @property
     def index(self) -> str:
-        """The address that composer asks: the repository's own when that names a file (ComposerRepository)."""
+        """The URL that Composer requests first (see its ``ComposerRepository``)."""
         return self.url if ".json" in urlsplit(self.url).path else f"{self.url}/packages.json"
 
 
 def check_credentials(work: Work, environment: Mapping[str, str]) -> None:
-    """Ask each repository once, unless ``vendor/`` is committed and nothing is downloaded.
-
-    Args:
-        work: The build.
-        environment: Its environment.
+    """Request the index of each repository. Skipped if ``vendor/`` is committed, since nothing is downloaded then.
 
     Raises:
-        BuildError: One refuses or is not reached; names every one of them.
+        BuildError: Lists every repository that is unreachable or rejects the request.
     """
     if not work.settings.network or not uses_composer(work.application):
         return
     if is_vendored(Files(work.folder, "", Report())):
         return
     project = work.text_of(PROJECT_FILE)
-    given = json.dumps(_json(PROJECT_FILE, project).get("config") or {})
+    config = json.dumps(_json(PROJECT_FILE, project).get("config") or {})
     sources = {
-        PROJECT_FILE: given,
+        PROJECT_FILE: config,
         AUTH_FILE: work.text_of(AUTH_FILE),
         AUTH_VARIABLE: environment.get(AUTH_VARIABLE, ""),
     }
-    known = credentials(sources)
-    problems = [_problem(work, item, item.credential or known.get(item.host)) for item in repositories(project)]
-    told = [problem for problem in problems if problem]
-    if told:
-        raise BuildError(f"composer.json: {'; '.join(told)}. Aborted build.")
+    by_host = credentials(sources)
+    problems = [_problem(work, item, item.credential or by_host.get(item.host)) for item in repositories(project)]
+    failures = [problem for problem in problems if problem]
+    if failures:
+        raise BuildError(f"composer.json: {'; '.join(failures)}. Aborted build.")
 
 
 def repositories(text: str) -> tuple[Repository, ...]:
-    """The repositories of packages that a composer.json names.
-
-    Raises:
-        BuildError: It is no JSON.
-    """
-    named = _json(PROJECT_FILE, text).get("repositories", [])
-    entries = named.values() if isinstance(named, dict) else named
+    """Return the HTTP Composer repositories listed in the text of a composer.json."""
+    configured = _json(PROJECT_FILE, text).get("repositories", [])
+    entries = configured.values() if isinstance(configured, dict) else configured
     return tuple(
         _repository(entry)
         for entry in entries
@@ -112,34 +103,27 @@ def repositories(text: str) -> tuple[Repository, ...]:
 
 def _repository(entry: Mapping[str, Any]) -> Repository:
     parts = urlsplit(str(entry["url"]).rstrip("/"))
-    person, _, host = parts.netloc.rpartition("@")
+    userinfo, _, host = parts.netloc.rpartition("@")
     url = urlunsplit(parts._replace(netloc=host))
     options = entry.get("options")
     if isinstance(options, dict) and options:
         http = options.get("http")
         headers = http.get("header") if isinstance(http, dict) and options.keys() == {"http"} else None
         return Repository(url, Credential(PROJECT_FILE, _headers(headers)))
-    return Repository(url, Credential(PROJECT_FILE, _option("user", unquote(person))) if person else None)
+    return Repository(url, Credential(PROJECT_FILE, _option("user", unquote(userinfo))) if userinfo else None)
 
 
 def credentials(sources: Mapping[str, str]) -> dict[str, Credential]:
-    """What each host is shown, by its name; a later source wins.
-
-    Args:
-        sources: JSON of composer by where it stands; empty for one that is not there.
-
-    Raises:
-        BuildError: One is no JSON.
-    """
-    known: dict[str, Credential] = {}
+    """Return credentials by host, from Composer JSON texts keyed by source name. Later sources take precedence."""
+    by_host: dict[str, Credential] = {}
     for source, text in sources.items():
         for host, option in _options(_json(source, text)):
-            known[host] = Credential(source, option)
-    return known
+            by_host[host] = Credential(source, option)
+    return by_host
 
 
 def _options(given: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
-    """What each host is shown, in composer's order: a later method wins."""
+    """Yield (host, curl options) in Composer's order; later methods take precedence."""
     for name in given.keys() - {*METHODS}:
         for host, _ in _table(given, name):
             yield host, ""
@@ -166,7 +150,7 @@ def _table(given: Mapping[str, Any], name: str) -> Iterator[tuple[str, Any]]:
 
 
 def _token(user: Any, password: str) -> str:
-    """A name and a password, or a token in the place of the name."""
+    """Return the curl option for a username and password, or for a GitLab token given as the username."""
     if password in GITLAB:
         return _option("header", f"{GITLAB[password]}{user}")
     return _option("user", f"{user}:{password}")
@@ -188,36 +172,36 @@ def _json(source: str, text: str) -> dict[str, Any]:
     try:
         value = json.loads(text)
     except ValueError as error:
-        raise BuildError(f"{source} is no JSON: {error}") from error
+        raise BuildError(f"{source} is not valid JSON: {error}") from error
     if not isinstance(value, dict):
-        raise BuildError(f"{source} is no JSON object")
+        raise BuildError(f"{source} must contain a JSON object")
     return value
 
 
 def _problem(work: Work, repository: Repository, credential: Credential | None) -> str:
-    """Why a repository does not give its index; empty when it does, or when composer alone can tell."""
+    """Return why the repository's index cannot be fetched; empty on success or if only Composer can check it."""
     url, host = repository.url, repository.host
-    # On the standard input, since others of the builder could read an argument.
-    asked = work.asked(
+    # Pass credentials on stdin: other processes in the builder can read arguments.
+    result = work.asked(
         [
             *("curl", "--silent", "--show-error", "--location", "--output", "/dev/null", "--config", "-"),
             *("--max-time", str(ASK_SECONDS), "--write-out", "%{http_code}", repository.index),
         ],
         credential.option if credential is not None else "",
     )
-    if asked.returncode != 0:
-        said = asked.stderr.strip().splitlines()[-1:] or [f"curl ended with {asked.returncode}"]
-        return f"the repository {url} cannot be reached from the builder ({said[0]})"
-    status = int(asked.stdout)
+    if result.returncode != 0:
+        last_line = result.stderr.strip().splitlines()[-1:] or [f"curl exited with code {result.returncode}"]
+        return f"the repository {url} cannot be reached from the builder ({last_line[0]})"
+    status = int(result.stdout)
     if credential is not None and not credential.option:
         return ""
     if status in REFUSED and credential is None:
         return (
-            f"the repository {url} wants credentials ({status}), and neither {AUTH_FILE} nor {AUTH_VARIABLE} has any"
+            f"the repository {url} requires credentials ({status}), but neither {AUTH_FILE} nor {AUTH_VARIABLE} has any"
             f" for {host}"
         )
     if status in REFUSED and credential is not None:
-        return f"the repository {url} refused the credentials that {credential.source} has for {host} ({status})"
+        return f"the repository {url} rejected the credentials for {host} from {credential.source} ({status})"
     if status >= 400:
-        return f"the repository {url} gave no packages.json ({status})"
+        return f"the repository {url} did not return packages.json ({status})"
     return ""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pointers of Git LFS: three lines of text where a tree came without the files that they stand for."""
+"""Detect Git LFS pointer files, which a tree contains in place of files that were not fetched."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.release.build.work import Work
 
 BEGIN = b"version https://git-lfs.github.com/spec/v1\n"
 LONGEST_BYTES = 1023
-"""Of a pointer, by the specification of Git LFS."""
+"""Maximum size of a pointer file, according to the Git LFS specification."""
 TOLD = 3
 STILL_THERE = f"""
 while IFS= read -r name; do
@@ -23,7 +23,7 @@ done
 
 
 def pointers(folder: Path, files: Iterable[str]) -> tuple[str, ...]:
-    """The files of a folder that are pointers."""
+    """Return those of ``files`` that are Git LFS pointers."""
     return tuple(name for name in files if _is_pointer(folder / name))
 
 
@@ -35,26 +35,21 @@ def _is_pointer(path: Path) -> bool:
 
 
 def warn_of_pointers(work: Work, found: Sequence[str]) -> None:
-    """Tell early what :func:`refuse_pointers` will refuse unless the build hook sees to it."""
+    """Warn early about pointers, which fail the build unless the build hook replaces or removes them."""
     if found:
-        work.log.warning(f"Git LFS has other files for: {_told(found)}")
+        work.log.warning(f"Found Git LFS pointers instead of files: {_told(found)}")
 
 
 def refuse_pointers(work: Work, found: Sequence[str]) -> None:
-    """Refuse a build that has pointers where customers expect pictures. A hook may have fetched or removed them.
-
-    Args:
-        found: Those that the tree has.
-
-    Raises:
-        BuildError: Naming those that are left.
-    """
-    # No line of text can name a file whose name has a line end, or is no text.
-    named = [name for name in found if name.isprintable()]
-    said = work.builder.ask_script(STILL_THERE, "".join(f"{name}\n" for name in named)).stdout if named else ""
-    if left := [*(name for name in found if name not in named), *said.splitlines()]:
+    """Raise BuildError if any of the tree's pointers remain in the builder after the build hook."""
+    # The script reads one name per line, so unprintable names cannot be checked and count as remaining.
+    printable = [name for name in found if name.isprintable()]
+    output = (
+        work.builder.ask_script(STILL_THERE, "".join(f"{name}\n" for name in printable)).stdout if printable else ""
+    )
+    if remaining := [*(name for name in found if name not in printable), *output.splitlines()]:
         raise BuildError(
-            f"Git LFS has the files, and the tree pointers to them: {_told(left)}. Commit the files themselves "
+            f"The build contains Git LFS pointers instead of files: {_told(remaining)}. Commit the files themselves "
             "(git lfs pull; git lfs untrack PATTERN; git add --renormalize .), or fetch or remove them in the build "
             "hook. Aborted build."
         )

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The log of a build: told line by line while it runs, kept as a file, without secrets.
+"""The build log: streamed line by line and saved to a file, with secrets masked.
 
-The words are the platform's: a line of a step is indented by two blanks, what a program says by four, and ``W: ``
-stands before what it says on standard error.
+The format is Magento Cloud's: steps are indented by two spaces, program output by four, and stderr lines start with
+``W: ``.
 """
 
 from __future__ import annotations
@@ -17,13 +17,7 @@ LONGEST_LINE = 65536
 
 
 class Log:
-    """Takes the lines of a build.
-
-    Args:
-        file: Where it is kept.
-        output: Is told each line at once.
-        secrets: What no line may have.
-    """
+    """Write each line to ``file`` and pass it to ``output``, with secrets masked."""
 
     def __init__(self, file: Path, output: Callable[[str], None], secrets: Secrets) -> None:
         self._output = output
@@ -31,36 +25,32 @@ class Log:
         self._stream: TextIO = file.open("w", encoding="utf-8")
 
     def line(self, text: str) -> None:
-        """Something about the build as a whole."""
+        """Log an unindented line."""
         masked = self._secrets.masked(text)
         self._stream.write(masked + "\n")
         self._stream.flush()
         self._output(masked)
 
     def step(self, text: str) -> None:
-        """A step begins."""
+        """Log the start of a step."""
         self.line(f"  {text}")
 
     def said(self, text: str) -> None:
-        """A program said a line on standard output."""
+        """Log a line of a program's stdout."""
         self.line(f"    {text}")
 
     def warning(self, text: str) -> None:
-        """A program said a line on standard error, or something is probably not meant."""
+        """Log a warning or a line of a program's stderr."""
         self.line(f"    W: {text}")
 
     def close(self) -> None:
-        """Nothing more comes."""
         self._stream.close()
 
 
 class Lines:
-    """Makes lines of the bytes that a program writes.
+    """Split a byte stream into lines and pass each, without its newline, to a callback.
 
-    A line without end is left out, and that is told: cut in pieces, it could have half a secret in each.
-
-    Args:
-        take: Is given each line, without its end.
+    An overlong line is replaced by a notice: splitting it could cut a secret in two and defeat the masking.
     """
 
     def __init__(self, take: Callable[[str], None]) -> None:
@@ -69,24 +59,24 @@ class Lines:
         self._left_out = False
 
     def feed(self, chunk: bytes) -> None:
-        """Take what came; every whole line is told."""
-        *whole, rest = chunk.split(b"\n")
-        for part in whole:
+        """Add bytes and emit every complete line."""
+        *complete, rest = chunk.split(b"\n")
+        for part in complete:
             self._keep(part)
             self.end()
         self._keep(rest)
 
     def end(self) -> None:
-        """The line ends, or the program did."""
+        """Emit the buffered line."""
         if self._left_out:
-            self._take(f"(a line of more than {LONGEST_LINE} bytes is left out)")
+            self._take(f"(a line of more than {LONGEST_LINE} bytes was omitted)")
         else:
-            # A progress bar overwrites its line: what is seen at its end counts.
+            # Progress bars redraw their line with carriage returns; keep only the final state.
             self._take(self._rest.decode("utf-8", errors="replace").rstrip("\r").rpartition("\r")[2])
         self._rest, self._left_out = b"", False
 
     def close(self) -> None:
-        """The program ended; a last line without an end is told."""
+        """Emit the last line if it has no trailing newline."""
         if self._rest or self._left_out:
             self.end()
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a build adds for a Magento: the program of the built-in recipe, and a longer list of supported databases."""
+"""Magento-specific build steps: install ``trivet-magento`` and extend Magento's list of supported databases."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import trivet
 from trivet.errors import BuildError
 from trivet.node.agent import archive
 from trivet.node.specs import magento
+from trivet.release.build.recipe import uses_recipe
 from trivet.release.build.settings import BuildSettings
 from trivet.release.build.work import Work
 from trivet.release.project.application import Application
@@ -41,16 +42,16 @@ DATABASE_XML = r"""<?xml version="1.0"?>
 
 
 def identity(application: Application, settings: BuildSettings) -> list[str]:
-    """What this module contributes to the name of a release."""
+    """Return the Magento-specific inputs to the release name hash."""
     parts = [f"mariadb {settings.unlisted_database}"] if settings.unlisted_database else []
-    if _uses_recipe(application):
+    if uses_recipe(application):
         parts.append(hashlib.sha256(b"".join((PACKAGE / name).read_bytes() for name in BUILD_SOURCES)).hexdigest())
     return parts
 
 
 def before_hook(work: Work) -> None:
     """Install ``trivet-magento``, and add the environment's MariaDB to Magento's list."""
-    if _uses_recipe(work.application):
+    if uses_recipe(work.application):
         _write(work, AGENT, f"base64 --decode >{AGENT}", base64.b64encode(archive.build(PACKAGE)).decode(), user=0)
         launcher = f'#!/bin/sh\nexec python3 -I -S {AGENT} {magento.PROGRAM} "$@"\n'
         work.builder.write(f"/usr/local/bin/{magento.PROGRAM}", launcher, mode="0755", owner=0)
@@ -62,20 +63,12 @@ def before_hook(work: Work) -> None:
 
 
 def after_hook(work: Work) -> None:
-    """Keep what the recipe's mounts would hide.
-
-    Raises:
-        BuildError: That failed.
-    """
-    if _uses_recipe(work.application) and work.run([magento.PROGRAM, magento.PACKAGE]) != 0:
+    """Save the built files that the recipe's mounts would hide at runtime."""
+    if uses_recipe(work.application) and work.run([magento.PROGRAM, magento.PACKAGE]) != 0:
         raise BuildError(f"{magento.PROGRAM} {magento.PACKAGE} failed. Aborted build.")
-
-
-def _uses_recipe(application: Application) -> bool:
-    return magento.runs(application.hooks.get("build", ""), magento.BUILD)
 
 
 def _write(work: Work, path: str, script: str, content: str, **user: int) -> None:
     result = work.builder.ask_script(script, content, **user)
     if result.returncode != 0:
-        raise BuildError(f"{path} cannot be written in the builder: {result.stderr.strip()}")
+        raise BuildError(f"cannot write {path} in the builder: {result.stderr.strip()}")

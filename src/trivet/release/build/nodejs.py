@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Downloads a pinned Node.js archive, verifies and caches it, and installs it in a builder."""
+"""Download a pinned Node.js archive, verify and cache it, and install it in a builder."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from trivet.release.project.nodejs import Archive
 
 OFFICIAL_MIRROR = "https://nodejs.org/dist"
 ARCHITECTURES = {"x86_64": "x64", "aarch64": "arm64"}
-"""Node.js's name of an architecture by the kernel's."""
+"""Maps kernel architecture names to those of Node.js."""
 CACHE_FOLDER = ".nodejs"
-"""Beside the caches of the projects, whose names cannot begin with a dot. No builder mounts it."""
+"""Cannot collide with a project's cache, since project names never start with a dot. Not mounted in builders."""
 PREFIX = "/usr/local"
 """On the build's ``PATH`` before Debian's programs, and after the tools that ``dependencies`` installs."""
 IDLE_SECONDS = 30
@@ -32,11 +32,7 @@ REMEDY = "set nodejs_mirror in the inventory to a mirror of the Node.js download
 
 
 def install_nodejs(work: Work, archive: Archive) -> None:
-    """Make an archive the Node.js of a build.
-
-    Raises:
-        BuildError: It cannot be downloaded, or its checksum is wrong.
-    """
+    """Install a Node.js archive in the builder, downloading it first if needed."""
     path = cached_archive(archive, work.settings, work.log.step)
     work.log.step(f"Installing Node.js {archive.version}.")
     copy = f"/var/tmp/{path.name}"
@@ -46,15 +42,11 @@ def install_nodejs(work: Work, archive: Archive) -> None:
 
 
 def cached_archive(archive: Archive, settings: BuildSettings, progress: Callable[[str], None]) -> Path:
-    """The verified file for this machine's architecture. It is downloaded unless the cache has an intact copy.
-
-    Raises:
-        BuildError: It cannot be downloaded, or its checksum is wrong.
-    """
+    """Return the path of the verified archive for this architecture, downloading it unless it is cached."""
     architecture = ARCHITECTURES.get(platform.machine())
     if architecture is None:
         raise BuildError(
-            f"there is no Node.js {archive.version} for {platform.machine()}",
+            f"Node.js {archive.version} is not available for {platform.machine()}",
             "set `nodejs: system` in .trivet.yaml to build with Debian's Node.js",
         )
     expected = archive.sha256[architecture]
@@ -76,11 +68,7 @@ def cached_archive(archive: Archive, settings: BuildSettings, progress: Callable
 
 
 def mirror_of(settings: BuildSettings) -> str:
-    """The URL of the folder that has one subfolder for each version.
-
-    Raises:
-        BuildError: The setting is not such a URL. The message does not repeat it, since it may have a password.
-    """
+    """Return the mirror's base URL. The error for an invalid URL omits it, because it may contain a password."""
     mirror = (settings.nodejs_mirror or OFFICIAL_MIRROR).rstrip("/")
     scheme, _, rest = mirror.partition("://")
     if scheme not in ("https", "http", "file") or "@" in rest:

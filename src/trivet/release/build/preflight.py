@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks over what a build made, before it is compressed."""
+"""Check the build output before it is compressed."""
 
 from __future__ import annotations
 
@@ -12,11 +12,7 @@ FIRST_ENTRY = 'find "/app/$(cat)" -mindepth 1 -maxdepth 1 -print -quit 2>/dev/nu
 
 
 def check_result(work: Work, rules: Rules) -> None:
-    """Refuse what is too large, and warn of what a mount will hide.
-
-    Raises:
-        BuildError: A file, or all together, is larger than a release may be.
-    """
+    """Enforce the size limits, and warn about files that a mount will hide."""
     work.log.step("Executing pre-flight checks...")
     large = work.builder.ask_script(LARGE.format(bytes=rules.largest_file_bytes), "", user=0).stdout.strip()
     if large:
@@ -27,4 +23,4 @@ def check_result(work: Work, rules: Rules) -> None:
     for mount in work.application.mounts:
         if work.builder.ask_script(FIRST_ENTRY, mount.path, user=0).stdout.strip():
             work.log.warning(f"The mount '/{mount.path}' has a path that overlaps with a non-empty folder.")
-            work.log.warning("What the repository or the build hook put there will not be seen at runtime.")
+            work.log.warning("Files that the repository or the build hook put there will be hidden at runtime.")

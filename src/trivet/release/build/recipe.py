@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a builder has in it: the packages of the runtime, of its extensions and of the build's tools."""
+"""Select the packages of a builder image: runtime, extensions and build tools."""
 
 from __future__ import annotations
 
@@ -31,13 +31,12 @@ USES_COMPOSER = re.compile(r"^[^#\n]*\bcomposer\b.*\b(install|update|require|cre
 
 @dataclass(frozen=True)
 class Needs:
-    """What a builder is made of.
+    """The software that an application's builder needs.
 
     Attributes:
-        image: Its recipe.
-        php: Version of PHP, empty when there is none.
-        warnings: What the application asks for and does not get, in words.
-        nodejs_archive: Installed in the builder in place of Debian's Node.js.
+        php: PHP version; empty for other runtimes.
+        warnings: Messages about requirements that cannot be met.
+        nodejs_archive: Installed in the builder instead of Debian's Node.js.
     """
 
     image: Recipe
@@ -47,26 +46,26 @@ class Needs:
 
 
 def uses_composer(application: Application) -> bool:
-    """Whether the build installs packages by composer: by its flavor or in its hook."""
+    """Return whether the build flavor or the build hook installs Composer packages."""
     by_flavor = application.runtime == "php" and application.flavor in ("composer", "default")
     return by_flavor or uses_recipe(application) or USES_COMPOSER.search(application.hooks.get("build", "")) is not None
 
 
 def uses_recipe(application: Application) -> bool:
-    """Whether the build hook calls ``trivet-magento``."""
+    """Return whether the build hook calls ``trivet-magento``."""
     return magento.runs(application.hooks.get("build", ""), magento.BUILD)
 
 
 def extensions_of(application: Application) -> tuple[str, ...]:
-    """The PHP extensions that an application loads, in its build and wherever it runs."""
+    """Return the PHP extensions that an application loads, both in the build and at runtime."""
     return table.loaded_extensions(application.version, application.extensions, application.disabled_extensions)
 
 
 def needs_of(application: Application, settings: BuildSettings) -> Needs:
-    """What the builder of an application is made of.
+    """Determine the builder image and software for an application.
 
     Raises:
-        BuildError: The application asks for a runtime or an extension that is not to be had.
+        BuildError: The application requires a runtime or extension that is not available.
     """
     packages: list[str] = [*TOOLS]
     warnings: list[str] = []
@@ -78,14 +77,14 @@ def needs_of(application: Application, settings: BuildSettings) -> Needs:
         source = _source_for(application, release, settings.php_source)
         sources = (source,) if source else ()
         warnings += _check_extensions(application, release, from_source=source is not None)
-        # The base list is installed even where it is disabled: Debian's Composer depends on some of it.
+        # Install the default extensions even if they are disabled: Debian's Composer depends on some of them.
         extensions = (*table.loaded_extensions(php, ()), *extensions_of(application))
         packages += ["composer", f"php{php}-cli", *table.packages_of(php, extensions)]
     if uses_recipe(application):
         packages.append("python3")
     archive = None
     if nodejs.uses_nodejs(application):
-        # The type of a Node.js application names its version.
+        # A Node.js application's `type` already sets its version.
         selection = nodejs.select("" if application.runtime == "nodejs" else application.nodejs, release)
         archive = selection.archive
         warnings += [selection.warning] if selection.warning else []
@@ -95,7 +94,7 @@ def needs_of(application: Application, settings: BuildSettings) -> Needs:
         f"chroot $1 useradd --uid {USER_ID} --create-home --shell /bin/bash {USER}",
         f"chroot $1 install -d -o {USER} -g {USER} /app",
         ": > $1/etc/machine-id",
-        # Composer runs on plain php, and its dependencies may bring Debian's version as well.
+        # Composer runs the unversioned `php`, and its dependencies may also install Debian's PHP version.
         *([f"chroot $1 update-alternatives --set php /usr/bin/php{php}"] if sources else []),
     )
     parts = ["builder", release.name, *([f"php{php}"] if php else []), *(["nodejs"] if "npm" in packages else [])]
@@ -106,46 +105,42 @@ def needs_of(application: Application, settings: BuildSettings) -> Needs:
 
 
 def _release_of(application: Application, settings: BuildSettings) -> debian.Release:
-    """The release of Debian that has the application's runtime: nodes with that runtime have the same one.
-
-    Raises:
-        BuildError: None has it, or the source of packages that has it cannot be used.
-    """
+    """Return the Debian release that provides the application's runtime, which is also the one that its nodes run."""
     version, source = application.version, settings.php_source
     if application.runtime == "php":
         if source is not None and version in php_versions(supplied := _release_of_source(source), source):
             return supplied
-        found = debian.release_where(lambda release: release.php == version)
-        choice = _choice("php", lambda release: release.php)
-        more = ", or set a `php_source` that has it in the inventory"
+        debian_release = debian.release_where(lambda release: release.php == version)
+        choices = _choice("php", lambda release: release.php)
+        hint = ", or set `php_source` in the inventory to a source that has it"
     elif application.runtime == "nodejs":
-        found = debian.release_where(lambda release: release.nodejs == version.split(".")[0])
-        choice, more = _choice("nodejs", lambda release: release.nodejs), ""
+        debian_release = debian.release_where(lambda release: release.nodejs == version.split(".")[0])
+        choices, hint = _choice("nodejs", lambda release: release.nodejs), ""
     else:
         return debian.DEFAULT
-    if found is None:
+    if debian_release is None:
         raise BuildError(
-            f"{application.file}: type: found `{application.runtime}:{version}`, which no release of Debian has here;"
-            f" write {choice}{more}"
+            f"{application.file}: type: `{application.runtime}:{version}` is not in any supported Debian release;"
+            f" write {choices}{hint}"
         )
-    return found
+    return debian_release
 
 
 def _choice(runtime: str, version: Callable[[debian.Release], str]) -> str:
-    """What an application may write instead."""
+    """List the available ``type`` values of a runtime, for an error message."""
     return " or ".join(f"`type: {runtime}:{version(release)}`" for release in debian.RELEASES.values())
 
 
 def _release_of_source(source: PackageSource) -> debian.Release:
     if source.suite not in debian.RELEASES:
-        raise BuildError(f"php_source: suite is {source.suite!r}; it takes {' or '.join(debian.RELEASES)}")
+        raise BuildError(f"php_source: suite must be {' or '.join(debian.RELEASES)}, not {source.suite!r}")
     return debian.RELEASES[source.suite]
 
 
 def _source_for(
     application: Application, release: debian.Release, source: PackageSource | None
 ) -> PackageSource | None:
-    """The source, if the application needs a PHP version or an extension that Debian lacks and the source has."""
+    """Return ``source`` if it provides a PHP version or extension that the application needs and Debian lacks."""
     version = application.version
     if source is None or version not in source.versions:
         return None
@@ -156,25 +151,21 @@ def _source_for(
 
 
 def _check_extensions(application: Application, release: debian.Release, *, from_source: bool) -> list[str]:
-    """Return a warning for each extension that the application does not get, or cannot disable.
-
-    Raises:
-        BuildError: An extension has no package.
-    """
+    """Return warnings for extensions that cannot be provided or disabled; raise BuildError if one has no package."""
     version, warnings = application.version, []
     disabled = set(map(table.canonical, application.disabled_extensions))
     for name in (name for name in application.extensions if table.canonical(name) not in disabled):
         availability = table.availability(name, version, from_source=from_source)
         if availability is Availability.UNSERVED:
             warnings.append(
-                f"{application.file}: runtime.extensions: `{name}` is not to be had here"
+                f"{application.file}: runtime.extensions: `{name}` is not supported"
                 f" ({table.UNSERVED[table.canonical(name)]}); the application is built and runs without it"
             )
         elif availability is Availability.UNAVAILABLE:
             in_source = table.availability(name, version, from_source=True) is Availability.PACKAGED
             raise BuildError(
-                f"{application.file}: runtime.extensions: found `{name}`, for which Debian {release.name} has no"
-                f" package; take it out{', or set a `php_source` that has it in the inventory' if in_source else ''}"
+                f"{application.file}: runtime.extensions: Debian {release.name} has no package for `{name}`;"
+                f" remove it{', or set `php_source` in the inventory to a source that has it' if in_source else ''}"
             )
     for name, reason in table.not_disabled(version, application.extensions, application.disabled_extensions).items():
         warnings.append(f"{application.file}: runtime.disabled_extensions: `{name}` stays enabled: {reason}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The list of what is in a release, and of what it was built with (SBOM), as CycloneDX 1.6 in JSON."""
+"""Generate a release's software bill of materials (SBOM), including build tools, as CycloneDX 1.6 JSON."""
 
 from __future__ import annotations
 
@@ -17,40 +17,38 @@ from packageurl import PackageURL
 
 COMPOSER_INSTALLED, COMPOSER_LOCK, NPM_LOCK = "vendor/composer/installed.json", "composer.lock", "package-lock.json"
 READ = (COMPOSER_INSTALLED, COMPOSER_LOCK, NPM_LOCK)
-"""Files of a release that tell what is in it."""
+"""The files of a release that list its packages."""
 PART = "trivet:part"
 RELEASE, BUILDER = "release", "builder"
 DEBIAN_QUERY = ("dpkg-query", "--show", "--showformat", "${Package} ${Version} ${Architecture}\\n")
 
 
 def list_of(release: str, tree_id: str, files: Mapping[str, bytes], debian: str) -> str:
-    """The list as JSON.
+    """Return the SBOM of a release as JSON.
 
     Args:
-        release: Name of the release.
-        tree_id: Git's id of what it was built of.
-        files: Content of those of :data:`READ` that it has.
-        debian: What :data:`DEBIAN_QUERY` answered in the builder.
+        files: Content of those :data:`PACKAGE_FILES` that the release contains.
+        debian_packages: Output of :data:`DEBIAN_QUERY` in the builder.
     """
     application = Component(name=release, version=tree_id, type=ComponentType.APPLICATION, bom_ref=release)
     bom = Bom(serial_number=_serial(release), metadata=BomMetaData(component=application))
-    inside = {component.bom_ref.value: component for component in (*_of_composer(files), *_of_npm(files))}
-    for component in inside.values():
+    components = {component.bom_ref.value: component for component in (*_of_composer(files), *_of_npm(files))}
+    for component in components.values():
         bom.components.add(component)
     for component in _of_debian(debian):
         bom.components.add(component)
-    bom.register_dependency(application, inside.values())
+    bom.register_dependency(application, components.values())
     with warnings.catch_warnings():
-        # An application of its own code alone depends on nothing, which the library takes for an omission.
+        # The library warns about an application without dependencies, which is valid here.
         warnings.filterwarnings("ignore", message="The Component this BOM is describing")
         return JsonV1Dot6(bom).output_as_string(indent=2) + "\n"
 
 
 def for_other(text: str, release: str, tree_id: str) -> str:
-    """A list as that of another release with the same packages."""
-    was = json.loads(text)["metadata"]["component"]
-    text = text.replace(str(_serial(was["name"])), str(_serial(release)))
-    return text.replace(was["name"], release).replace(was["version"], tree_id)
+    """Adapt an SBOM for another release with the same packages."""
+    previous = json.loads(text)["metadata"]["component"]
+    text = text.replace(str(_serial(previous["name"])), str(_serial(release)))
+    return text.replace(previous["name"], release).replace(previous["version"], tree_id)
 
 
 def _serial(release: str) -> uuid.UUID:
@@ -58,7 +56,7 @@ def _serial(release: str) -> uuid.UUID:
 
 
 def _of_composer(files: Mapping[str, bytes]) -> Iterator[Component]:
-    """What is installed counts; of a release without, what is locked."""
+    """Yield the installed Composer packages, or the locked ones if there is no ``installed.json``."""
     installed = _json(files.get(COMPOSER_INSTALLED, b""))
     if installed is not None:
         packages = installed.get("packages", []) if isinstance(installed, dict) else installed
@@ -72,7 +70,7 @@ def _of_composer(files: Mapping[str, bytes]) -> Iterator[Component]:
 
 
 def _of_npm(files: Mapping[str, bytes]) -> Iterator[Component]:
-    """Packages as of npm 7 stand by their folder, which ends with their name."""
+    """Yield the npm packages. Since npm 7, the lock file keys them by a path that ends with the package name."""
     for folder, package in (_json(files.get(NPM_LOCK, b"")) or {}).get("packages", {}).items():
         _, _, full = folder.rpartition("node_modules/")
         scope, _, name = full.rpartition("/")
@@ -94,14 +92,14 @@ def _component(purl: PackageURL, part: str) -> Component:
         type=ComponentType.LIBRARY,
         purl=purl,
         bom_ref=purl.to_string(),
-        # What a release was built with is not in it.
+        # Build tools are not part of the release.
         scope=ComponentScope.REQUIRED if part == RELEASE else ComponentScope.EXCLUDED,
         properties=[Property(name=PART, value=part)],
     )
 
 
 def _json(content: bytes) -> Any:
-    """None for a file that is not there, or no JSON: then it tells nothing."""
+    """Parse JSON; return None if the content is empty or invalid."""
     try:
         return json.loads(content) if content else None
     except ValueError:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps the values of secrets out of logs and releases."""
+"""Keep secret values out of logs and releases."""
 
 from __future__ import annotations
 
@@ -8,40 +8,35 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 SHORTEST = 6
-"""Of a value that is looked for: a shorter one stands everywhere by chance."""
+"""Shorter values are ignored, because they would match by chance."""
 MASK = "***"
 
 
 class Secrets:
-    """The values of a build's secrets.
+    """Find and mask the values of a build's secrets.
 
-    A value that is a JSON document (``COMPOSER_AUTH``) is as many secrets as it has texts, names of users excepted; of
-    one with several lines (a key), each line is one for the log, which is told by lines.
-
-    Args:
-        secrets: By their names.
+    In a JSON value such as ``COMPOSER_AUTH``, every string except usernames is also a secret. In a multi-line value
+    such as a private key, each line is masked separately, because the log is written line by line.
     """
 
     def __init__(self, secrets: Mapping[str, str]) -> None:
         whole = {value for text in secrets.values() for value in _values(text) if len(value) >= SHORTEST}
         lines = {line.strip() for value in whole for line in value.splitlines() if len(line.strip()) >= SHORTEST}
-        # The longest first, so that one that begins as another is masked whole.
+        # Longest first, so that a secret that starts with another one is masked completely.
         self._in_logs = sorted(whole | lines, key=lambda value: (-len(value), value))
         self._in_files = [value.encode() for value in sorted(whole)]
 
     @property
     def overlap(self) -> int:
-        """How many bytes of a piece of a file are to be looked at again with the next one."""
+        """Number of bytes to carry over between chunks, so that a secret that spans two chunks is found."""
         return max((len(value) - 1 for value in self._in_files), default=0)
 
     def masked(self, text: str) -> str:
-        """The text without any secret."""
         for value in self._in_logs:
             text = text.replace(value, MASK)
         return text
 
     def stand_in(self, content: bytes) -> bool:
-        """Whether a secret stands in the content."""
         return any(value in content for value in self._in_files)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a build is given beside the tree and the application's file."""
+"""Build settings."""
 
 from __future__ import annotations
 
@@ -17,29 +17,29 @@ MIB = 2**20
 
 @dataclass(frozen=True)
 class BuildSettings:
-    """What a build is given beside the tree and the application's file.
+    """Build inputs other than the source tree and the application file.
 
-    A variable is named as on the platform: ``env:NAME`` is the environment variable NAME, ``php:NAME`` a setting of
-    PHP. A plain NAME is an environment variable and stands in ``MAGENTO_CLOUD_VARIABLES``; on the platform it stands
-    there alone, but what a CI system hands over has plain names.
+    Variables are named as on Magento Cloud: ``env:NAME`` is an environment variable and ``php:NAME`` a PHP setting. A
+    name without a prefix goes into ``MAGENTO_CLOUD_VARIABLES``. Unlike on Magento Cloud, it is also exported as an
+    environment variable, because CI systems pass unprefixed names.
 
     Attributes:
-        project: Name of the project: ``MAGENTO_CLOUD_PROJECT``, and whose cache of packages the build uses.
-        variables: Those that a build may see.
-        secrets: The same, for values that no log and no file of a release may have.
-        network: Whether commands of the build reach the network, for composer and npm.
-        php_source: Where PHP comes from when the application wants another one than Debian's.
-        unlisted_database: A MariaDB series that the build adds to Magento's list of supported databases.
-        nodejs_mirror: URL of the Node.js archives; empty for the official one.
-        rebuild: Build again although a release of this tree is there.
-        cache: Folder with the caches of packages, which survive builds. Root's alone.
-        memory_mib: What the builder may use.
-        hook_seconds: How long a hook, or the installation of packages, may take.
-        largest_bytes: Of all files of a release together.
-        largest_file_bytes: Of one file of a release.
+        project: Project name; sets ``MAGENTO_CLOUD_PROJECT`` and selects the package cache.
+        variables: Variables visible to the build.
+        secrets: Variables whose values must not appear in the log or in the release.
+        network: Allow network access, which Composer and npm need.
+        php_source: Package source for PHP versions that Debian does not provide.
+        unlisted_database: A MariaDB series to add to Magento's list of supported databases.
+        nodejs_mirror: URL of a Node.js download mirror; empty for the official site.
+        rebuild: Build even if a release with the same inputs exists.
+        cache: Directory of the persistent package caches, accessible only to root.
+        memory_mib: Memory limit of the builder.
+        hook_seconds: Timeout for a hook or a package installation.
+        largest_bytes: Maximum total size of a release's files.
+        largest_file_bytes: Maximum size of one file.
 
     Raises:
-        InputError: The project's name cannot name a folder.
+        InputError: The project name is not a valid directory name.
     """
 
     project: str = "trivet"
@@ -58,4 +58,4 @@ class BuildSettings:
 
     def __post_init__(self) -> None:
         if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]*", self.project):
-            raise InputError(f"{self.project!r} cannot name a project: use letters, digits, dots and dashes")
+            raise InputError(f"{self.project!r} is not a valid project name: use letters, digits, dots and dashes")

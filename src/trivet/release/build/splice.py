@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the archive of a release anew with some files exchanged or added: as :mod:`archive` would have packed it.
+"""Copy a release archive with some files replaced or added, producing the same bytes as :mod:`archive` would.
 
-All other members are copied as the blocks that they are. To parse and write each takes half a minute for a shop.
+Unchanged members are copied as raw tar blocks; parsing and rewriting them takes 30 seconds for a Magento project.
 """
 
 from __future__ import annotations
@@ -21,26 +21,25 @@ from trivet.release.build.archive import CHUNK_BYTES, COMPRESS, ROOT, Packed, Ru
 from trivet.release.build.tree_id import blob_id
 
 Place = tuple[bytes, ...]
-"""The parts of a name. Members stand in the order of these."""
+"""The components of a member's path. Archive members are sorted by this tuple."""
 
 
 class Unfit(Exception):
-    """The archive is not what the files could be put into; says why."""
+    """The base archive cannot be patched; the message gives the reason."""
 
 
 def splice(
     base: Path, archive: Path, folder: Path, changed: Mapping[str, str | None], rules: Rules, absent: Collection[str]
 ) -> Packed:
-    """Write the archive.
+    """Write ``archive`` as a copy of ``base`` with the changed files taken from ``folder``.
 
     Args:
-        folder: has the files.
-        changed: by their names, Git's id of what ``base`` must have in their place; None where it must have nothing.
-        absent: further names that it must not have.
+        changed: For each changed path, the Git blob id that ``base`` must contain, or None for a new file.
+        absent: Other paths that ``base`` must not contain.
 
     Raises:
-        Unfit: it has something else.
-        BuildError: a release must not have one of the files.
+        CannotSplice: ``base`` does not match ``changed`` or ``absent``.
+        BuildError: A changed file is not allowed in a release.
     """
     with (
         started(["zstd", "-dcq", str(base)]) as source,
@@ -49,7 +48,7 @@ def splice(
         assert source.stdout is not None and target.stdin is not None
         splicer = _Splicer(source.stdout, target.stdin, folder, rules)
         with suppress(BrokenPipeError):
-            splicer.run({_place(name): was for name, was in changed.items()}, set(map(_place, absent)))
+            splicer.run({_place(name): old_blob for name, old_blob in changed.items()}, set(map(_place, absent)))
             target.stdin.close()
             source.stdout.read()
         if target.wait() != 0 or source.wait() != 0:
@@ -64,30 +63,30 @@ class _Splicer:
         self.packed = Packed()
 
     def run(self, changed: Mapping[Place, str | None], absent: Collection[Place]) -> None:
-        due = sorted({place[:depth] for place in changed for depth in range(1, len(place) + 1)}, reverse=True)
-        for place, head, size in _members(self._source):
-            kind = head[-BLOCKSIZE:][156:157]
-            while due and due[-1] < place:
-                self._add(due.pop(), changed)
-            is_due = bool(due) and due[-1] == place and bool(due.pop())
-            if place in absent or (is_due and kind != (tarfile.REGTYPE if place in changed else tarfile.DIRTYPE)):
-                raise Unfit(f"its build made {_name(place)}")
-            if place not in changed:
-                self._copy(head, size, is_folder=kind == tarfile.DIRTYPE)
-            elif blob_id(self._source.read(_padded(size))[:size]) == changed[place]:
-                self._put(place)
+        pending = sorted({path[:depth] for path in changed for depth in range(1, len(path) + 1)}, reverse=True)
+        for path, header, size in _members(self._source):
+            kind = header[-BLOCKSIZE:][156:157]
+            while pending and pending[-1] < path:
+                self._add(pending.pop(), changed)
+            is_pending = bool(pending) and pending[-1] == path and bool(pending.pop())
+            if path in absent or (is_pending and kind != (tarfile.REGTYPE if path in changed else tarfile.DIRTYPE)):
+                raise Unfit(f"its build created {_name(path)}")
+            if path not in changed:
+                self._copy(header, size, is_folder=kind == tarfile.DIRTYPE)
+            elif blob_id(self._source.read(_padded(size))[:size]) == changed[path]:
+                self._put(path)
             else:
-                raise Unfit(f"its build wrote {_name(place)}")
-        while due:
-            self._add(due.pop(), changed)
+                raise Unfit(f"its build modified {_name(path)}")
+        while pending:
+            self._add(pending.pop(), changed)
         self._write(bytes(2 * BLOCKSIZE + -(self._written + 2 * BLOCKSIZE) % tarfile.RECORDSIZE))
 
     def _copy(self, head: bytes, size: int, *, is_folder: bool) -> None:
         self.packed.files += not is_folder
         self.packed.size_bytes += size
         self._write(head)
-        for left in range(_padded(size), 0, -CHUNK_BYTES):
-            self._write(self._source.read(min(left, CHUNK_BYTES)))
+        for remaining in range(_padded(size), 0, -CHUNK_BYTES):
+            self._write(self._source.read(min(remaining, CHUNK_BYTES)))
 
     def _add(self, place: Place, changed: Mapping[Place, str | None]) -> None:
         if changed.get(place) is not None:
@@ -95,16 +94,16 @@ class _Splicer:
         self._put(place)
 
     def _put(self, place: Place) -> None:
-        """A file or folder of the tree, checked and written as any that a builder hands over."""
-        handed, blocks = io.BytesIO(), io.BytesIO()
-        with tarfile.open(fileobj=handed, mode="w") as one:
-            one.add(self._folder / _name(place), f"{ROOT}/{_name(place)}", recursive=False, filter=_as_unpacked)
-        handed.seek(0)
+        """Write a file or directory from the tree, with the same validation as for builder output."""
+        buffer, blocks = io.BytesIO(), io.BytesIO()
+        with tarfile.open(fileobj=buffer, mode="w") as single:
+            single.add(self._folder / _name(place), f"{ROOT}/{_name(place)}", recursive=False, filter=_as_unpacked)
+        buffer.seek(0)
         with (
-            tarfile.open(fileobj=handed) as one,
-            tarfile.open(fileobj=blocks, mode="w", format=tarfile.GNU_FORMAT) as written,
+            tarfile.open(fileobj=buffer) as single,
+            tarfile.open(fileobj=blocks, mode="w", format=tarfile.GNU_FORMAT) as writer,
         ):
-            copy_member(one.getmembers()[0], one, written, self._rules, self.packed)
+            copy_member(single.getmembers()[0], single, writer, self._rules, self.packed)
             self._write(blocks.getvalue())
 
     def _write(self, blocks: bytes) -> None:
@@ -113,23 +112,23 @@ class _Splicer:
 
 
 def _as_unpacked(member: tarfile.TarInfo) -> tarfile.TarInfo:
-    """The tar of a builder drops the setgid bit, which every folder of a shared checkout has."""
+    """Drop the setgid bit, as tar does in a builder; every directory of a shared checkout has it."""
     member.mode &= 0o777
     return member
 
 
 def _members(source: IO[bytes]) -> Iterator[tuple[Place, bytes, int]]:
-    """Place, header blocks and size of each member. The caller reads its content."""
-    head = name = b""
+    """Yield the path, header blocks and size of each member. The caller must read the content."""
+    header = name = b""
     while (block := source.read(BLOCKSIZE)).strip(b"\0"):
         kind, size = block[156:157], int(block[124:135], 8)
-        head += block
+        header += block
         if kind in (tarfile.GNUTYPE_LONGNAME, tarfile.GNUTYPE_LONGLINK):
-            head += (text := source.read(_padded(size)))
+            header += (text := source.read(_padded(size)))
             name = text if kind == tarfile.GNUTYPE_LONGNAME else name
             continue
-        yield tuple((name or block[:100]).rstrip(b"\0/").split(b"/")), head, size
-        head = name = b""
+        yield tuple((name or block[:100]).rstrip(b"\0/").split(b"/")), header, size
+        header = name = b""
 
 
 def _padded(size: int) -> int:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The releases that were built on this machine: one folder each, whole or not there."""
+"""The local release store: one directory per release, published atomically."""
 
 from __future__ import annotations
 
@@ -23,27 +23,27 @@ FORMAT = formats.RELEASE.number
 ARCHIVE, MANIFEST, PARTS, LOG = "archive.tar.zst", "release.json", "sbom.cdx.json", "build.log"
 SUPERSEDED = "superseded"
 ID_DIGITS = 12
-"""Of a release's id, in its name."""
+"""Length of the hash in a release name."""
 STAGED, FAILED, REPLACED, LOCK = ".building-", "failed", ".replaced-", ".lock"
 
 
 class LaterRelease(BuildError):
-    """A release that a later Trivet built."""
+    """The release was built by a newer Trivet version."""
 
 
 @dataclass(frozen=True)
 class Release:
-    """What a build made of an application.
+    """A built application.
 
     Attributes:
-        name: ``<application>-<id>``; the id is made of all that went into the build.
-        tree: Git's id of the files that it was built of.
-        commit: That they come from, if they come from one unchanged.
-        directory: Where its files are.
-        manifest: What ``release.json`` says.
-        archive: A tar file, compressed by zstd, whose members are all below ``app/``.
-        sha256: Of the archive.
-        size_bytes: Of the archive.
+        name: ``<application>-<id>``, where the id is a hash of all build inputs.
+        tree: Git tree id of the source files.
+        commit: The source commit; None if there is none or the build included uncommitted changes.
+        directory: The release's directory in the store.
+        manifest: Content of ``release.json``.
+        archive: A zstd-compressed tar file with all members under ``app/``.
+        sha256: Checksum of the archive.
+        size_bytes: Size of the archive.
     """
 
     name: str
@@ -58,53 +58,49 @@ class Release:
 
     @property
     def log(self) -> Path:
-        """What was told while it was built."""
+        """Path of the build log."""
         return self.directory / LOG
 
     @property
     def parts(self) -> Path:
-        """The packages in it and those that it was built with, as CycloneDX (SBOM)."""
+        """Path of the CycloneDX SBOM, which lists the release's packages and build tools."""
         return self.directory / PARTS
 
 
 class Store:
-    """Releases on this machine.
-
-    Args:
-        directory: Has one folder for each of them; made when it is needed.
-    """
+    """The releases on this machine, one subdirectory each. ``directory`` is created on demand."""
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
 
     def list(self) -> tuple[Release, ...]:
-        """All of them that can be read, the newest first. Their archives are not read."""
-        found = []
+        """Return all releases with a readable manifest, newest first. Archives are not verified."""
+        releases = []
         for path in self.directory.glob(f"[!.]*/{MANIFEST}"):
             with suppress(BuildError):
-                found.append(self._read(path.parent.name))
-        found.sort(key=lambda release: (str(release.manifest.get("created", "")), release.name), reverse=True)
-        return tuple(found)
+                releases.append(self._read(path.parent.name))
+        releases.sort(key=lambda release: (str(release.manifest.get("created", "")), release.name), reverse=True)
+        return tuple(releases)
 
     def has(self, name: str) -> bool:
-        """Whether there is a release of that name."""
+        """Return whether a release with this name exists."""
         return "/" not in name and (self.directory / name / MANIFEST).is_file()
 
     def newest(self, name: str) -> str:
-        """The name of what a release was built again as, or its own."""
+        """Return the name of the latest rebuild of a release, or ``name`` if it was never rebuilt."""
         seen = {name}
         while (link := self.directory / name / SUPERSEDED).is_file():
-            following = link.read_text(encoding="utf-8").strip()
-            if following in seen or not self.has(following):
+            successor = link.read_text(encoding="utf-8").strip()
+            if successor in seen or not self.has(successor):
                 break
-            name = following
+            name = successor
             seen.add(name)
         return name
 
     def name_for(self, name: str, sha256: str) -> str:
-        """The name for an archive: another one where there is a release of that name with another archive.
+        """Return ``name``, or a derived name if a release with that name has a different archive.
 
-        A node that has a release of a name does not take it again.
+        A rebuild needs a new name because nodes skip releases that they already have.
         """
         try:
             taken = self._read(name).sha256 != sha256
@@ -114,26 +110,26 @@ class Store:
         return f"{name.rpartition('-')[0]}-{digest[:ID_DIGITS]}" if taken else name
 
     def supersede(self, name: str, by: str) -> None:
-        """Have :meth:`newest` lead from a release to what it was built again as."""
+        """Record that release ``name`` was rebuilt as ``by``, for :meth:`newest`."""
         (self.directory / name / SUPERSEDED).write_text(f"{by}\n", encoding="utf-8")
 
     def get(self, name: str) -> Release:
-        """The release of a name, its archive held against its checksum.
+        """Return a release after verifying the checksum of its archive.
 
         Raises:
-            BuildError: There is none, or it is not what was built.
+            BuildError: The release does not exist or is damaged.
         """
         release = self._read(name)
         try:
-            found = sha256_of(release.archive)
+            checksum = sha256_of(release.archive)
         except OSError as error:
             raise self._damaged(name, f"{ARCHIVE} cannot be read: {error.strerror}") from error
-        if found != release.sha256:
-            raise self._damaged(name, f"{ARCHIVE} has the checksum {found}, but {release.sha256} was built")
+        if checksum != release.sha256:
+            raise self._damaged(name, f"{ARCHIVE} has the checksum {checksum}, expected {release.sha256}")
         return release
 
     def php_of(self, name: str) -> str | None:
-        """The PHP version of a release, without reading its archive. None if it has none or cannot be read."""
+        """Return the PHP version in a release's manifest; None for other runtimes or an unreadable manifest."""
         try:
             runtime, _, version = str(self._read(name).manifest.get("runtime")).partition(":")
         except BuildError:
@@ -141,25 +137,22 @@ class Store:
         return version if runtime == "php" else None
 
     def keep(self, most: int, in_use: Collection[str], seconds: float = 0.0) -> tuple[str, ...]:
-        """Remove the oldest releases of each application.
+        """Remove the oldest releases of each application and return their names.
 
         Args:
-            most: How many of each application stay.
-            in_use: Names of releases that stay in any case, beside those.
-            seconds: One that was built or deployed so lately stays, too.
-
-        Returns:
-            Names of those that were removed.
+            most: Number of releases to retain per application.
+            in_use: Names of releases that are never removed.
+            seconds: Also retain releases built or deployed within this many seconds.
         """
-        kept: dict[str, int] = {}
+        counts: dict[str, int] = {}
         removed = []
-        end = time.time() - seconds
+        cutoff = time.time() - seconds
         for release in self.list():
-            kept[release.application] = kept.get(release.application, 0) + 1
-            surplus = kept[release.application] > most and release.name not in in_use
-            # A deploy writes the files of the project there.
-            if surplus and release.directory.stat().st_mtime <= end:
-                # Without its manifest it is no release any more, however far the removal gets.
+            counts[release.application] = counts.get(release.application, 0) + 1
+            surplus = counts[release.application] > most and release.name not in in_use
+            # A deploy writes the project files into the directory, which updates its mtime.
+            if surplus and release.directory.stat().st_mtime <= cutoff:
+                # Remove the manifest first, so that an interrupted removal does not leave a partial release.
                 (release.directory / MANIFEST).unlink()
                 shutil.rmtree(release.directory)
                 removed.append(release.name)
@@ -167,9 +160,9 @@ class Store:
 
     @contextmanager
     def staged(self, name: str) -> Iterator[Path]:
-        """A folder to put a release together in; removed unless it was published.
+        """Yield a staging directory for a release, and remove it on exit unless it was published.
 
-        What builds that were killed left goes. The caller sees to it that only one builds a release.
+        Also removes directories left by killed builds. The caller must prevent concurrent builds of the same release.
         """
         folder = self.directory / f"{STAGED}{name}"
         with locked(self.directory / LOCK):
@@ -190,7 +183,7 @@ class Store:
                 os.close(lock)
 
     def publish(self, folder: Path, name: str, manifest: Mapping[str, Any]) -> Release:
-        """Make a release of a folder: in the place of one of that name, if there is one."""
+        """Turn a staging directory into a release, replacing any release with the same name."""
         with (folder / MANIFEST).open("w", encoding="utf-8") as stream:
             stream.write(json.dumps(manifest, indent=2) + "\n")
             stream.flush()
@@ -209,28 +202,24 @@ class Store:
         return self._read(name)
 
     def adopt(self, folder: Path, name: str) -> Release:
-        """Make a release of a staged copy of another machine's.
+        """Verify and publish a staged copy of another machine's release.
 
         Raises:
-            BuildError: The copy is not whole. Nothing of it is kept then.
+            BuildError: The copy is incomplete or damaged, and was not published.
         """
         return self.publish(folder, name, Store(folder.parent).get(folder.name).manifest)
 
     def keep_log(self, folder: Path, name: str) -> Path:
-        """Keep the log of a build that failed, the last one of each name.
-
-        Returns:
-            Where it is.
-        """
-        kept = self.directory / FAILED / f"{name}.log"
-        kept.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(folder / LOG, kept)
-        return kept
+        """Save the log of a failed build, replacing an earlier one for that release name, and return its path."""
+        log_path = self.directory / FAILED / f"{name}.log"
+        log_path.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(folder / LOG, log_path)
+        return log_path
 
     def _read(self, name: str) -> Release:
         folder = self.directory / name
         if not self.has(name):
-            raise BuildError(f"there is no release {name} in {self.directory}", "trivet release build DIR")
+            raise BuildError(f"release {name} not found in {self.directory}", "trivet release build DIR")
         try:
             manifest = json.loads((folder / MANIFEST).read_text(encoding="utf-8"))
             formats.RELEASE.checked(manifest)
@@ -246,11 +235,9 @@ class Store:
                 size_bytes=int(manifest["archive"]["bytes"]),
             )
         except formats.LaterFormat as error:
-            raise LaterRelease(f"the release {name} in {self.directory} cannot be read: {error}") from error
+            raise LaterRelease(f"cannot read release {name} in {self.directory}: {error}") from error
         except (OSError, ValueError, KeyError, TypeError) as error:
             raise self._damaged(name, f"{MANIFEST} cannot be read: {error}") from error
 
     def _damaged(self, name: str, why: str) -> BuildError:
-        return BuildError(
-            f"the release {name} in {self.directory} is damaged: {why}", "trivet release build DIR --rebuild"
-        )
+        return BuildError(f"release {name} in {self.directory} is damaged: {why}", "trivet release build DIR --rebuild")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Git's id of a folder that Git does not know, computed from its files.
+"""Compute the Git tree id of a directory that is not in a repository.
 
-``git add`` would write an object for each of them first: minutes for the 78,000 files of a shop.
+``git add`` would first write an object per file, which takes minutes for the 78,000 files of a Magento project.
 """
 
 from __future__ import annotations
@@ -18,37 +18,35 @@ FILE, EXECUTABLE, LINK, FOLDER = b"100644", b"100755", b"120000", b"40000"
 
 
 def tree_id(folder: Path, submodules: list[str]) -> tuple[str | None, dict[str, str]]:
-    """Git's id of the files of a folder, and mode and id of each by its name within it; no id when it has none.
+    """Return a directory's tree id (None if it has no files), and the Git mode and blob id of each file by path.
 
-    Args:
-        folder: Read as it is: no file is ignored, no line end changed.
-        submodules: Takes the names of folders that are Git repositories of their own.
+    No ignore rules or line-ending conversions apply. Nested Git repositories are appended to ``submodules``.
 
     Raises:
         InputError: A file cannot be read.
     """
-    names: dict[str, str] = {}
+    blobs: dict[str, str] = {}
     try:
-        made = _folder(folder, "", names, submodules)
-    except OSError as problem:
-        raise InputError(f"{problem.filename or folder} cannot be read: {problem.strerror}") from problem
-    return (made.hex() if made is not None else None), dict(sorted(names.items()))
+        digest = _folder(folder, "", blobs, submodules)
+    except OSError as error:
+        raise InputError(f"{error.filename or folder} cannot be read: {error.strerror}") from error
+    return (digest.hex() if digest is not None else None), dict(sorted(blobs.items()))
 
 
 def _folder(path: Path, inner: str, names: dict[str, str], submodules: list[str]) -> bytes | None:
-    """Git has no folder without files."""
+    """Return the tree id, or None for a directory without files, which Git omits."""
     entries: list[tuple[bytes, bytes, bytes]] = []
-    with os.scandir(path) as found:
-        for entry in found:
+    with os.scandir(path) as children:
+        for entry in children:
             name = os.fsencode(entry.name)
             if entry.is_dir(follow_symlinks=False):
                 if entry.name == ".git":
                     continue
-                below = path / entry.name
-                if (below / ".git").exists():
+                subdirectory = path / entry.name
+                if (subdirectory / ".git").exists():
                     submodules.append(inner + entry.name)
-                if (made := _folder(below, f"{inner}{entry.name}/", names, submodules)) is not None:
-                    entries.append((name, FOLDER, made))
+                if (digest := _folder(subdirectory, f"{inner}{entry.name}/", names, submodules)) is not None:
+                    entries.append((name, FOLDER, digest))
                 continue
             if entry.is_symlink():
                 entries.append((name, LINK, _object(b"blob", os.fsencode((path / entry.name).readlink()))))
@@ -60,9 +58,9 @@ def _folder(path: Path, inner: str, names: dict[str, str], submodules: list[str]
             names[inner + entry.name] = f"{entries[-1][1].decode()} {entries[-1][2].hex()}"
     if not entries:
         return None
-    # Git sorts a folder as if its name ended with a slash.
+    # Git sorts a directory as if its name ended with a slash.
     entries.sort(key=lambda item: item[0] + b"/" if item[1] == FOLDER else item[0])
-    return _object(b"tree", b"".join(mode + b" " + name + b"\0" + made for name, mode, made in entries))
+    return _object(b"tree", b"".join(mode + b" " + name + b"\0" + digest for name, mode, digest in entries))
 
 
 def _file(path: Path) -> bytes:
@@ -74,7 +72,7 @@ def _file(path: Path) -> bytes:
 
 
 def blob_id(content: bytes) -> str:
-    """Git's id of a file."""
+    """Return the Git blob id of a file's content."""
     return _object(b"blob", content).hex()
 
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The environment of a build: ``MAGENTO_CLOUD_*``, its ``PLATFORM_*`` twins, and the variables that a build may see.
+"""Environment variables of a build: ``MAGENTO_CLOUD_*``, the ``PLATFORM_*`` aliases and user-defined variables.
 
-The contract is Adobe's (environment/variables-cloud.md): what says JSON is base64 of it. A build has no relationships,
-no routes and no environment, since its release may go to any.
+They follow Adobe's environment/variables-cloud.md; JSON values are base64-encoded. A build has no relationships, routes
+or environment name, because its release can be deployed to any environment.
 """
 
 from __future__ import annotations
@@ -21,15 +21,15 @@ from trivet.release.project.variables import ENVIRONMENT, INI
 PREFIXES = ("MAGENTO_CLOUD_", "PLATFORM_")
 AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
 CACHE = "/cache"
-"""Where a builder sees the cache that survives builds."""
+"""Mount point of the persistent build cache in a builder."""
 PATH = (
     f"{HOME}/.npm-global/bin:{HOME}/.composer/vendor/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 )
 
 
 def environment_of(application: Application, settings: BuildSettings, tree_id: str) -> dict[str, str]:
-    """The environment of everything that runs in a build, secrets included."""
-    given = {**settings.variables, **settings.secrets}
+    """Return the environment variables for all build commands, including secrets."""
+    variables = {**settings.variables, **settings.secrets}
     cloud = {
         "APP_DIR": "/app",
         "APPLICATION": encoded(described(application)),
@@ -37,7 +37,9 @@ def environment_of(application: Application, settings: BuildSettings, tree_id: s
         "CACHE_DIR": CACHE,
         "PROJECT": settings.project,
         "TREE_ID": tree_id,
-        "VARIABLES": encoded({name: value for name, value in given.items() if not name.startswith((ENVIRONMENT, INI))}),
+        "VARIABLES": encoded(
+            {name: value for name, value in variables.items() if not name.startswith((ENVIRONMENT, INI))}
+        ),
     }
     return {
         "HOME": HOME,
@@ -46,7 +48,7 @@ def environment_of(application: Application, settings: BuildSettings, tree_id: s
         "SHELL": "/bin/bash",
         "LANG": "C.UTF-8",
         "PATH": PATH,
-        # Node.js and OpenSSL look elsewhere for the authorities of the machine.
+        # Node.js and OpenSSL do not use this CA bundle by default.
         "NODE_EXTRA_CA_CERTS": AUTHORITIES,
         "SSL_CERT_FILE": AUTHORITIES,
         "COMPOSER_HOME": f"{HOME}/.composer",
@@ -55,12 +57,12 @@ def environment_of(application: Application, settings: BuildSettings, tree_id: s
         "npm_config_prefix": f"{HOME}/.npm-global",
         **{prefix + name: value for prefix in PREFIXES for name, value in cloud.items()},
         **application.environment,
-        **{name.removeprefix(ENVIRONMENT): value for name, value in given.items() if not name.startswith(INI)},
+        **{name.removeprefix(ENVIRONMENT): value for name, value in variables.items() if not name.startswith(INI)},
     }
 
 
 def described(application: Application) -> dict[str, Any]:
-    """The application as ``MAGENTO_CLOUD_APPLICATION`` tells it: with hooks, and mounts by their path."""
+    """Return the value of ``MAGENTO_CLOUD_APPLICATION`` before encoding."""
     return {
         "name": application.name,
         "type": f"{application.runtime}:{application.version}",
@@ -81,22 +83,22 @@ def described(application: Application) -> dict[str, Any]:
 
 
 def ini_of(application: Application, settings: BuildSettings) -> str:
-    """The settings of PHP that the application and the build bring, as a file of PHP's."""
-    given = {**settings.variables, **settings.secrets}
-    settings_of_php = {
+    """Return the PHP settings of the application and the build in php.ini format."""
+    variables = {**settings.variables, **settings.secrets}
+    php_settings = {
         **application.ini,
-        **{name.removeprefix(INI): value for name, value in given.items() if name.startswith(INI)},
+        **{name.removeprefix(INI): value for name, value in variables.items() if name.startswith(INI)},
     }
-    return "".join(f"{name} = {_quoted(value)}\n" for name, value in settings_of_php.items())
+    return "".join(f"{name} = {_quoted(value)}\n" for name, value in php_settings.items())
 
 
 def exports(environment: Mapping[str, str]) -> str:
-    """A script for ``sh`` that sets an environment."""
+    """Return a ``sh`` script that exports the variables."""
     return "".join(f"export {name}={shlex.quote(value)}\n" for name, value in environment.items() if _is_name(name))
 
 
 def encoded(value: Any) -> str:
-    """Base64 of the JSON of a value."""
+    """Return a value as base64-encoded JSON."""
     return base64.b64encode(json.dumps(value).encode()).decode()
 
 

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files that the build of a Magento takes verbatim: when they alone have changed, they go into the last build.
+"""Detect when only verbatim files have changed, so that they can be spliced into an earlier build.
 
-Neither composer nor Magento's compiler reads templates, layouts, web files or declared tables. A hook that runs
-anything else may.
-Beside each release lies what it was built of: a checksum of everything else, and Git's id of each verbatim file.
+Verbatim files are templates, layouts, web assets and declarative schema files. Neither Composer nor Magento's compiler
+reads them, but any other command in a build hook might. Each release stores the Git blob id of each verbatim file and
+a checksum of all other inputs.
 """
 
 from __future__ import annotations
@@ -34,31 +34,31 @@ VERBATIM = re.compile(
     r"|app/code/[^/]+/[^/]+/etc/db_schema(\.xml|_whitelist\.json)"
 )
 MINIFIED = (f"{BUILT}/var/view_preprocessed/pub", "var/view_preprocessed/pub/static/app")
-"""Where a build keeps what it made of templates."""
+"""Where a build stores minified templates."""
 
 
 @dataclass(frozen=True)
 class Sources:
-    """What a release is built of.
+    """The inputs of a release.
 
     Attributes:
-        rest: stands for all that goes into it but its verbatim files.
-        verbatim: mode and id of each of these in Git, by name.
+        rest: Checksum of all inputs except the verbatim files.
+        verbatim: Git mode and blob id of each verbatim file, by path.
     """
 
     rest: str
     verbatim: Mapping[str, str]
 
     def keep(self, folder: Path) -> None:
-        """Have them beside a release."""
+        """Save to a release's directory."""
         (folder / FILE).write_text(json.dumps(asdict(self)), encoding="utf-8")
 
 
 def sources_of(contents: Contents, folder: Path, application: Application, given: str) -> Sources | None:
-    """None for an application whose build may read verbatim files, or may install other packages each time.
+    """Return the inputs of a build; None if it might read verbatim files or install different packages each time.
 
     Args:
-        given: stands for all that the build is given beside its files.
+        inputs_hash: Hash of the build inputs other than the files.
     """
     if not recipes.only_builds(application.hooks.get("build", "")) or uses_nodejs(application):
         return None
@@ -74,16 +74,16 @@ def sources_of(contents: Contents, folder: Path, application: Application, given
 
 
 def _has_scripts(path: Path) -> bool:
-    """Whether composer runs commands of the project while it installs, beside the one of Magento Cloud's template."""
+    """Return whether composer.json defines install scripts other than the one in Magento Cloud's template."""
     try:
         scripts = json.loads(path.read_text(encoding="utf-8-sig")).get("scripts", {})
-        due = [name for name in scripts if name.startswith(("pre-", "post-", "init", "command"))]
-        seen = set(due)
-        while due:
-            script = scripts[due.pop()]
+        pending = [name for name in scripts if name.startswith(("pre-", "post-", "init", "command"))]
+        seen = set(pending)
+        while pending:
+            script = scripts[pending.pop()]
             for command in [script] if isinstance(script, str) else script:
                 if command.startswith("@") and command[1:] in scripts:
-                    due += {command[1:]} - seen
+                    pending += {command[1:]} - seen
                     seen.add(command[1:])
                 elif not ece_tools.DESCRIBE.fullmatch(command.removeprefix("@")):
                     return True
@@ -93,18 +93,18 @@ def _has_scripts(path: Path) -> bool:
 
 
 def base_for(sources: Sources, store: Store) -> tuple[Release, dict[str, str | None]] | None:
-    """The newest release that lacks nothing but verbatim files; with these, and the id that each had, if any."""
+    """Return the newest release that differs only in verbatim files, and the old blob id of each (None if new)."""
     for release in store.list():
         with suppress(OSError, ValueError, KeyError, TypeError, BuildError):
-            was = BUILD_SOURCES.checked(json.loads((release.directory / FILE).read_text(encoding="utf-8")))
-            if was["rest"] == sources.rest and was["verbatim"].keys() <= sources.verbatim.keys():
-                differ = (name for name, blob in sources.verbatim.items() if was["verbatim"].get(name) != blob)
-                changed = {name: was["verbatim"].get(name, "").partition(" ")[2] or None for name in differ}
+            previous = BUILD_SOURCES.checked(json.loads((release.directory / FILE).read_text(encoding="utf-8")))
+            if previous["rest"] == sources.rest and previous["verbatim"].keys() <= sources.verbatim.keys():
+                differing = (name for name, blob in sources.verbatim.items() if previous["verbatim"].get(name) != blob)
+                changed = {name: previous["verbatim"].get(name, "").partition(" ")[2] or None for name in differing}
                 return store.get(release.name), changed
     return None
 
 
 def made_of(changed: Mapping[str, object]) -> tuple[str, ...]:
-    """Names in a release that show that its build has made something of such files."""
-    has_web = any(found["web"] for name in changed if (found := VERBATIM.fullmatch(name)))
+    """Return the paths whose presence in a release shows that its build processed such files."""
+    has_web = any(match["web"] for name in changed if (match := VERBATIM.fullmatch(name)))
     return (*MINIFIED, *([STATIC_BY_BUILD] if has_web else []))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the steps of a build share: the builder, the application, the log, and how a program runs in the build."""
+"""State shared by the steps of a build."""
 
 from __future__ import annotations
 
@@ -17,22 +17,12 @@ from trivet.release.build.tree import Contents
 from trivet.release.project.application import Application
 
 ENVIRONMENT = f"{INSIDE}/environment"
-"""Sets the build's environment, secrets included; the builder's user alone reads it."""
+"""Script that exports the build's variables, including secrets. Readable only by the build user."""
 
 
 @dataclass(frozen=True)
 class Work:
-    """A build as it runs.
-
-    Attributes:
-        builder: Has the application's files in /app.
-        application: What its file says.
-        settings: What the build is given.
-        needs: What the builder is made of.
-        contents: The files.
-        folder: The folder of this machine that has the files.
-        log: Takes what is done and said.
-    """
+    """A running build. The application's files are in ``folder`` on the host and in /app in the builder."""
 
     builder: Builder
     application: Application
@@ -43,10 +33,10 @@ class Work:
     log: Log
 
     def run(self, command: Sequence[str]) -> int:
-        """The exit code of a program that runs in the build's environment; what it says is logged.
+        """Run a command with the build's variables, log its output and return its exit code.
 
         Raises:
-            BuildError: It took too long.
+            BuildError: The command timed out.
         """
         return self.builder.execute(
             ["sh", "-c", f". {ENVIRONMENT} && exec {shlex.join(command)}"],
@@ -56,18 +46,13 @@ class Work:
         )
 
     def asked(self, command: Sequence[str], given: str = "") -> subprocess.CompletedProcess[str]:
-        """The result of a program that runs in the build's environment, unlogged.
-
-        Args:
-            command: Program and arguments.
-            given: What it reads on its standard input.
-        """
+        """Run a command with the build's variables and capture its output instead of logging it."""
         return self.builder.ask_script(f". {ENVIRONMENT} && exec {shlex.join(command)}", given)
 
     def text_of(self, name: str) -> str:
-        """A file of the application's root as it came; empty when there is none.
+        """Return the text of a source file; empty if it is missing.
 
-        A link is none: it may lead to a file of this machine, which the build's user must not read.
+        Symlinks count as missing, because they could expose host files to the build user.
         """
         path = self.folder / name
         if name not in self.contents.files or path.is_symlink():

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A project: the four files of a repository that runs on Magento Commerce Cloud, read unchanged and checked.
+"""Read and validate the Magento Cloud configuration files of a repository.
 
-Pure: nothing is asked and nothing is written. :func:`check` reads a folder and tells every error at once, each with
-its file, line and key. The rules come from the platform's documentation, as each module says.
+:func:`check` contacts no host and writes nothing. It reports all errors at once, each with its file, line and key.
+"The platform" in this package means Magento Cloud and Platform.sh; each module cites the documentation it follows.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``.magento.app.yaml``: an application (Adobe's guide, application/*.md; Platform.sh's documentation)."""
+"""Parse ``.magento.app.yaml`` (Adobe's guide, application/*.md; Platform.sh's documentation)."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ SOURCES = ("shared", "local", "service", "tmp", "storage", "instance")
 LONGEST_CRON_SECONDS = 86400
 CRON_SHUTDOWN_SECONDS = 10
 LONGEST_NAME = 64
-"""Of an application, a cron or a worker: they are part of the names of systemd units."""
+"""Application, cron and worker names become part of systemd unit names."""
 LARGEST_VARIABLE_BYTES = 128 * 1024
-"""Of one environment variable with its name (``MAX_ARG_STRLEN``)."""
+"""Kernel limit for one environment variable, including its name (``MAX_ARG_STRLEN``)."""
 RESERVED_VARIABLE = re.compile(
     r"TRIVET_NODES|(MAGENTO_CLOUD|PLATFORM)_(APP_DIR|APPLICATION|APPLICATION_NAME|BRANCH|DOCUMENT_ROOT|ENVIRONMENT"
     r"|LOCKS_DIR|PROJECT|PROJECT_ENTROPY|RELATIONSHIPS|ROUTES|SMTP_HOST|TREE_ID|VARIABLES)"
@@ -38,13 +38,11 @@ RESERVED_VARIABLE = re.compile(
 
 @dataclass(frozen=True)
 class Relationship:
-    """A name under which the application gets an endpoint of a service, or of another application.
+    """A named connection from an application to an endpoint of a service or of another application.
 
     Attributes:
-        name: as the application knows it.
-        service: id of the service, or name of the application.
-        endpoint: empty for the default one.
-        line: where it stands.
+        service: Service id or application name.
+        endpoint: Empty for the default endpoint.
     """
 
     name: str
@@ -58,10 +56,9 @@ class Mount:
     """A directory that stays writable after the build.
 
     Attributes:
-        path: within the application, without slashes at its ends.
-        source: ``shared`` (one for all nodes), ``local``, ``tmp``, ``service``, ``storage`` or ``instance``.
-        source_path: within the source.
-        line: where it stands.
+        path: Relative to the application root, without leading or trailing slashes.
+        source: ``shared`` (by all nodes), ``local``, ``tmp``, ``service``, ``storage`` or ``instance``.
+        source_path: Path within the source.
     """
 
     path: str
@@ -72,7 +69,7 @@ class Mount:
 
 @dataclass(frozen=True)
 class Cron:
-    """A command that runs at times."""
+    """A scheduled command."""
 
     name: str
     spec: str
@@ -83,7 +80,7 @@ class Cron:
 
 @dataclass(frozen=True)
 class Application:
-    """What one application file says; every value as it is used, defaults filled in."""
+    """A parsed application file, with defaults applied."""
 
     file: str
     root: str
@@ -105,15 +102,14 @@ class Application:
     ini: dict[str, str]
     timezone: str = ""
     nodejs: str = ""
-    """The Node.js versions that its build accepts, as an npm range or a line of ``.nvmrc``; empty for any."""
+    """Node.js versions allowed for the build, as an npm range or an ``.nvmrc`` line; empty for any."""
 
     @cached_property
     def mounts_by_path(self) -> dict[str, Mount]:
-        """Its mounts by their paths."""
         return {mount.path: mount for mount in self.mounts}
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         data = asdict(self)
         for item in (*data["relationships"], *data["mounts"]):
             del item["line"]
@@ -123,18 +119,13 @@ class Application:
 def read_application(
     table: Table, file: str, root: str, report: Report, *, path: tuple[str, ...] = (), name: str = ""
 ) -> Application | None:
-    """The application of a file; what is wrong with it is told.
+    """Parse an application and add its problems to ``report``. Return None if it has no valid name.
 
     Args:
-        table: the file's content.
-        file: its path within the project.
-        root: the folder that it stands in, ``/`` for the project's own.
-        report: takes what is wrong.
-        path: keys that lead to the table in the file.
-        name: where the table need not say it.
-
-    Returns:
-        None when it has no name, so that nothing can refer to it.
+        file: Path of the file within the project.
+        root: Directory of the file; ``/`` for the project root.
+        path: Keys that lead to ``table`` within the file.
+        name: Default for the ``name`` key.
     """
     top = Section(table, file, path, report)
     top.only(keys.APPLICATION)
@@ -148,7 +139,7 @@ def read_application(
     source = top.section("source")
     source.only(keys.SOURCE)
     if inside(source.text("root")) is None:
-        source.error("root", "the path leads out of the project")
+        source.error("root", "must be a path inside the project")
     web = top.section("web")
     web.only(keys.WEB)
     application = Application(
@@ -185,31 +176,33 @@ def _name(top: Section, key: str) -> str:
     if not name:
         top.error("name", "`name` is missing; routes refer to the application by it")
     elif not re.fullmatch(r"[a-z0-9]+(?:[-_][a-z0-9]+)*", name):
-        top.error("name", f"`{name}` is no name: use lower-case letters and digits")
+        top.error("name", f"`{name}` is not a valid name: use lower-case letters and digits")
         return ""
     elif len(name) > LONGEST_NAME:
-        top.error("name", f"has more than {LONGEST_NAME} characters; shorten it")
+        top.error("name", f"must be at most {LONGEST_NAME} characters long")
     return name
 
 
 def _type(top: Section) -> tuple[str, str]:
     text = top.text("type")
     if not text:
-        top.error("type", "`type` is missing; write for instance `type: php:8.2`")
+        top.error("type", "`type` is missing; for example, write `type: php:8.2`")
         return "", ""
     match = re.fullmatch(r"(?P<name>[a-z-]+):(?P<version>\d[\w.]*)", text)
     if match is None:
         parts = re.fullmatch(r"(?P<name>[a-z]+)[ :=-]*(?P<version>\d[\w.]*)", text.lower().replace(",", "."))
         hint = f"; did you mean `{parts['name']}:{parts['version']}`?" if parts is not None else ""
-        top.error("type", f"`{text}` is not `<name>:<version>`{hint}")
+        top.error("type", f"`{text}` must have the form `<name>:<version>`{hint}")
         return "", ""
     if match["name"] in UNSERVED_RUNTIMES:
-        top.error("type", f"`{match['name']}` is not served here; applications run on {' or '.join(RUNTIMES)}")
+        top.error("type", f"`{match['name']}` is not supported; the runtime must be {' or '.join(RUNTIMES)}")
     elif match["name"] not in RUNTIMES:
-        top.error("type", f"there is no runtime `{match['name']}`{near(match['name'], RUNTIMES)}")
+        top.error("type", f"unknown runtime `{match['name']}`{near(match['name'], RUNTIMES)}")
     elif match["name"] == "php" and older(match["version"], OLDEST_PHP):
-        wanted = ".".join(str(part) for part in OLDEST_PHP)
-        top.warning("type", f"`{text}` is past its end of life; upgrade Magento to a version for PHP {wanted} or later")
+        minimum = ".".join(str(part) for part in OLDEST_PHP)
+        top.warning(
+            "type", f"`{text}` has reached end of life; upgrade Magento to a version for PHP {minimum} or later"
+        )
     elif match["name"] == "nodejs":
         top.warning("type", "a Node.js application can be built but not deployed: environments run only PHP")
     return match["name"], match["version"]
@@ -222,7 +215,9 @@ def _dependencies(section: Section, runtime: str) -> dict[str, Any]:
             section.no_effect([pair.key], f"because builds install only {' and '.join(RUNTIMES)} packages")
             continue
         if pair.key == "php" and runtime == "nodejs" and list(packages):
-            section.undeployable(pair.key, "the build of a Node.js application has no PHP; remove this key")
+            section.undeployable(
+                pair.key, "PHP is not available in the build of a Node.js application; remove this key"
+            )
         if packages.has("require"):
             packages.only(keys.PHP_DEPENDENCIES)
             packages = packages.section("require")
@@ -234,9 +229,9 @@ def _dependencies(section: Section, runtime: str) -> dict[str, Any]:
 
 def _timezone(top: Section) -> str:
     name = top.text("timezone")
-    # A controller without the data of time zones knows none, and refuses none.
+    # Skip the check if the controller has no time zone database.
     if name and (known := zoneinfo.available_timezones()) and name not in known:
-        top.error("timezone", f"there is no time zone `{name}`{near(name, known)}")
+        top.error("timezone", f"unknown time zone `{name}`{near(name, known)}")
     return name
 
 
@@ -245,14 +240,16 @@ def _flavor(top: Section, runtime: str) -> str:
     build.only(keys.BUILD)
     flavor = build.text("flavor", "none")
     if flavor not in FLAVORS:
-        build.error("flavor", f"`{flavor}` is no flavor; one of {', '.join(FLAVORS)}{near(flavor, FLAVORS)}")
+        build.error(
+            "flavor", f"`{flavor}` is not a valid flavor; use one of {', '.join(FLAVORS)}{near(flavor, FLAVORS)}"
+        )
     elif flavor == "composer" and runtime == "nodejs":
         build.no_effect(["flavor"], "for a Node.js application; `default` runs `npm install`")
     return flavor
 
 
 def _extensions(runtime: Section) -> tuple[str, ...]:
-    """Names of extensions; one may be a mapping with its name and configuration."""
+    """Return the extension names. Each entry is a name, or a mapping with ``name`` and ``configuration``."""
     pair = runtime.table.get("extensions")
     if pair is None or not hasattr(pair.value, "items"):
         return runtime.texts("extensions")
@@ -264,29 +261,29 @@ def _extensions(runtime: Section) -> tuple[str, ...]:
             Section(item, runtime.file, (*runtime.path, "extensions", str(number)), runtime.report).only(keys.EXTENSION)
             names.append(str(plain(item)["name"]))
         else:
-            runtime.error("extensions", "an extension is a name, or a mapping with `name`")
+            runtime.error("extensions", "each extension must be a name or a mapping with `name`")
     return tuple(names)
 
 
 def _relationships(section: Section) -> tuple[Relationship, ...]:
-    found = []
+    relationships = []
     for pair in section:
         if isinstance(pair.value, Table):
-            inner = section.section(pair.key)
-            inner.only(keys.RELATIONSHIP)
-            service, endpoint = inner.text("service", pair.key), inner.text("endpoint")
+            entry = section.section(pair.key)
+            entry.only(keys.RELATIONSHIP)
+            service, endpoint = entry.text("service", pair.key), entry.text("endpoint")
         else:
-            # Without a value the relationship has the name of the service.
+            # An empty value means the service with the same name as the relationship.
             service, _, endpoint = section.text(pair.key, pair.key).partition(":")
-        found.append(Relationship(pair.key, service, endpoint, pair.line))
-    return tuple(found)
+        relationships.append(Relationship(pair.key, service, endpoint, pair.line))
+    return tuple(relationships)
 
 
 def _mounts(section: Section) -> tuple[Mount, ...]:
     mounts = []
     for pair in section.table:
         if pair.key.startswith(".") and not pair.key.startswith(".."):
-            message = f"keys that start with a dot are ignored, so this is not writable; write `/{pair.key}`"
+            message = f"keys that start with a dot are ignored, so this directory is not writable; write `/{pair.key}`"
             section.warning(pair.key, message)
             continue
         mount = _mount(section, pair.key)
@@ -298,11 +295,11 @@ def _mounts(section: Section) -> tuple[Mount, ...]:
 
 
 def _check_nested(section: Section, mounts: list[Mount]) -> None:
-    """Refuse two mounts of one path, and one inside another of another kind, as the platform does."""
+    """Reject duplicate mount paths and nested mounts with different sources, as the platform does."""
     by_path: dict[str, Mount] = {}
     for mount in mounts:
-        if (twin := by_path.setdefault(mount.path, mount)) is not mount:
-            message = f"is the path of the mount in line {twin.line}, too; remove one of them"
+        if (first := by_path.setdefault(mount.path, mount)) is not mount:
+            message = f"has the same path as the mount on line {first.line}; remove one of them"
             section.report.error(section.file, mount.line, section.name(mount.path), message)
     for inner in mounts:
         parts = inner.path.split("/")
@@ -310,45 +307,47 @@ def _check_nested(section: Section, mounts: list[Mount]) -> None:
             outer = by_path.get("/".join(parts[:length]))
             if outer is not None and inner.source != outer.source:
                 message = (
-                    f"lies inside the mount `{outer.path}`, whose source is `{outer.source}` and not `{inner.source}`"
+                    f"is inside the mount `{outer.path}`, so its source must be `{outer.source}`, not `{inner.source}`"
                 )
                 section.report.error(section.file, inner.line, section.name(inner.path), message)
 
 
 def _check_served_mounts(application: Application, top: Section) -> None:
-    """Refuse a `$` in a mount that nginx sends files from."""
+    """Reject a `$` in the path of a mount that nginx serves files from."""
     roots = [inside(str(item["root"])) for item in application.locations.values() if item.get("root") is not None]
     for mount in application.mounts:
         shared_parents = ((root, posixpath.commonpath((root, mount.path)) or ".") for root in roots if root)
-        if "$" in mount.path + mount.source_path and any(at in (root, mount.path) for root, at in shared_parents):
-            message = "is served by nginx, which takes its `$` for a variable; remove the `$`"
+        if "$" in mount.path + mount.source_path and any(
+            parent in (root, mount.path) for root, parent in shared_parents
+        ):
+            message = "is served by nginx, which interprets `$` as a variable; remove the `$`"
             top.report.error(top.file, mount.line, top.name("mounts", mount.path), message)
 
 
 def _mount(section: Section, key: str) -> Mount | None:
     path = posixpath.normpath(key.strip("/") or ".")
     if path == "." or path.split("/")[0] == "..":
-        section.error(key, "a mount must lie inside the application; this one leads out of it")
+        section.error(key, "a mount must be inside the application")
         return None
     if "\\" in path:
-        section.error(key, f"a backslash separates no folders; write `{key.replace(chr(92), '/')}`")
+        section.error(key, f"a backslash is not a path separator; write `{key.replace(chr(92), '/')}`")
         return None
     line = section.line(key)
     pair = section.table.get(key)
     if pair is None or not isinstance(pair.value, Table):
-        source, separator, inner = (part.strip() for part in section.text(key).partition(":"))
+        source, separator, subpath = (part.strip() for part in section.text(key).partition(":"))
         if not separator:
-            section.error(key, "a mount is `shared:files/<folder>`, or a mapping with `source`")
+            section.error(key, "a mount must be `shared:files/<directory>` or a mapping with `source`")
             return None
         if source not in SOURCES:
             section.error(key, _no_source(source))
             return None
-        source_path = inside(re.sub(r"^files(/|$)", "", inner.strip("/")) or path)
+        source_path = inside(re.sub(r"^files(/|$)", "", subpath.strip("/")) or path)
         if source_path is None:
-            section.error(key, "the path leads out of the source")
+            section.error(key, "must be a path inside the mount's source")
             return None
         if (character := unseen(source_path)) is not None:
-            section.error(key, f"{called(character)} is a part of the path; remove it")
+            section.error(key, f"the path contains {called(character)}; remove it")
             return None
         return Mount(path, source, source_path, line)
     mount = section.section(key)
@@ -358,18 +357,18 @@ def _mount(section: Section, key: str) -> Mount | None:
         mount.error("source", _no_source(source))
         return None
     if source == "service" and not mount.has("service"):
-        mount.error("source", "`source: service` needs the key `service` with the id of a service")
+        mount.error("source", "`source: service` requires a service id in the key `service`")
     if mount.has("service"):
         mount.warning("service", "has no effect: `source: service` uses the shared volume")
     source_path = inside(mount.text("source_path", path))
     if source_path is None:
-        mount.error("source_path", "the path leads out of the source")
+        mount.error("source_path", "must be a path inside the mount's source")
         return None
     return Mount(path, source, source_path, line)
 
 
 def _no_source(source: str) -> str:
-    return f"`{source}` is no source; one of {', '.join(SOURCES)}{near(source, SOURCES)}"
+    return f"`{source}` is not a valid source; use one of {', '.join(SOURCES)}{near(source, SOURCES)}"
 
 
 def _hooks(section: Section) -> dict[str, str]:
@@ -382,7 +381,7 @@ def _hooks(section: Section) -> dict[str, str]:
         hooks[name] = script
         commands = [row for row in script.splitlines() if row.strip() and not row.lstrip().startswith("#")]
         if len(commands) > 1 and not re.search(r"^\s*set\s+-\w*e", script, re.MULTILINE):
-            section.warning(name, "has several lines without `set -e`: only the status of the last one counts")
+            section.warning(name, "has several commands but no `set -e`, so only a failure of the last one is detected")
     return hooks
 
 
@@ -397,18 +396,18 @@ def _crons(section: Section) -> tuple[Cron, ...]:
         commands.only(keys.CRON_COMMANDS)
         command = entry.command("cmd") or commands.command("start")
         if entry.text("cmd"):
-            commands.no_effect(["start"], "beside `cmd`; remove one of them")
+            commands.no_effect(["start"], "when `cmd` is set; remove one of them")
         if not spec:
-            section.error(pair.key, "`spec` is missing; write for instance `spec: '*/5 * * * *'`")
-        elif (wrong := cron.problem(spec)) is not None:
-            entry.error("spec", wrong)
+            section.error(pair.key, "`spec` is missing; for example, write `spec: '*/5 * * * *'`")
+        elif (problem := cron.problem(spec)) is not None:
+            entry.error("spec", problem)
         elif (warning := cron.warning(spec)) is not None:
             entry.warning("spec", warning)
         if not command:
             section.error(pair.key, "`cmd` (or `commands.start`) is missing")
         timeout = _seconds(entry, "timeout", LONGEST_CRON_SECONDS)
         if timeout > LONGEST_CRON_SECONDS:
-            entry.error("timeout", f"{timeout} is above {LONGEST_CRON_SECONDS} seconds")
+            entry.error("timeout", f"must be at most {LONGEST_CRON_SECONDS} seconds, not {timeout}")
         crons.append(Cron(pair.key, spec, command, _seconds(entry, "shutdown_timeout", CRON_SHUTDOWN_SECONDS), timeout))
     return tuple(crons)
 
@@ -435,14 +434,14 @@ def _workers(section: Section) -> dict[str, str]:
         commands.only(keys.WORKER_COMMANDS)
         workers[pair.key] = commands.command("start")
         if not workers[pair.key]:
-            section.error(pair.key, "`commands.start` is missing: a worker is a command that runs all the time")
+            section.error(pair.key, "`commands.start` is missing: a worker needs a command that runs continuously")
     return workers
 
 
 def _variables(section: Section) -> dict[str, str]:
     for pair in section:
         if isinstance(pair.value, Leaf) and pair.value.changes:
-            message = f"`{pair.value.written}` is the number {pair.value.value} to other parsers; put quotes around it"
+            message = f"other YAML parsers read `{pair.value.written}` as the number {pair.value.value}; quote it"
             section.warning(pair.key, message)
     return {pair.key: section.text(pair.key) for pair in section}
 
@@ -451,13 +450,15 @@ def _environment(section: Section) -> dict[str, str]:
     variables = _variables(section)
     for name, value in variables.items():
         if not re.fullmatch(r"[A-Za-z_]\w*", name, re.ASCII):
-            section.undeployable(name, "is not a valid variable name; use letters, digits and `_`, and no digit first")
+            section.undeployable(
+                name, "is not a valid variable name; use letters, digits and `_`, and do not start with a digit"
+            )
         elif RESERVED_VARIABLE.fullmatch(name):
-            section.no_effect([name], "outside of the build: Trivet sets this variable")
+            section.no_effect([name], "outside the build: Trivet sets this variable")
         elif "\0" in value:
-            section.undeployable(name, "must not have a null byte; remove it")
+            section.undeployable(name, "must not contain a null byte; remove it")
         elif len(f"{name}={value}\0".encode()) > LARGEST_VARIABLE_BYTES:
-            section.undeployable(name, f"has more than {LARGEST_VARIABLE_BYTES} bytes; put the value into a file")
+            section.undeployable(name, f"is larger than {LARGEST_VARIABLE_BYTES} bytes; put the value in a file")
     return variables
 
 
@@ -465,10 +466,10 @@ def _ini(section: Section) -> dict[str, str]:
     settings = _variables(section)
     for name, value in settings.items():
         if not re.fullmatch(r"[A-Za-z_][\w.-]*", name):
-            section.undeployable(name, "is not a valid name of a PHP setting; use letters, digits, `_`, `.` and `-`")
+            section.undeployable(name, "is not a valid PHP setting name; use letters, digits, `_`, `.` and `-`")
         section.single_line(name, value)
         if "${" in value:
-            section.undeployable(name, "must not have `${`; put this setting into php.ini")
+            section.undeployable(name, "must not contain `${`; put this setting into php.ini")
         if name == "variables_order" and value != "EGPCS":
             section.no_effect([name], "for Magento, which always runs with `EGPCS`")
         if message := misread_by_php(value):
@@ -478,4 +479,4 @@ def _ini(section: Section) -> dict[str, str]:
 
 def _note_port(application: Application, env: Section) -> None:
     if application.runtime == "nodejs" and env.has("PORT"):
-        env.note("PORT", "the platform sets PORT for this application; that value wins over this one")
+        env.note("PORT", "is overridden: the platform sets PORT for this application")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads all files of a project and holds them against each other."""
+"""Read all files of a project and cross-check them."""
 
 from __future__ import annotations
 
@@ -39,16 +39,16 @@ CLUSTER_FILES = ("services", "routes")
 
 @dataclass(frozen=True)
 class Project:
-    """What the files of a project say, and what is wrong with them.
+    """A project's parsed configuration and the problems found in it.
 
     Attributes:
-        errors: it cannot be deployed; ordered by file and line.
-        warnings: it can, and something is probably not meant.
-        notes: worth knowing.
-        owns: what ``.trivet.yaml`` says, by application; :meth:`own` asks it.
-        cores: of each Solr that an application relates to, by its id and their names.
-        packages: what Composer's files require, for each PHP application.
-        generated: the files of the built-in recipe by path, if the repository has no application file.
+        errors: Problems that prevent a deploy, sorted by file and line.
+        warnings: Likely mistakes that do not prevent a deploy.
+        notes: Informational messages.
+        owns: Settings from ``.trivet.yaml`` by application name; see :meth:`own`.
+        cores: Solr cores by service id and core name, for each Solr service that an application uses.
+        packages: Composer requirements of each PHP application.
+        generated: Files of the built-in recipe by path, if the repository has no application file.
     """
 
     errors: tuple[ProjectFinding, ...]
@@ -64,21 +64,21 @@ class Project:
 
     @property
     def requirements(self) -> dict[str, Requirements]:
-        """What an environment must offer to each PHP application."""
+        """What each PHP application requires of an environment."""
         php = (item for item in self.applications if item.name in self.packages)
         return {item.name: Requirements.of(item, self.packages[item.name]) for item in php}
 
     def own(self, application_name: str) -> Own:
-        """What ``.trivet.yaml`` says of an application, defaults where it says nothing."""
+        """Return an application's settings from ``.trivet.yaml``, with defaults applied."""
         return self.owns.get(application_name, Own())
 
     @property
     def ok(self) -> bool:
-        """Whether it can be deployed."""
+        """Whether the project can be deployed."""
         return not self.errors
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return {
             "ok": self.ok,
             **{name: [item.to_dict() for item in getattr(self, name)] for name in ("errors", "warnings", "notes")},
@@ -91,48 +91,48 @@ class Project:
 def check(
     directory: Path, *, environment: str = "production", domains: Sequence[str] = (), target: Target | None = None
 ) -> Project:
-    """Read the files of a repository and tell every error at once. Writes nothing.
+    """Read and validate a repository's project files, collecting all problems. Writes nothing.
 
     Args:
-        directory: the root of the repository.
-        environment: name of the environment that the routes are worked out for.
-        domains: its host names, the main one first; none leaves ``{default}`` in the routes as it is.
-        target: what the environment offers, if it is known.
+        directory: Root of the repository.
+        environment: Name of the environment to resolve the routes for.
+        domains: Its host names, primary first. If empty, ``{default}`` in routes stays unresolved.
+        target: Capabilities of the environment, if known.
 
     Raises:
-        InputError: there is no such folder.
+        InputError: The directory does not exist.
     """
     if not directory.is_dir():
-        raise InputError(f"{directory} is no folder", "name the root folder of the repository")
+        raise InputError(f"{directory} is not a directory", "specify the root directory of the repository")
     report, target = Report(), target or Target()
-    own_table = table_of(directory, OWN_FILE, report)
-    applications, generated = _applications(directory, own_table, target, report)
+    settings_table = table_of(directory, OWN_FILE, report)
+    applications, generated = _applications(directory, settings_table, target, report)
     prefix = PREFIXES[0] if generated else prefix_of(directory)
     services_file, routes_file = (f"{prefix}/{name}.yaml" for name in CLUSTER_FILES)
-    table = _table(directory, services_file, generated, report)
-    services = read_services(table, services_file, report)
-    table_of_routes = _table(directory, routes_file, generated, report)
+    services_table = _table(directory, services_file, generated, report)
+    services = read_services(services_table, services_file, report)
+    routes_table = _table(directory, routes_file, generated, report)
     routes = (
-        read_routes(table_of_routes, routes_file, applications, report, services)
-        if was_read(routes_file, report)
-        else []
+        read_routes(routes_table, routes_file, applications, report, services) if was_read(routes_file, report) else []
     )
     check_stages(table_of(directory, ".magento.env.yaml", report), ".magento.env.yaml", report)
-    owns = read_own(own_table, [item.name for item in applications], report)
+    settings = read_own(settings_table, [item.name for item in applications], report)
     read_cleaning(table_of(directory, CLEANING_FILE, report), report)
     for application in applications:
         check_php_ini(directory, php_ini(application.root), report)
-    # What is said of a service that could not be read is a consequence, and is not told as well.
-    told = {pair.key for pair in table or ()} - {service.id for service in services}
+    # An invalid service is already reported; do not also report the relationships that refer to it.
+    invalid_services = {pair.key for pair in services_table or ()} - {service.id for service in services}
     if was_read(services_file, report):
-        applications = [_resolved(item, applications, services, told, services_file, report) for item in applications]
+        applications = [
+            _resolved(item, applications, services, invalid_services, services_file, report) for item in applications
+        ]
     related = {item.service for application in applications for item in application.relationships}
     cores = {
         item.id: read_cores(
-            Section(table, services_file, (), report).section(item.id).section("configuration"), directory
+            Section(services_table, services_file, (), report).section(item.id).section("configuration"), directory
         )
         for item in services
-        if table is not None and item.type == "solr" and item.id in related
+        if services_table is not None and item.type == "solr" and item.id in related
     }
     if not report.errors:
         _note_unused(applications, services, services_file, report)
@@ -147,13 +147,13 @@ def check(
             continue
         files = Files(directory, application.root, report)
         required = read_packages(files) if application.runtime == "php" else Packages()
-        applications[index] = completed(application, files, required, owns[application.name], report)
+        applications[index] = completed(application, files, required, settings[application.name], report)
         if application.runtime == "php":
             packages[application.name] = required
             if not target.is_built:
                 check_repository(applications[index], files, required, report)
     routes = resolved(routes, domains, environment)
-    _check_stores(owns, routes, report)
+    _check_stores(settings, routes, report)
     return Project(
         errors=tuple(sorted(set(report.errors))),
         warnings=tuple(sorted(report.warnings)),
@@ -161,7 +161,7 @@ def check(
         applications=tuple(applications),
         services=tuple(service for service in services if service.served),
         routes=tuple(routes),
-        owns=owns,
+        owns=settings,
         cores=cores,
         packages=packages,
         generated=generated,
@@ -171,10 +171,10 @@ def check(
 def _applications(
     directory: Path, own_table: Table | None, target: Target, report: Report
 ) -> tuple[list[Application], dict[str, str]]:
-    """The applications; for a plain Magento repository, that of the built-in recipe, with the recipe's files."""
-    errors = len(report.errors)
+    """Return the applications and generated files. A plain Magento repository gets the built-in recipe."""
+    error_count = len(report.errors)
     applications = read_applications(directory, report)
-    if applications or len(report.errors) > errors:
+    if applications or len(report.errors) > error_count:
         return applications, {}
     stores = read_own(own_table, [recipe.NAME], Report())[recipe.NAME].stores
     generated = plain_recipe(read_packages(Files(directory, "", report)), target, stores)
@@ -183,8 +183,8 @@ def _applications(
         return [application], generated
     if was_read(recipe.APPLICATION_FILE, report):
         message = (
-            f"there is no application file: neither this one nor {prefix_of(directory)}/applications.yaml; and"
-            " composer.json does not require a Magento or Mage-OS edition. Name the root folder of a shop, or see"
+            f"no application found: this file and {prefix_of(directory)}/applications.yaml are missing, and"
+            " composer.json does not require a Magento or Mage-OS edition. Specify the root directory of a shop, or see"
             " docs/how-to/other-application.md"
         )
         report.error(recipe.APPLICATION_FILE, 0, "", message)
@@ -192,7 +192,7 @@ def _applications(
 
 
 def _table(directory: Path, name: str, generated: dict[str, str], report: Report) -> Table | None:
-    """A file of the repository, or else of the built-in recipe."""
+    """Read a file from the repository, falling back to the built-in recipe's version."""
     if name in generated and not (directory / name).is_file():
         return read(generated[name].encode(), name, report)
     return table_of(directory, name, report)
@@ -201,33 +201,36 @@ def _table(directory: Path, name: str, generated: dict[str, str], report: Report
 def _without_rabbitmq(
     applications: list[Application], services: tuple[Service, ...], file: str, report: Report
 ) -> tuple[list[Application], tuple[Service, ...]]:
-    """Let the built-in recipe keep its queues in the database."""
+    """Drop RabbitMQ if every application uses the built-in recipe, which then keeps its queues in the database."""
     brokers = {service.id for service in services if service.type == "rabbitmq"}
     if not brokers or not applications or not all(map(uses_recipe, applications)):
         return applications, services
     report.note(file, 0, min(brokers), "the environment has no RabbitMQ, so the queues are in the database")
     return (
         [
-            replace(one, relationships=tuple(item for item in one.relationships if item.service not in brokers))
-            for one in applications
+            replace(
+                application,
+                relationships=tuple(item for item in application.relationships if item.service not in brokers),
+            )
+            for application in applications
         ],
         tuple(service for service in services if service.id not in brokers),
     )
 
 
 def _check_stores(owns: dict[str, Own], routes: Sequence[Route], report: Report) -> None:
-    for name, own in owns.items():
-        for host in own.stores:
+    for name, settings in owns.items():
+        for host in settings.stores:
             if not hosts_of(host, [route for route in routes if route.upstream == name]):
-                message = f"no route leads from this host to {name}; add `http://{host}/` to the routes"
+                message = f"no route maps this host to {name}; add `http://{host}/` to the routes"
                 report.warning(OWN_FILE, 0, f"applications.{name}.stores.{host}", message)
 
 
 def cleaning_rules(directory: Path) -> Rules | None:
-    """What becomes of a project's personal data; None where it does not say.
+    """Return the project's sanitization rules, or None if it has none.
 
     Raises:
-        InputError: the file is wrong; every error is named.
+        InputError: The rules file is invalid; the message lists every error.
     """
     report = Report()
     rules = read_cleaning(table_of(directory, CLEANING_FILE, report), report)
@@ -244,16 +247,16 @@ def _resolved(
     services_file: str,
     report: Report,
 ) -> Application:
-    """The application with the endpoints of its relationships; those that lead nowhere are told."""
+    """Return the application with its relationship endpoints resolved, and report unknown targets."""
     others = {other.name for other in applications if other.name != application.name}
     relationships = []
     for item in application.relationships:
         if item.service in others:
             relationships.append(replace(item, endpoint=item.endpoint or "http"))
-        elif (service := next((known for known in services if known.id == item.service), None)) is not None:
+        elif (service := next((candidate for candidate in services if candidate.id == item.service), None)) is not None:
             relationships.append(_to_service(application, item, service, report))
         elif item.service not in told:
-            message = f"there is no service `{item.service}` in {services_file}{_alternatives(item, services)}"
+            message = f"service `{item.service}` is not defined in {services_file}{_alternatives(item, services)}"
             report.error(application.file, item.line, f"relationships.{item.name}", message)
     return replace(application, relationships=tuple(relationships))
 
@@ -261,26 +264,24 @@ def _resolved(
 def _to_service(application: Application, item: Relationship, service: Service, report: Report) -> Relationship:
     key = f"relationships.{item.name}"
     if not service.served:
-        report.error(
-            application.file, item.line, key, f"service `{service.id}` ({service.label}) is not to be had here"
-        )
+        report.error(application.file, item.line, key, f"service `{service.id}` ({service.label}) is not supported")
     elif item.endpoint and item.endpoint not in service.endpoints:
         names = " and ".join(f"`{name}`" for name in service.endpoints)
-        its = "its endpoints are" if len(service.endpoints) > 1 else "its endpoint is"
-        what = f"service `{service.id}` ({service.label}) has no endpoint `{item.endpoint}`"
-        report.error(application.file, item.line, key, f"{what}; {its} {names}")
+        phrase = "its endpoints are" if len(service.endpoints) > 1 else "its endpoint is"
+        message = f"service `{service.id}` ({service.label}) has no endpoint `{item.endpoint}`"
+        report.error(application.file, item.line, key, f"{message}; {phrase} {names}")
     return replace(item, endpoint=item.endpoint or service.endpoints[0])
 
 
 def _alternatives(item: Relationship, services: Sequence[Service]) -> str:
-    """A near id, else the services of the kind that is asked for."""
+    """Return a hint that names a similar service id, or else the services of the same kind."""
     if hint := near(item.service, [service.id for service in services]):
         return hint
     search = ("opensearch", "elasticsearch")
     kinds = search if item.service in search or item.name in search else (item.service, item.endpoint, item.name)
-    same = [service for service in services if service.type in kinds or set(service.endpoints) & set(kinds)]
-    told = ", ".join(f"`{service.id}` ({service.label})" for service in same)
-    return f"; services of that kind: {told}" if told else ""
+    same_kind = [service for service in services if service.type in kinds or set(service.endpoints) & set(kinds)]
+    listing = ", ".join(f"`{service.id}` ({service.label})" for service in same_kind)
+    return f"; services of that kind: {listing}" if listing else ""
 
 
 def _note_unused(applications: Sequence[Application], services: Sequence[Service], file: str, report: Report) -> None:
@@ -292,13 +293,13 @@ def _note_unused(applications: Sequence[Application], services: Sequence[Service
             message = f"`{service.label}` is not started; the page cache (`cache_enabled` in the inventory) replaces it"
             report.warning(file, service.line, f"{service.id}.type", message)
         elif not service.served:
-            message = f"`{service.label}` has no counterpart here; no application relates to it, so nothing is missing"
+            message = f"`{service.label}` is not supported; it is ignored because no application uses it"
             report.warning(file, service.line, f"{service.id}.type", message)
         else:
-            report.note(file, service.line, service.id, "no application relates to this service")
+            report.note(file, service.line, service.id, "no application has a relationship to this service")
 
 
 def _note_missing_crons(applications: Sequence[Application], report: Report) -> None:
     for application in applications:
         if application.runtime == "php" and not application.crons:
-            report.note(application.file, 0, "crons", "there are no crons: Magento's own never run")
+            report.note(application.file, 0, "crons", "no crons are defined, so Magento's cron jobs will not run")

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``.trivet/cleaning.yaml``: what becomes of personal data when they leave production. Optional; `trivet sync` asks it.
+"""Parse the optional ``.trivet/cleaning.yaml``: how ``trivet sync`` sanitizes personal data from production.
 
-``like: magento`` begins with the rules in ``magento.yaml`` beside this module. Of those, a table or column that a
-database does not have is passed over; one that the project names itself must be there.
+``like: magento`` starts from the preset in ``magento.yaml``. Tables and columns of a preset are skipped if the database
+lacks them; those that the project lists itself must exist.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ FILE = ".trivet/cleaning.yaml"
 PRESETS: Mapping[str, Path] = {"magento": Path(__file__).with_name("magento.yaml")}
 TRUNCATE = "truncate"
 _ADDRESS = re.compile(r"[^\s@*]*@[^\s@*]+")
-"""A whole one, or that of a domain."""
+"""A full email address, or ``@domain``."""
 
 
 class Method(StrEnum):
-    """What becomes of a column's values. Equal ones stay equal, so that tables still fit together."""
+    """How a column is sanitized. Equal values get equal replacements, so joins still match."""
 
     EMAIL = "email"
     NAME = "name"
@@ -40,24 +40,24 @@ class Method(StrEnum):
 
 
 METHODS: Mapping[Method, str] = {
-    Method.EMAIL: "another address, at example.com",
-    Method.NAME: "another first name",
-    Method.PHONE: "another number, after +1 555",
-    Method.ADDRESS: "another street and number",
-    Method.IP: "an address of 192.0.2.0/24, which nobody has",
-    Method.HASH: "letters and digits that say nothing",
-    Method.TEXT: "the text, with e-mail addresses in it replaced",
-    Method.NULL: "nothing",
-    Method.KEEP: "what it is: takes a rule of `like` back",
+    Method.EMAIL: "a fake address at example.com",
+    Method.NAME: "a fake first name",
+    Method.PHONE: "a fake number that starts with +1 555",
+    Method.ADDRESS: "a fake street address",
+    Method.IP: "an address in the reserved range 192.0.2.0/24",
+    Method.HASH: "a meaningless string of letters and digits",
+    Method.TEXT: "the same text with email addresses replaced",
+    Method.NULL: "an empty value",
+    Method.KEEP: "the original value; overrides a rule from `like`",
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """Where a rule stands.
+    """Where a rule is defined.
 
     Attributes:
-        optional: it came by ``like``: what it is about need not be there.
+        optional: The rule comes from a preset, so its table or column need not exist.
     """
 
     file: str
@@ -68,12 +68,12 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class TableRule:
-    """What becomes of a table.
+    """How a table is sanitized.
 
     Attributes:
-        truncate: all rows go.
-        keep: condition that the rows fulfil which stay; empty for all.
-        columns: methods with their places, by column.
+        truncate: Delete all rows.
+        keep: SQL condition for the rows to retain; empty for all.
+        columns: Method and rule location by column name.
     """
 
     place: Place
@@ -84,16 +84,15 @@ class TableRule:
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """All that the file says.
+    """The parsed sanitization rules.
 
     Attributes:
-        tables: by name.
-        addresses: e-mail addresses that may stay: whole ones, or ``@`` and a domain.
-        kept: by table, the condition of those rows that the target keeps as its own has them; ``all`` for each.
-        settings: values of Magento's ``core_config_data`` in the target, by path; ``{url}`` is its main address.
-        after: commands of the application that follow in the target.
-        mounts: whose files are copied.
-        left_out: names of files and folders in them that are not, as ``tar`` has patterns.
+        addresses: Email addresses that may remain, either complete or as ``@domain``.
+        kept: By table, the SQL condition for rows that keep the target's values; ``all`` for every row.
+        settings: ``core_config_data`` values to set in the target, by path; ``{url}`` is its primary URL.
+        after: Application commands to run in the target afterwards.
+        mounts: Mounts to copy.
+        left_out: ``tar`` patterns for paths to exclude from those mounts.
     """
 
     tables: Mapping[str, TableRule] = field(default_factory=dict)
@@ -105,13 +104,13 @@ class Rules:
     left_out: tuple[str, ...] = ()
 
     def over(self, base: Rules) -> Rules:
-        """These, where they say something, and else those of a base."""
+        """Return ``base`` extended and overridden by these rules."""
         tables = dict(base.tables)
         for name, rule in self.tables.items():
-            below = tables.get(name)
-            if below is not None and not rule.truncate:
-                columns = {**below.columns, **rule.columns}
-                rule = replace(rule, keep=rule.keep or below.keep, columns=columns)
+            base_rule = tables.get(name)
+            if base_rule is not None and not rule.truncate:
+                columns = {**base_rule.columns, **rule.columns}
+                rule = replace(rule, keep=rule.keep or base_rule.keep, columns=columns)
             tables[name] = rule
         return Rules(
             tables=tables,
@@ -125,27 +124,22 @@ class Rules:
 
 
 def read_cleaning(table: Table | None, report: Report) -> Rules | None:
-    """The rules of a project; None where it has none. What is wrong is told.
-
-    Args:
-        table: the file's content; None when there is no file.
-        report: takes what is wrong.
-    """
+    """Parse the rules and add problems to ``report``. Return None if there is no file (``table`` is None)."""
     if table is None:
         return None
     top = Section(table, FILE, (), report)
-    own = _rules(top, optional=False)
+    rules = _rules(top, optional=False)
     name = top.text("like")
     if not name:
-        return own
+        return rules
     if name not in PRESETS:
-        top.error("like", f"there are no rules for `{name}`{near(name, PRESETS) or '; there are some for magento'}")
-        return own
-    return own.over(preset(name))
+        top.error("like", f"unknown preset `{name}`{near(name, PRESETS) or '; the only preset is magento'}")
+        return rules
+    return rules.over(preset(name))
 
 
 def preset(name: str) -> Rules:
-    """The rules that come with Trivet for an application."""
+    """Load one of Trivet's built-in rule sets."""
     path = PRESETS[name]
     report = Report()
     table = read(path.read_bytes(), path.name, report)
@@ -156,7 +150,7 @@ def preset(name: str) -> Rules:
 
 
 def _rules(top: Section, *, optional: bool) -> Rules:
-    # What nobody reads would leave personal data as they are, and `trivet sync` shows no warnings.
+    # Unknown keys are errors: a typo would leave personal data unsanitized, and `trivet sync` shows no warnings.
     top.only(CLEANING, strict=True)
     tables = top.section("tables")
     target = top.section("target")
@@ -176,24 +170,24 @@ def _rules(top: Section, *, optional: bool) -> Rules:
 
 
 def _addresses(top: Section) -> tuple[str, ...]:
-    found = tuple(address.strip() for address in top.texts("addresses"))
-    for address in found:
+    addresses = tuple(address.strip() for address in top.texts("addresses"))
+    for address in addresses:
         if not _ADDRESS.fullmatch(address):
             domain = address.removeprefix("*").removeprefix("@")
             hint = (
                 f"write `@{domain}` for the whole domain" if _ADDRESS.fullmatch(f"@{domain}") else "write name@domain"
             )
-            top.error("addresses", f"`{address}` is no address; {hint}")
-    return found
+            top.error("addresses", f"`{address}` is not a valid email address; {hint}")
+    return addresses
 
 
 def _table(tables: Section, name: str, *, optional: bool) -> TableRule:
     place = _place(tables, name, optional=optional)
     pair = tables.table.get(name)
     if pair is not None and isinstance(pair.value, Leaf):
-        word = as_text(pair.value)
-        if word != TRUNCATE:
-            tables.error(name, f"`{word}` is neither `{TRUNCATE}` nor a mapping with `columns` or `keep`")
+        value = as_text(pair.value)
+        if value != TRUNCATE:
+            tables.error(name, f"must be `{TRUNCATE}` or a mapping with `columns` or `keep`, not `{value}`")
         return TableRule(place, truncate=True)
     section = tables.section(name)
     section.only(CLEANING_TABLE, strict=True)
@@ -208,11 +202,11 @@ def _table(tables: Section, name: str, *, optional: bool) -> TableRule:
 
 
 def _method(columns: Section, name: str) -> Method:
-    # An unquoted null is YAML's own, and means the same.
-    word = columns.text(name) or Method.NULL
-    if word in list(Method):
-        return Method(word)
-    columns.error(name, f"`{word}` is no method{near(word, list(Method))}; there are {', '.join(Method)}")
+    # An unquoted `null` is parsed as an empty value and means the method `null`.
+    value = columns.text(name) or Method.NULL
+    if value in list(Method):
+        return Method(value)
+    columns.error(name, f"`{value}` is not a valid method{near(value, list(Method))}; use one of {', '.join(Method)}")
     return Method.NULL
 
 

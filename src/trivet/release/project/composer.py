@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes of a YAML file by libyaml, which the platform reads its files with, and three things that it lacks.
+"""Compose YAML nodes with libyaml, the parser that the platform uses, with three additions.
 
-- ``!php/const:\\PDO::X`` is a tag: ece-tools writes it so, also before a key.
-- A no-break space where a space belongs is told and read as one, so that the rest of the file is told, too.
-- Nesting has a limit, since reading goes down by recursion.
+- ``!php/const:\\PDO::X`` is accepted as a tag, also on keys, because ece-tools writes it that way.
+- A misplaced no-break space is reported and read as a space, so that the rest of the file is still checked.
+- Nesting depth is limited, because parsing is recursive.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from trivet.user_input import SPACES, UNSEEN
 CONSTANT_TAG = "!php/const"
 UNTAGGED = ""
 DEEPEST = 100
-"""Levels of keys and lists; a project has ten."""
+"""Maximum nesting depth; real projects use about ten levels."""
 _MISTAKEN = "".join((*SPACES, *UNSEEN))
 _CONSTANT = re.compile(rf"(?<![^\s\[{{,]){CONSTANT_TAG}:(?=\S)")
 _INDENTATION = re.compile(rf"[ {_MISTAKEN}]*[{_MISTAKEN}][ {_MISTAKEN}]*")
@@ -33,7 +33,7 @@ _AFTER_KEY = re.compile(rf"""(?P<key>\s*(?:- +)*(?:[\w./$-]+|"[^"]*"|'[^']*'):)(
 
 @dataclass(frozen=True)
 class Misplaced:
-    """A character that only looks as a space does, or that nobody sees, where a space or nothing belongs."""
+    """An invisible or space-like character in the indentation or after a key."""
 
     line: int
     column: int
@@ -41,28 +41,28 @@ class Misplaced:
 
 
 def respaced(text: str) -> tuple[str, list[Misplaced]]:
-    """The text with spaces in the indentation and after keys, and what stood there instead."""
-    found: list[Misplaced] = []
+    """Return the text with misplaced characters replaced by spaces or removed, and their positions."""
+    misplaced: list[Misplaced] = []
     if text.isascii():
-        return text, found
-    rows = text.split("\n")
-    for index, row in enumerate(rows):
-        if row.isascii():
+        return text, misplaced
+    lines = text.split("\n")
+    for index, line in enumerate(lines):
+        if line.isascii():
             continue
-        for match, group in ((_INDENTATION.match(row), 0), (_AFTER_KEY.match(row), "space")):
+        for match, group in ((_INDENTATION.match(line), 0), (_AFTER_KEY.match(line), "space")):
             if match is None:
                 continue
             start, end = match.span(group)
-            wrong = [at for at in range(start, end) if row[at] != " "]
-            found += [Misplaced(index + 1, at + 1, row[at]) for at in wrong[:1]]
+            columns = [column for column in range(start, end) if line[column] != " "]
+            misplaced += [Misplaced(index + 1, column + 1, line[column]) for column in columns[:1]]
             blanks = "".join(" " if character in SPACES else "" for character in match[group].replace(" ", "\u00a0"))
-            rows[index] = f"{row[:start]}{blanks}{row[end:]}"
+            lines[index] = f"{line[:start]}{blanks}{line[end:]}"
             break
-    return "\n".join(rows), found
+    return "\n".join(lines), misplaced
 
 
 class Loader(Composer, CParser, BaseResolver):
-    """Composes the nodes of one text. A scalar has the tag that is written, else :data:`UNTAGGED`."""
+    """YAML node composer without implicit tags: a scalar has its explicit tag or :data:`UNTAGGED`."""
 
     def __init__(self, text: str) -> None:
         CParser.__init__(self, _CONSTANT.sub(f"{CONSTANT_TAG} ", text))
@@ -71,17 +71,16 @@ class Loader(Composer, CParser, BaseResolver):
         self._depth = 0
 
     def resolve(self, kind: type[Node], value: Any, implicit: Any) -> str:
-        """The tag of a node that has none."""
         return UNTAGGED
 
     def compose_node(self, parent: Node | None, index: Any) -> Node | None:
-        """As the parent's, down to a limit."""
+        """Compose a node, enforcing the depth limit."""
         if not self.check_event(MappingStartEvent, SequenceStartEvent):
             return super().compose_node(parent, index)
         if self._depth == DEEPEST:
             event: Any = self.peek_event()
-            what = f"more than {DEEPEST} levels of keys and lists inside one another"
-            raise MarkedYAMLError(None, None, what, event.start_mark)
+            message = f"mappings and lists are nested more than {DEEPEST} levels deep"
+            raise MarkedYAMLError(None, None, message, event.start_mark)
         self._depth += 1
         try:
             return super().compose_node(parent, index)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Problems that only several files of a project show together, and that a build or deploy would run into."""
+"""Find problems that span several project files and would break a build or deploy."""
 
 from __future__ import annotations
 
@@ -22,34 +22,30 @@ def check_consistency(
     services_file: str,
     report: Report,
 ) -> None:
-    """Report them. The files must have no errors of their own.
+    """Report cross-file problems. Each file must already be valid on its own.
 
     Args:
-        directory: the root of the repository.
-        applications: with the endpoints of their relationships resolved.
-        services: of the project.
-        cores: names of the cores of each Solr, by its id.
-        services_file: path of ``services.yaml`` within the project.
-        report: takes the findings.
+        applications: Applications with resolved relationship endpoints.
+        cores: Solr core names by service id.
     """
     for application in applications:
         if application.runtime != "php":
             continue
         if not (directory / (inside(application.root) or ".")).is_dir():
-            # Not an error: the files that are stored with a release for rollbacks need not include this folder.
-            message = f"there is no folder `{application.root}`, so a build would fail; commit it"
+            # Not an error: the project files stored with a release for rollbacks may not include this directory.
+            message = f"directory `{application.root}` does not exist, so a build would fail; commit it"
             report.warning(application.file, 0, "source.root", message)
         _check_relationships(application, services, report)
         for cron in application.crons if len(applications) > 1 else ():
             if len(f"{application.name}-{cron.name}") > LONGEST_NAME:
-                limit = f"it and the application's name must fit into {LONGEST_NAME - 1} characters"
+                limit = f"the cron and application names together must be at most {LONGEST_NAME - 1} characters"
                 message = f"unless `{application.name}` is the main application, {limit}; shorten it"
                 report.warning(application.file, 0, f"crons.{cron.name}", message)
     owners: dict[str, str] = {}
     for service in services:
         for core in cores.get(service.id, ()):
             if (owner := owners.setdefault(core, service.id)) != service.id:
-                message = f"`{owner}` also has a core `{core}`, and nodes have one Solr for both; rename one core"
+                message = f"`{owner}` also has a core `{core}`, and both use one Solr on the nodes; rename one core"
                 report.warning(services_file, service.line, f"{service.id}.configuration.cores", message)
 
 
@@ -68,5 +64,5 @@ def _check_relationships(application: Application, services: Sequence[Service], 
         for schema in schemas or [DEFAULT_SCHEMA]:
             name = "_".join([*prefix, *([] if schema == DEFAULT_SCHEMA else [schema])])
             if len(name) > LONGEST_DATABASE_NAME:
-                message = f"the database name `{name}` has more than {LONGEST_DATABASE_NAME} characters"
+                message = f"the database name `{name}` is longer than {LONGEST_DATABASE_NAME} characters"
                 report.error(application.file, item.line, key, f"{message}; shorten one of its parts")

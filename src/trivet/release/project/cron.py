@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cron specifications as the platform takes them: five fields, ``0/5`` and names of days and months, ``H``."""
+"""Validate and expand the platform's cron expressions: five fields, with ``0/5``, day and month names, and ``H``."""
 
 from __future__ import annotations
 
@@ -25,29 +25,29 @@ SHORT = {
     "@midnight": "0 0 * * *",
     "@hourly": "0 * * * *",
 }
-"""What crontab(5) has short words for."""
+"""The crontab(5) shortcuts. The platform rejects them, so the error suggests the equivalent."""
 LEAP_YEAR = 2000
 _PART = re.compile(r"^(?P<first>\*|h(?:\(\d+-\d+\))?|\w+)(?:-(?P<last>\w+))?(?:/(?P<step>\d+))?$")
 
 
 def problem(spec: str) -> str | None:
-    """What is wrong with a specification, as a sentence; None when nothing is."""
+    """Return an error message for an invalid cron expression, or None if it is valid."""
     parts = spec.split()
     if spec.startswith("@"):
-        meant = SHORT.get(spec.strip().lower())
-        return f"`{spec}` is no specification of the platform" + (f"; write `{meant}`" if meant else "")
+        equivalent = SHORT.get(spec.strip().lower())
+        return f"`{spec}` is not supported in a cron expression" + (f"; write `{equivalent}`" if equivalent else "")
     if len(parts) != len(FIELDS):
         count = {4: "four", 6: "six", 7: "seven"}.get(len(parts), str(len(parts)))
-        return f"{count} fields; a cron specification has five, and nothing runs more often than once a minute"
+        return f"a cron expression must have five fields, not {count}; the shortest interval is one minute"
     for text, (name, low, high) in zip(parts, FIELDS, strict=True):
         for part in text.split(","):
             if not _fits(part.lower(), low, high):
-                return f"`{part}` is no {name}; it is from {low} to {high}, or a list, a range or a step of these"
+                return f"`{part}` is not a valid {name}; use a value from {low} to {high}, or a list, range or step"
     return None
 
 
 def warning(spec: str) -> str | None:
-    """Why a valid specification does not run as written; None when it does."""
+    """Return a warning if a valid expression would not run as written, otherwise None."""
     for text, (name, low, high) in zip(spec.lower().split(), FIELDS, strict=True):
         for first in (part.partition("/")[0] for part in text.split(",")):
             bounds = re.fullmatch(r"h\((\d+)-(\d+)\)", first)
@@ -73,52 +73,50 @@ def _fits(part: str, low: int, high: int) -> bool:
 
 
 def times(spec: str, seed: str) -> tuple[tuple[int, ...], ...]:
-    """The minutes, hours, days of the month, months and days of the week (0 is Sunday) of a valid specification.
+    """Return the minutes, hours, days of the month, months and weekdays (0 is Sunday) of a valid expression.
 
-    Args:
-        spec: five fields.
-        seed: what ``H`` is drawn from, so that it is the same for one cron and spread over many.
+    ``H`` is derived from a hash of ``seed``, so it is stable for one cron and spread out across crons.
     """
-    found = [_numbers(text, low, high, seed) for text, (_, low, high) in zip(spec.split(), FIELDS, strict=True)]
-    # Sunday is 0 and 7.
-    found[-1] = {number % 7 for number in found[-1]}
-    return tuple(tuple(sorted(numbers)) for numbers in found)
+    fields = [_numbers(text, low, high, seed) for text, (_, low, high) in zip(spec.split(), FIELDS, strict=True)]
+    # Both 0 and 7 mean Sunday.
+    fields[-1] = {number % 7 for number in fields[-1]}
+    return tuple(tuple(sorted(numbers)) for numbers in fields)
 
 
 def any_day(spec: str) -> bool:
-    """Whether a day that fits one of both day fields is enough: both are restricted (crontab(5))."""
+    """Return whether both day fields are restricted, in which case a day need only match one (crontab(5))."""
     parts = spec.split()
     return not parts[2].startswith("*") and not parts[4].startswith("*")
 
 
 def _numbers(text: str, low: int, high: int, seed: str) -> set[int]:
-    found: set[int] = set()
+    numbers: set[int] = set()
     for part in text.lower().split(","):
         match = _PART.match(part)
         assert match is not None, f"{part} was checked"
         if match["first"].startswith("h"):
-            found |= _drawn(match["first"], match["step"], low, 6 if high == 7 else high, seed)
+            numbers |= _drawn(match["first"], match["step"], low, 6 if high == 7 else high, seed)
         else:
-            found |= _range(match, low, high)
-    return found
+            numbers |= _range(match, low, high)
+    return numbers
 
 
 def _drawn(first: str, step: str | None, low: int, high: int, seed: str) -> set[int]:
-    """What ``H``, ``H(2-9)`` and ``H/5`` stand for."""
+    """Expand ``H``, ``H(2-9)`` or ``H/5``."""
     bounds = re.fullmatch(r"h\((\d+)-(\d+)\)", first)
-    begin, end = (int(bounds[1]), int(bounds[2])) if bounds else (low, high)
-    room = end - begin + 1 or 1
-    drawn = begin + zlib.crc32(seed.encode()) % (min(int(step), room) if step else room)
-    return set(range(drawn, end + 1, int(step))) if step else {drawn}
+    start, end = (int(bounds[1]), int(bounds[2])) if bounds else (low, high)
+    span = end - start + 1 or 1
+    chosen = start + zlib.crc32(seed.encode()) % (min(int(step), span) if step else span)
+    return set(range(chosen, end + 1, int(step))) if step else {chosen}
 
 
 def _range(match: re.Match[str], low: int, high: int) -> set[int]:
     names = MONTHS if high == 12 else DAYS if high == 7 else {}
     first, last = match["first"], match["last"]
-    begin = low if first == "*" else _number(first, names)
-    # `0/5` begins at 0 and goes on to the end, as `*/5` does.
-    end = high if first == "*" or (match["step"] and last is None) else begin
-    return set(range(begin, (_number(last, names) if last else end) + 1, int(match["step"] or 1)))
+    start = low if first == "*" else _number(first, names)
+    # `0/5` starts at 0 and continues to the maximum, like `*/5`.
+    end = high if first == "*" or (match["step"] and last is None) else start
+    return set(range(start, (_number(last, names) if last else end) + 1, int(match["step"] or 1)))
 
 
 def _number(word: str, names: dict[str, int]) -> int:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where the files of a project lie, and what they say."""
+"""Locate and load project files."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PREFIXES = (".magento", ".platform")
 
 
 def prefix_of(directory: Path) -> str:
-    """``.magento`` or ``.platform``, whichever the project uses."""
+    """Return ``.magento`` or ``.platform``, whichever the project uses."""
     used = (
         prefix for prefix in PREFIXES if (directory / prefix).is_dir() or (directory / f"{prefix}.app.yaml").is_file()
     )
@@ -22,43 +22,43 @@ def prefix_of(directory: Path) -> str:
 
 
 def value_of(directory: Path, name: str, report: Report) -> Value | None:
-    """What a file says; None when it is not there or cannot be read, which is told."""
+    """Load a YAML file; return None if it is missing or unreadable. Read errors are added to ``report``."""
     path = directory / name
     try:
         if path.is_file():
             return read_any(path.read_bytes(), name, report)
-    except OSError as problem:
-        report.error(name, 0, "", f"cannot be read: {problem.strerror}")
+    except OSError as error:
+        report.error(name, 0, "", f"cannot be read: {error.strerror}")
         return None
     if path.with_suffix(".yml").is_file():
-        report.error(name, 0, "", f"is not there, and nobody reads {path.stem}.yml; rename it to {path.name}")
+        report.error(name, 0, "", f"is missing, and {path.stem}.yml is not read; rename that file to {path.name}")
     return None
 
 
 def table_of(directory: Path, name: str, report: Report) -> Table | None:
-    """The mapping that a file has; None when it is not there, says nothing, or cannot be read."""
+    """Load a YAML file that contains a mapping; return None if it is missing, empty or unreadable."""
     return mapping(value_of(directory, name, report), name, report)
 
 
 def was_read(name: str, report: Report) -> bool:
-    """Whether nothing is wrong with a file as a whole; else what is missing in it is a consequence."""
+    """Return whether a file has no file-level error. If it has one, missing keys are not worth reporting."""
     return not any(finding.file == name and not finding.key for finding in report.errors)
 
 
 def php_ini(root: str) -> str:
-    """The file with PHP's settings of an application, by the root of its code."""
+    """Return the path of php.ini for the application at ``root``."""
     return f"{root.strip('/')}/php.ini".lstrip("/")
 
 
 def check_php_ini(directory: Path, name: str, report: Report) -> None:
-    """Tell a file that is no text in UTF-8, and sizes that PHP misreads."""
+    """Report a php.ini that is not UTF-8 text or has sizes that PHP misreads."""
     path = directory / name
     try:
         text = decoded(path.read_bytes()) if path.is_file() else ""
-    except NoTextError as problem:
-        report.error(name, problem.line, "", problem.what)
-    except OSError as problem:
-        report.error(name, 0, "", f"cannot be read: {problem.strerror}")
+    except NoTextError as error:
+        report.error(name, error.line, "", error.what)
+    except OSError as error:
+        report.error(name, 0, "", f"cannot be read: {error.strerror}")
     else:
         for number, line in enumerate(text.split("\n"), 1):
             key, _, value = line.partition(";")[0].partition("=")

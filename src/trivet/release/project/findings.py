@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong with a file: the file, the line, the key and a sentence."""
+"""Findings about project files, each with a file, line, key and message."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from trivet.user_input import near as near
 
 @dataclass(frozen=True, order=True)
 class ProjectFinding:
-    """One error, warning or note. Orders by file and line.
+    """An error, warning or note. Sorts by file and line.
 
     Attributes:
-        file: path within the project, with slashes.
-        line: from 1; 0 when the whole file is meant.
-        key: path of the key, its parts joined by dots; empty when no key is meant.
-        message: one sentence for whoever edits the file.
+        file: POSIX path within the project.
+        line: Line number, starting at 1; 0 for the whole file.
+        key: Dotted key path; empty if the finding is not about a key.
+        message: Description of the problem.
     """
 
     file: str
@@ -27,37 +27,28 @@ class ProjectFinding:
 
     @property
     def text(self) -> str:
-        """In one line."""
-        place = f"{self.file}:{self.line}" if self.line else self.file
-        return f"{place}: {self.key}: {self.message}" if self.key else f"{place}: {self.message}"
+        """The finding as one line: ``file:line: key: message``."""
+        location = f"{self.file}:{self.line}" if self.line else self.file
+        return f"{location}: {self.key}: {self.message}" if self.key else f"{location}: {self.message}"
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return asdict(self)
 
 
 @dataclass
 class Report:
-    """Collects what is found, so that everything is told at once.
-
-    Attributes:
-        errors: the project cannot be deployed.
-        warnings: it can, and something is probably not meant.
-        notes: worth knowing; nothing to mend.
-    """
+    """Collects findings so that they can all be reported at once. Only errors prevent a deploy."""
 
     errors: list[ProjectFinding] = field(default_factory=list)
     warnings: list[ProjectFinding] = field(default_factory=list)
     notes: list[ProjectFinding] = field(default_factory=list)
 
     def error(self, file: str, line: int, key: str, message: str) -> None:
-        """Add an error."""
         self.errors.append(ProjectFinding(file, line, key, message))
 
     def warning(self, file: str, line: int, key: str, message: str) -> None:
-        """Add a warning."""
         self.warnings.append(ProjectFinding(file, line, key, message))
 
     def note(self, file: str, line: int, key: str, message: str) -> None:
-        """Add a note."""
         self.notes.append(ProjectFinding(file, line, key, message))

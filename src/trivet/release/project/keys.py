@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every key of the files: what it is for and what becomes of it. Check and reference are made of it.
+"""The keys of all project files, used both for validation and to generate the reference documentation.
 
-A key that stands in no group is nobody's: the check warns and names a near one.
+A key that is not listed here produces a warning that suggests a similar key.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from enum import StrEnum
 
 
 class Use(StrEnum):
-    """What becomes of a key."""
+    """Whether Trivet supports a key."""
 
     SERVED = "served"
     IGNORED = "ignored, with a warning"
@@ -20,14 +20,12 @@ class Use(StrEnum):
 
 @dataclass(frozen=True)
 class Key:
-    """One key.
+    """A key of a project file.
 
     Attributes:
-        name: as it is written.
-        what: for a reader, without a full stop.
-        use: what becomes of it.
-        refused: what is an error; empty when only a wrong type is.
-        instead: for an ignored key, what applies in its place; part of the warning.
+        what: Description for the reference, without a final period.
+        refused: Values that are errors, apart from a wrong type.
+        instead: For an ignored key, the alternative that the warning mentions.
     """
 
     name: str
@@ -42,7 +40,7 @@ class Group:
     """The keys of one mapping.
 
     Attributes:
-        path: keys that lead to it, joined by dots; ``*`` stands for a name of the project's own; empty at the top.
+        path: Dotted path of the mapping, with ``*`` for a user-defined name; empty for the top level.
     """
 
     path: str
@@ -50,7 +48,6 @@ class Group:
 
 
 def names(keys: Iterable[Key]) -> tuple[str, ...]:
-    """The names of keys."""
     return tuple(key.name for key in keys)
 
 
@@ -59,73 +56,80 @@ def _ignored(name: str, what: str, instead: str = "", refused: str = "") -> Key:
 
 
 _JOB_NAME = "a name that is not 1 to 64 letters, digits, `_` and `-`"
-_NODE_SIZE = "the size of the environment decides"
-_QUOTA = "quota of its container in a branch environment, in megabytes; nodes have none"
+_NODE_SIZE = "the environment's size determines this"
+_QUOTA = "disk quota in megabytes in a branch environment; nodes have no quota"
 
 APPLICATION = (
-    Key("name", "the application's name, which routes refer to", refused="a missing one, a duplicate, one too long"),
-    Key("type", "`<runtime>:<version>`", refused="a missing one, a runtime that is not served"),
-    Key("build", "how it is built"),
-    Key("dependencies", "global packages of the build, under `php` and `nodejs`", refused="one without a version"),
-    Key("runtime", "extensions of PHP"),
-    Key("relationships", "names of the endpoints that it uses", refused="one that leads nowhere"),
+    Key("name", "application name, used by routes", refused="missing, duplicate or too long"),
+    Key("type", "`<runtime>:<version>`", refused="missing, or an unsupported runtime"),
+    Key("build", "build settings"),
+    Key("dependencies", "global build tools, under `php` and `nodejs`", refused="a package without a version"),
+    Key("runtime", "PHP extensions"),
+    Key("relationships", "service endpoints that the application uses, by name", refused="an unknown target"),
     Key("disk", _QUOTA, refused="less than 128"),
-    Key("mounts", "folders that stay writable", refused="one that leads out, one inside of another kind"),
-    Key("hooks", "commands of build and deploy"),
-    Key("crons", "commands that run at times", refused=_JOB_NAME),
-    Key("workers", "commands that run all the time", refused=_JOB_NAME),
-    Key("variables", "environment variables and settings of PHP"),
-    Key("web", "what is sent and what runs"),
-    _ignored("access", "who may log in", "the inventory grants access"),
-    _ignored("size", "how large its container is", _NODE_SIZE),
-    Key("timezone", "by which its crons are due; UTC without it", refused="what is no time zone"),
-    Key("source", "the folder that it is built from"),
-    Key("additional_hosts", "names for addresses", Use.IGNORED),
-    Key("firewall", "where it may connect to", Use.IGNORED),
-    Key("operations", "commands that are run by name", Use.IGNORED),
+    Key("mounts", "writable directories", refused="outside the application, or nested in a mount of another source"),
+    Key("hooks", "build and deploy commands"),
+    Key("crons", "scheduled commands", refused=_JOB_NAME),
+    Key("workers", "commands that run continuously", refused=_JOB_NAME),
+    Key("variables", "environment variables and PHP settings"),
+    Key("web", "how HTTP requests are served"),
+    _ignored("access", "who can log in", "the inventory grants access"),
+    _ignored("size", "container size", _NODE_SIZE),
+    Key("timezone", "time zone of the cron schedules; default: UTC", refused="an unknown time zone"),
+    Key("source", "location of the source code"),
+    Key("additional_hosts", "extra host name mappings", Use.IGNORED),
+    Key("firewall", "outbound firewall rules", Use.IGNORED),
+    Key("operations", "named commands to run on demand", Use.IGNORED),
     Key("preflight", "checks for known vulnerabilities", Use.IGNORED),
-    Key("resources", "how many containers it has", Use.IGNORED),
+    Key("resources", "number of containers", Use.IGNORED),
 )
-BUILD = (Key("flavor", "`none`, or `composer`, which installs before the hook", refused="another"),)
+BUILD = (Key("flavor", "`none`, or `composer` to install packages before the build hook", refused="any other value"),)
 RUNTIME = (
-    Key("extensions", "of PHP, that are added"),
-    Key("disabled_extensions", "of PHP, that are taken away"),
-    _ignored("sizing_hints", "memory of a request", _NODE_SIZE),
+    Key("extensions", "PHP extensions to enable"),
+    Key("disabled_extensions", "PHP extensions to disable"),
+    _ignored("sizing_hints", "memory per request", _NODE_SIZE),
 )
-EXTENSION = (Key("name", "an extension, in the long form"), _ignored("configuration", "of it", "use `variables.php`"))
+EXTENSION = (
+    Key("name", "extension name, in the long form"),
+    _ignored("configuration", "extension settings", "use `variables.php`"),
+)
 PHP_DEPENDENCIES = (
-    Key("require", "the packages, in the long form"),
-    _ignored("repositories", "where they come from", "require the package in `composer.json`"),
+    Key("require", "packages, in the long form"),
+    _ignored("repositories", "Composer repositories", "require the package in `composer.json`"),
 )
 RELATIONSHIP = (
-    Key("service", "id of a service, or another application"),
-    Key("endpoint", "its default one without it"),
+    Key("service", "service id or application name"),
+    Key("endpoint", "endpoint name; default: the service's first endpoint"),
 )
 MOUNT = (
-    Key("source", "`shared` for all nodes; `local`, `instance`, `storage`, `tmp`, `service`", refused="another"),
-    Key("source_path", "folder within the source", refused="one that leads out"),
-    Key("service", "id of a network storage; the shared volume takes its place, with a warning"),
+    Key(
+        "source",
+        "`shared` (by all nodes), `local`, `instance`, `storage`, `tmp` or `service`",
+        refused="any other value",
+    ),
+    Key("source_path", "directory within the source", refused="a path outside the source"),
+    Key("service", "id of a network storage service; the shared volume is used instead, with a warning"),
 )
 HOOKS = (
-    Key("build", "after the dependencies, without services; the code is writable"),
-    Key("deploy", "on one node, before traffic; the code is read-only"),
-    Key("post_deploy", "on one node, with traffic"),
+    Key("build", "runs after dependencies are installed, without services; the code is writable"),
+    Key("deploy", "runs on one node before the release gets traffic; the code is read-only"),
+    Key("post_deploy", "runs on one node after the release gets traffic"),
 )
 CRON = (
-    Key("spec", "five fields; `0/5`, names and `H` too", refused="a missing one, one that never runs"),
-    Key("cmd", "what runs", refused="neither this nor `commands.start`"),
-    Key("commands", "the newer spelling: `commands.start`"),
-    Key("shutdown_timeout", "seconds from SIGTERM to SIGKILL"),
-    Key("timeout", "longest time in seconds", refused="more than 86400"),
+    Key("spec", "five-field cron expression; supports `0/5`, names and `H`", refused="missing, or never runs"),
+    Key("cmd", "command to run", refused="neither this nor `commands.start` is set"),
+    Key("commands", "`commands.start` is the newer form of `cmd`"),
+    Key("shutdown_timeout", "seconds between SIGTERM and SIGKILL"),
+    Key("timeout", "maximum run time in seconds", refused="more than 86400"),
 )
 CRON_COMMANDS = (
-    Key("start", "what runs"),
-    Key("stop", "what ends it; here that is SIGTERM", Use.IGNORED),
+    Key("start", "command to run"),
+    Key("stop", "stop command; Trivet sends SIGTERM instead", Use.IGNORED),
 )
 WORKER = (
-    Key("commands", "`commands.start` is what runs", refused="a missing one"),
+    Key("commands", "holds the worker's command, `commands.start`", refused="missing"),
     *(
-        Key(name, "as the application's", Use.IGNORED)
+        Key(name, "per-worker override of the application's setting", Use.IGNORED)
         for name in (
             "size",
             "disk",
@@ -140,155 +144,165 @@ WORKER = (
     ),
 )
 WORKER_COMMANDS = (
-    Key("start", "what runs"),
-    *(Key(name, "what runs beside that", Use.IGNORED) for name in ("pre_start", "post_start")),
+    Key("start", "command to run"),
+    *(Key(name, "commands before and after the start", Use.IGNORED) for name in ("pre_start", "post_start")),
 )
 VARIABLES = (
     Key("env", "environment variables", refused="an invalid name, a value above 128 KiB"),
-    Key("php", "settings of PHP", refused="an invalid name, a value with a control character or `${`"),
+    Key("php", "PHP settings", refused="an invalid name, a value with a control character or `${`"),
 )
 WEB = (
-    Key("locations", "what answers for which paths", refused="one that begins without a slash"),
-    _ignored("commands", "the program that handles requests", "PHP-FPM handles them"),
-    _ignored("upstream", "how that program is reached", "nginx uses a socket of PHP-FPM"),
-    Key("document_root", "older spelling of a location's root", Use.IGNORED),
-    Key("passthru", "older spelling of a location's passthru", Use.IGNORED),
+    Key("locations", "request handling by URL path prefix", refused="a prefix without a leading slash"),
+    _ignored("commands", "the program that handles requests", "PHP-FPM handles all requests"),
+    _ignored("upstream", "how to connect to that program", "nginx uses a PHP-FPM socket"),
+    Key("document_root", "deprecated form of a location's `root`", Use.IGNORED),
+    Key("passthru", "deprecated form of a location's `passthru`", Use.IGNORED),
 )
 ANSWERS = (
-    Key("passthru", "what answers for a missing or refused file", refused="a group that its rule does not have"),
-    Key("index", "files that answer for a folder", refused="a `$`, a control character"),
-    Key("expires", "how long a static answer may be kept; -1 for no header", refused="what is no duration"),
-    Key("scripts", "whether PHP files run"),
-    Key("allow", "whether files are sent"),
-    Key("headers", "of static answers", refused="a `$`, a control character"),
-    Key("request_buffering", "whether a request is read to its end first, and how large it may be"),
+    Key("passthru", "fallback for a missing or denied file", refused="a capture group that the rule does not define"),
+    Key("index", "index files for a directory", refused="a `$`, a control character"),
+    Key("expires", "cache lifetime of static files; -1 for no header", refused="an invalid duration"),
+    Key("scripts", "whether PHP files are executed"),
+    Key("allow", "whether static files are served"),
+    Key("headers", "response headers for static files", refused="a `$`, a control character"),
+    Key("request_buffering", "request buffering and size limit"),
 )
 REQUEST_BUFFERING = (
-    Key("enabled", "whether a request is read to its end before the application gets it"),
-    Key("max_request_size", "as nginx writes it: `250m`"),
+    Key("enabled", "whether the whole request is read before it is passed to the application"),
+    Key("max_request_size", "in nginx syntax, such as `250m`"),
 )
 LOCATION = (
-    Key("root", "folder of the files; takes the place of the location's prefix", refused="one that leads out"),
+    Key("root", "directory that the location's prefix maps to", refused="a path outside the application"),
     *ANSWERS,
-    Key("rules", "the same keys by a regular expression (PCRE) over the whole path; the first that matches counts"),
+    Key("rules", "overrides of these keys by regular expression (PCRE) on the whole path; the first match applies"),
 )
 SOURCE = (
-    Key("root", "the folder that the application is built from"),
-    Key("operations", "commands that change the source", Use.IGNORED),
+    Key("root", "directory that the application is built from"),
+    Key("operations", "commands that modify the source code", Use.IGNORED),
 )
 
 SERVICE = (
-    Key("type", "`<family>:<version>`", refused="an unknown family; at a deploy also a newer version than there is"),
+    Key(
+        "type", "`<family>:<version>`", refused="an unknown family; in a deploy, a version newer than the installed one"
+    ),
     Key("disk", _QUOTA, refused="less than 128"),
-    Key("configuration", "what is in it, and who may enter"),
-    Key("relationships", "of a Varnish: the application that its routes lead to"),
-    Key("size", "how large its container is", Use.IGNORED),
-    Key("resources", "how large its container is", Use.IGNORED),
+    Key("configuration", "service-specific settings, such as schemas and endpoints"),
+    Key("relationships", "Varnish: the application behind it"),
+    Key("size", "container size", Use.IGNORED),
+    Key("resources", "container size", Use.IGNORED),
 )
 
 CONFIGURATION = (
-    Key("schemas", "databases of a MySQL; `main` without it"),
-    Key("endpoints", "ways into it, by name"),
-    Key("properties", "settings of a MySQL; the inventory decides them, so each is ignored with a warning"),
-    _ignored("plugins", "of a search engine", "it has only the modules of its package"),
-    _ignored("maxmemory_policy", "of a Redis", "set `redis_cache_policy` in the inventory"),
-    _ignored("vcl", "of a Varnish", "the page cache has its own VCL"),
-    Key("vhosts", "of a RabbitMQ, which has one for the application", Use.IGNORED),
-    Key("cores", "of a Solr, by name; `collection1` without it", refused="several without `endpoints`"),
-    Key("configsets", "of a Solr: `!archive FOLDER` by name", refused="a folder without `solrconfig.xml`"),
-    Key("core_config", "of a Solr with one core: `!archive FOLDER`", refused="the same; beside `cores`"),
+    Key("schemas", "MySQL: database names; default: `main`"),
+    Key("endpoints", "endpoints by name"),
+    Key("properties", "MySQL: server settings; ignored with a warning, because the inventory sets them"),
+    _ignored("plugins", "search engine plugins", "only the modules in the engine's package are available"),
+    _ignored("maxmemory_policy", "Redis eviction policy", "set `redis_cache_policy` in the inventory"),
+    _ignored("vcl", "Varnish configuration", "the page cache has its own VCL"),
+    Key("vhosts", "RabbitMQ virtual hosts; the application gets exactly one", Use.IGNORED),
+    Key("cores", "Solr: cores by name; default: `collection1`", refused="several cores without `endpoints`"),
+    Key("configsets", "Solr: `!archive DIRECTORY` by name", refused="a directory without `solrconfig.xml`"),
+    Key("core_config", "Solr with one core: `!archive DIRECTORY`", refused="no `solrconfig.xml`; used with `cores`"),
 )
 SOLR_CORE = (
-    Key("conf_dir", "`!archive FOLDER`; Solr's `_default` without it", refused="a folder without `solrconfig.xml`"),
-    Key("core_properties", "lines of `core.properties`", refused="`name`, `dataDir` and the like; a missing configset"),
+    Key("conf_dir", "`!archive DIRECTORY`; default: Solr's `_default`", refused="a directory without `solrconfig.xml`"),
+    Key(
+        "core_properties",
+        "lines of `core.properties`",
+        refused="reserved properties such as `name`; an unknown configset",
+    ),
 )
-SOLR_ENDPOINT = (Key("core", "of a Solr: the core of its relationship", refused="one that is not there"),)
+SOLR_ENDPOINT = (Key("core", "Solr: the endpoint's core", refused="an unknown core"),)
 PROPERTIES = (_ignored("max_allowed_packet", "megabytes", refused="not 1 to 100"), _ignored("*", "other settings"))
 ENDPOINT = (
-    Key("default_schema", "the database of its relationship", refused="one that is not there"),
-    Key("privileges", "`admin`, `rw` or `ro` by schema", refused="a schema or a right that is not there"),
+    Key("default_schema", "the endpoint's default database", refused="an unknown schema"),
+    Key("privileges", "`admin`, `rw` or `ro` by schema", refused="an unknown schema or privilege"),
 )
 
 ROUTE = (
-    Key("type", "`upstream` or `redirect`", refused="another; only redirects"),
+    Key("type", "`upstream` or `redirect`", refused="any other value; all routes are redirects"),
     Key(
         "upstream",
         "`<application>:http`, or a Varnish service in front of one",
-        refused="an application that is not there",
+        refused="an unknown application",
     ),
-    Key("to", "where a redirect leads", refused="a missing one; a loop"),
-    Key("redirects", "of single paths"),
-    Key("primary", "the route that base URLs are taken from", refused="a second one"),
-    Key("id", "a name for the routes variable"),
-    Key("attributes", "values for the routes variable"),
-    Key("cache", "how answers are kept before the application; `false` for not at all"),
-    Key("ssi", "whether pages include others"),
+    Key("to", "redirect target", refused="missing; a redirect loop"),
+    Key("redirects", "redirects for individual paths"),
+    Key("primary", "use this route for base URLs", refused="more than one primary route"),
+    Key("id", "route identifier in `MAGENTO_CLOUD_ROUTES`"),
+    Key("attributes", "custom values in `MAGENTO_CLOUD_ROUTES`"),
+    Key("cache", "HTTP cache in front of the application; `false` disables it"),
+    Key("ssi", "server-side includes"),
     _ignored("tls", "HSTS and client certificates", "for HSTS, set `haproxy_hsts_seconds` in the inventory"),
-    _ignored("sticky", "whether a client keeps its node", "all nodes share the sessions"),
+    _ignored("sticky", "sticky sessions", "all nodes share the sessions"),
 )
 CACHE = (
-    Key("enabled", "whether anything is kept; `true` where `cache` is a mapping, `false` without `cache`"),
-    Key("default_ttl", "seconds for an answer without `Cache-Control`; 0 keeps none of them", refused="less than 0"),
-    Key(
-        "cookies",
-        "that an answer depends on: names, or `/expressions/`; with `*` who has any gets no kept answer",
-    ),
-    Key("headers", "that an answer depends on", refused="`Cookie`, `Accept-Encoding`, those of a connection"),
+    Key("enabled", "whether responses are cached; default: `true` if `cache` is a mapping, `false` without `cache`"),
+    Key("default_ttl", "seconds to cache a response without `Cache-Control`; 0 for never", refused="less than 0"),
+    Key("cookies", "cookie names or `/patterns/` in the cache key; with `*`, any cookie bypasses the cache"),
+    Key("headers", "request headers in the cache key", refused="`Cookie`, `Accept-Encoding`, hop-by-hop headers"),
 )
-SSI = (Key("enabled", "whether nginx carries out the SSI commands of HTML pages"),)
-REDIRECTS = (Key("expires", "of all of them", refused="what is no duration"), Key("paths", "the redirects by path"))
+SSI = (Key("enabled", "whether nginx processes SSI commands in HTML pages"),)
+REDIRECTS = (
+    Key("expires", "default cache lifetime of the redirects", refused="an invalid duration"),
+    Key("paths", "redirects by path"),
+)
 REDIRECT = (
-    Key("to", "a path or URL", refused="a missing one"),
-    Key("regexp", "the path is a regular expression (PCRE)"),
-    Key("prefix", "deeper paths are redirected, too"),
-    Key("append_suffix", "what follows the prefix is kept"),
-    Key("code", "302 without it", refused="another than 301, 302, 307, 308"),
-    Key("expires", "how long the answer may be kept", refused="what is no duration"),
+    Key("to", "target path or URL", refused="missing"),
+    Key("regexp", "treat the path as a regular expression (PCRE)"),
+    Key("prefix", "also redirect paths below this one"),
+    Key("append_suffix", "append the rest of the path to the target"),
+    Key("code", "HTTP status code; default: 302", refused="anything but 301, 302, 307 and 308"),
+    Key("expires", "cache lifetime of the redirect", refused="an invalid duration"),
 )
 
 STAGES_FILE = (
-    Key("stage", "variables by stage; ece-tools reads them", refused="an unknown variable, stage, type or value"),
-    Key("log", "where ece-tools logs to"),
-    Key("system", "other names for ece-tools' inputs"),
+    Key("stage", "ece-tools variables by stage", refused="an unknown variable, stage, type or value"),
+    Key("log", "ece-tools log handlers"),
+    Key("system", "ece-tools system settings"),
 )
-SYSTEM = (Key("variables", "other names for environment variables"),)
-LOGS = tuple(Key(name, "as ece-tools has it") for name in ("slack", "email", "syslog", "syslog_udp", "gelf"))
+SYSTEM = (Key("variables", "alternative names of the environment variables that ece-tools reads"),)
+LOGS = tuple(
+    Key(name, "log handler, passed to ece-tools") for name in ("slack", "email", "syslog", "syslog_udp", "gelf")
+)
 SYSTEM_VARIABLES = tuple(
-    Key(name, "the variable that ece-tools reads instead")
+    Key(name, "name of the variable to read instead of the default")
     for name in ("ENV_RELATIONSHIPS", "ENV_ROUTES", "ENV_VARIABLES", "ENV_APPLICATION", "ENV_ENVIRONMENT")
 )
 
-OWN = (Key("applications", "by name", refused="one that is not there"),)
+OWN = (Key("applications", "settings by application name", refused="an unknown application"),)
 OWN_APPLICATION = (
-    Key("health_page", "path that a node must answer with 200; `/health_check.php`", refused="one without a slash"),
-    Key("warm_up", 'pages that are asked before traffic; `["/"]`', refused="one without a slash"),
-    Key("hold", "whether requests wait: `auto` (default), `always`, `never`, or a command (exit 0: no, 2: yes)"),
+    Key("health_page", "path that must return 200; default: `/health_check.php`", refused="no leading slash"),
+    Key("warm_up", 'pages to request before a release gets traffic; default: `["/"]`', refused="no leading slash"),
+    Key("hold", "hold requests in a deploy: `auto` (default), `always`, `never`, or a command (exit 0: no, 2: yes)"),
     Key("nodejs", "Node.js version of the build; overrides `.nvmrc` and `engines.node`"),
     Key("static", "built-in recipe: `auto` (default), or `deploy` to generate static content with the database"),
     Key("stores", "built-in recipe: store view code by host name; `website:CODE` for a website"),
     Key("env", "built-in recipe: values that are merged into `env.php` last"),
-    Key("public", "starts of paths that a Magento serves although they count as private", refused="`/`, a pattern"),
+    Key("public", "URL path prefixes to serve although Magento treats them as private", refused="`/`, a pattern"),
 )
 
 CLEANING = (
-    Key("like", "rules to begin with: `magento`", refused="others"),
-    Key("tables", "by name: `truncate`, or a mapping", refused="one that is not there"),
-    Key("addresses", "e-mail addresses that may stay: whole ones, or `@` and a domain"),
-    Key("target", "what is different in the environment that gets the data"),
-    Key("media", "which files are copied"),
+    Key("like", "preset to start from: `magento`", refused="any other value"),
+    Key("tables", "`truncate` or a mapping, by table name", refused="an unknown table"),
+    Key("addresses", "email addresses that may remain, either complete or as `@domain`"),
+    Key("target", "adjustments for the environment that receives the data"),
+    Key("media", "files to copy"),
 )
 CLEANING_TABLE = (
-    Key("columns", "methods, by column", refused="a column that is not there, a method that does not fit it"),
-    Key("keep", "SQL condition: rows that do not fulfil it go"),
+    Key(
+        "columns", "sanitization method by column", refused="an unknown column, a method that does not suit the column"
+    ),
+    Key("keep", "SQL condition; rows that do not match are deleted"),
 )
 CLEANING_TARGET = (
-    Key("keep", "by table: `all`, or the SQL condition of rows that stay as the target has them"),
-    Key("settings", "values of `core_config_data` by path; `{url}` is the target's main address"),
-    Key("after", "commands of the application that follow, such as for caches and indexes"),
+    Key("keep", "by table: `all`, or an SQL condition for the rows that keep the target's values"),
+    Key("settings", "`core_config_data` values by path; `{url}` is the target's primary URL"),
+    Key("after", "application commands to run afterwards, such as a cache flush or reindex"),
 )
 CLEANING_MEDIA = (
-    Key("mounts", "paths of the mounts that are copied"),
-    Key("exclude", "what is not: patterns of names as `tar` has them; `./customer` is one at the top of a mount"),
+    Key("mounts", "paths of the mounts to copy"),
+    Key("exclude", "`tar` patterns to exclude; `./customer` matches only at the top of a mount"),
 )
 
 FILES: dict[str, tuple[Group, ...]] = {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What becomes of personal data of a Magento shop (2.4, Open Source and Commerce, with B2B) when they leave production.
-# A project takes these rules by `like: magento` in its .trivet/cleaning.yaml, and adds its own.
+# Sanitization rules for personal data in Magento 2.4 (Open Source and Commerce, including B2B).
+# A project enables them with `like: magento` in .trivet/cleaning.yaml, and can add its own.
 tables:
   # Customers
   customer_entity:
@@ -11,14 +11,14 @@ tables:
     columns:
       {prefix: null, firstname: name, middlename: null, lastname: name, suffix: null, company: null, street: address,
        city: name, telephone: phone, fax: null, vat_id: null}
-  # Attributes of a shop's own: what they mean is not known, so nothing of them stays.
+  # Custom attributes: their meaning is unknown, so all values are replaced.
   customer_entity_varchar: {columns: {value: hash}}
   customer_entity_text: {columns: {value: hash}}
   customer_entity_datetime: truncate
   customer_address_entity_varchar: {columns: {value: hash}}
   customer_address_entity_text: {columns: {value: hash}}
   customer_address_entity_datetime: truncate
-  # An index: made anew.
+  # An index table; reindexing rebuilds it.
   customer_grid_flat: truncate
   customer_log: truncate
   customer_visitor: truncate
@@ -40,7 +40,7 @@ tables:
       {cc_number_enc: null, cc_last_4: null, cc_owner: null, cc_cid_enc: null, cc_ss_owner: null, cc_ss_issue: null,
        po_number: null, additional_data: null, additional_information: null, paypal_payer_id: null,
        paypal_correlation_id: null}
-  # What customers typed, or whom a gift card is for, in JSON
+  # JSON with custom option values and gift card recipients
   quote_item_option: {columns: {value: text}}
   # Orders
   sales_order:
@@ -60,7 +60,7 @@ tables:
   sales_order_item: {columns: {product_options: text}}
   sales_invoice: {columns: {customer_note: null}}
   sales_creditmemo: {columns: {customer_note: null}}
-  # The label is a picture with an address.
+  # The shipping label is an image that shows an address.
   sales_shipment: {columns: {customer_note: null, shipping_label: null}}
   sales_shipment_track: {columns: {track_number: hash}}
   sales_payment_transaction: {columns: {additional_information: null}}
@@ -88,7 +88,7 @@ tables:
   paypal_billing_agreement_order: truncate
   paypal_settlement_report: truncate
   paypal_settlement_report_row: truncate
-  # What customers write
+  # Customer-generated content
   review_detail: {columns: {nickname: name, title: text, detail: text}}
   rating_option_vote: {columns: {remote_ip: ip, remote_ip_long: ip}}
   sendfriend_log: truncate
@@ -113,7 +113,7 @@ tables:
   captcha_log: truncate
   tfa_user_config: truncate
   tfa_country_codes: truncate
-  # Logs, reports, and work that waits
+  # Logs, reports and queued jobs
   report_event: truncate
   report_compared_product_index: truncate
   report_viewed_product_index: truncate
@@ -137,7 +137,7 @@ tables:
   company_advanced_customer_entity: {columns: {telephone: phone}}
   negotiable_quote_comment: {columns: {comment: text}}
   inventory_source: {columns: {contact_name: name, email: email, phone: phone, fax: null, street: address}}
-  # Where shops print addresses of their own, which would get mail from the copy
+  # Content with the shop's own email addresses, which would otherwise receive mail from the copy
   core_config_data: {columns: {value: text}}
   cms_block: {columns: {content: text}}
   cms_page: {columns: {content: text}}
@@ -148,7 +148,7 @@ tables:
   catalog_product_entity_text: {columns: {value: text}}
 target:
   keep:
-    # Addresses of the shop, keys of payment and delivery services: production's never get there.
+    # Base URLs and payment and shipping credentials must never be copied from production.
     core_config_data: "path REGEXP '^(web/(un)?secure/|web/cookie/|admin/url/|payment|paypal|carriers/|trans_email/\
       |sales_email/|contact/|smtp|system/smtp/|google/|analytics/|newrelicreporting/|catalog/search/|recaptcha\
       |avatax|klarna|adyen|braintree|stripe|mollie)'"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Selects the Node.js of a build: Debian's package, or an official archive with a pinned checksum. Pure.
+"""Select the Node.js version of a build: Debian's package, or an official archive with a pinned checksum.
 
 A requirement is an npm range (node-semver, ``range.bnf``) or a line of ``.nvmrc``.
 """
@@ -15,7 +15,7 @@ from trivet.release.project.application import Application
 
 Version = tuple[int, ...]
 Interval = tuple[Version, Version]
-"""The lowest version that matches, and the lowest one above it that does not."""
+"""A half-open version range: (inclusive lower bound, exclusive upper bound)."""
 
 
 @dataclass(frozen=True)
@@ -23,8 +23,8 @@ class Archive:
     """An official build of Node.js for Linux.
 
     Attributes:
-        codename: of its LTS line, as in ``lts/iron``.
-        sha256: of the ``.tar.gz`` file, by the architecture in its name.
+        codename: Name of the LTS line, as in ``lts/iron``.
+        sha256: Checksum of the ``.tar.gz`` file by architecture.
     """
 
     version: str
@@ -74,9 +74,9 @@ ARCHIVES = (
         },
     ),
 )
-"""One for each LTS line, the oldest first. The checksums are those of the release's ``SHASUMS256.txt``."""
+"""One archive per LTS line, oldest first. The checksums are from each release's ``SHASUMS256.txt``."""
 DEBIAN_VERSIONS = {"18": "18.20.4", "20": "20.19.2"}
-"""The full version of Debian's package, by its major version. Security updates do not lower it."""
+"""The minimum full version of Debian's package, by major version."""
 
 _LOWEST, _HIGHEST = (0, 0, 0), (10**9, 0, 0)
 _NEWEST = ("node", "stable", "latest", "current", "lts", "lts/*")
@@ -87,13 +87,13 @@ _USES_NODEJS = re.compile(r"^[^#\n]*\b(npm|npx|node|yarn|corepack)\b", re.MULTIL
 
 @dataclass(frozen=True)
 class Selection:
-    """The Node.js that a build gets.
+    """The Node.js version selected for a build.
 
     Attributes:
         archive: None for Debian's package.
-        warning: why ``version`` does not satisfy the requirement; empty when it does.
-        supported: False when the requirement is invalid or allows no available major version. Debian's package is
-            selected then.
+        warning: Why ``version`` does not satisfy the requirement; empty if it does.
+        supported: False if the requirement is invalid or allows no available major version, in which case Debian's
+            package is selected.
     """
 
     version: str
@@ -103,19 +103,14 @@ class Selection:
 
 
 def uses_nodejs(application: Application) -> bool:
-    """Whether the build of an application needs Node.js."""
     declared = application.runtime == "nodejs" or application.nodejs or application.dependencies.get("nodejs")
     return bool(declared or _USES_NODEJS.search(application.hooks.get("build", "")))
 
 
 def select(requirement: str, release: debian.Release) -> Selection:
-    """Debian's Node.js if it satisfies the requirement, otherwise the oldest archive that does.
+    """Select Debian's Node.js if it satisfies the requirement, otherwise the oldest archive that does.
 
-    If none does, the first one whose major version the requirement allows is selected, with a warning.
-
-    Args:
-        requirement: an npm range or a line of ``.nvmrc``; empty for any version.
-        release: of the builder.
+    Falls back, with a warning, to the first candidate with an allowed major version. An empty requirement allows any.
     """
     packaged = DEBIAN_VERSIONS[release.nodejs]
     candidates: list[tuple[str, Archive | None]] = [(packaged, None), *((item.version, item) for item in ARCHIVES)]
@@ -134,7 +129,7 @@ def select(requirement: str, release: debian.Release) -> Selection:
 
 
 def _without_alias(requirement: str) -> str:
-    """The range that an alias of nvm stands for; any other text unchanged."""
+    """Expand an nvm alias to a version range; return other text unchanged."""
     majors = [str(_numbers(item.version)[0]) for item in ARCHIVES]
     aliases = {
         "system": "*",
@@ -146,7 +141,7 @@ def _without_alias(requirement: str) -> str:
 
 
 def _intervals(text: str) -> list[Interval] | None:
-    """One interval for each alternative of a range; None when the text is not a range."""
+    """Parse a range into one interval per ``||`` alternative; return None if it is invalid."""
     intervals = []
     for alternative in text.split("||"):
         words = re.sub(r"(?<=[<>=^~]) ", "", " ".join(alternative.split())).split()
@@ -165,24 +160,24 @@ def _intervals(text: str) -> list[Interval] | None:
 
 def _interval(comparator: re.Match[str]) -> Interval:
     operator, *parts = comparator.groups()
-    given: list[int] = []
+    numbers: list[int] = []
     for part in parts:
         if part is None or not part.isdecimal():
             break
-        given.append(int(part))
-    first, after = (*given, 0, 0, 0)[:3], _after(given)
+        numbers.append(int(part))
+    first, after = (*numbers, 0, 0, 0)[:3], _after(numbers)
     return {
         "<": (_LOWEST, first),
         "<=": (_LOWEST, after),
         ">": (after, _HIGHEST),
         ">=": (first, _HIGHEST),
-        "^": (first, _after(given[:1])),
-        **dict.fromkeys(("~", "~>"), (first, _after(given[:2]))),
+        "^": (first, _after(numbers[:1])),
+        **dict.fromkeys(("~", "~>"), (first, _after(numbers[:2]))),
     }.get(operator, (first, after))
 
 
 def _after(prefix: list[int]) -> Version:
-    """The lowest version above all that begin with these numbers."""
+    """Return the lowest version above all versions that start with ``prefix``."""
     return (*prefix[:-1], prefix[-1] + 1, 0, 0)[:3] if prefix else _HIGHEST
 
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Regular expressions of the files, which are PCRE: their groups, and the text that takes a group's match.
+"""Handle capture groups, and references to them, in the PCRE patterns of project files.
 
-Python's ``re`` reads another language (``(?P<x>…)``), so a pattern is never compiled here. nginx does that, and makes a
-variable of each named group.
+Python's ``re`` has a different syntax (``(?P<x>…)``), so patterns are never compiled here. nginx compiles them and
+creates a variable for each named group.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from itertools import accumulate
 
 PREFIX = "t_"
-"""Stands before the name of a group in nginx, where a group called ``uri`` would collide with the variable."""
+"""Prefix for group names, so that a group such as ``uri`` does not collide with an nginx variable."""
 _TOKEN = re.compile(
     r"\\k[<{'](?P<back>\w+)[>}']"
     r"|\\Q.*?(?:\\E|\Z)"
@@ -26,7 +26,7 @@ _TOKEN = re.compile(
 _REFERENCE = re.compile(r"\$(?:\{(?P<braced>\w+)\}|(?P<number>\d)|(?P<name>\w+))|\$")
 
 _ATOM = re.compile(r"\\Q.*?(?:\\E|\Z)|\\c?.|\[\^?\]?(?:\\Q.*?\\E|\\.|\[:\^?\w+:\]|[^\]\\])*\]|\(\?#[^)]*\)", re.DOTALL)
-"""Parts of a pattern inside of which brackets and quantifiers have no meaning."""
+"""Parts of a pattern in which brackets and quantifiers are literal."""
 
 
 @dataclass(frozen=True)
@@ -34,8 +34,8 @@ class Pattern:
     """A regular expression for nginx.
 
     Attributes:
-        text: the pattern with its named groups renamed.
-        variables: nginx's variable (without the dollar) of each group, by its name and by its number.
+        text: The pattern with its named groups prefixed.
+        variables: The nginx variable (without ``$``) for each group name and number.
     """
 
     text: str
@@ -43,19 +43,18 @@ class Pattern:
 
 
 def pattern(written: str, *, numbered: bool = False) -> Pattern:
-    """The pattern as nginx gets it.
+    """Convert a pattern for nginx.
 
     Args:
-        written: as it stands in the file.
-        numbered: give groups without a name one too, since nginx forgets ``$1`` at the next match.
+        numbered: Also name the unnamed groups, because nginx resets ``$1`` at the next match.
     """
     variables: dict[str, str] = {}
     count = 0
 
-    def replaced(match: re.Match[str]) -> str:
+    def rename_group(match: re.Match[str]) -> str:
         nonlocal count
-        if (other := match["back"] or match["again"] or match["call"]) is not None:
-            return match[0] if other.isdigit() else match[0].replace(other, PREFIX + other)
+        if (reference := match["back"] or match["again"] or match["call"]) is not None:
+            return match[0] if reference.isdigit() else match[0].replace(reference, PREFIX + reference)
         name = match["name"] or match["quoted"]
         if name is None and match["open"] is None:
             return match[0]
@@ -68,11 +67,11 @@ def pattern(written: str, *, numbered: bool = False) -> Pattern:
             variables[name] = variable
         return f"(?<{variable}>"
 
-    return Pattern(_TOKEN.sub(replaced, written), variables)
+    return Pattern(_TOKEN.sub(rename_group, written), variables)
 
 
 def problem(written: str) -> str | None:
-    """Why PCRE refuses a pattern; None when it has none of the common mistakes. nginx finds the others."""
+    """Return an error message for common PCRE syntax errors, or None. nginx detects the rest."""
     bare = _ATOM.sub("a", written)
     if re.search(r"\(\?[a-zA-Z^]*x", bare):
         # In extended mode, comments may have any character.
@@ -88,26 +87,21 @@ def problem(written: str) -> str | None:
 
 
 def references(text: str) -> tuple[str, ...]:
-    """The names and numbers of the groups that a text takes, as ``/static/$resource`` does; ``$`` for a lone dollar."""
+    """Return the group names and numbers referenced in a text such as ``/static/$resource``; ``$`` for a lone ``$``."""
     return tuple(match["braced"] or match["number"] or match["name"] or "$" for match in _REFERENCE.finditer(text))
 
 
 def unknown(text: str, written: str | None) -> tuple[str, ...]:
-    """What a text takes that is no group of the pattern.
-
-    Args:
-        text: with ``$name`` or ``$1``.
-        written: the pattern; None where there is none.
-    """
+    """Return the references in ``text`` that are not groups of the pattern (all of them if it is None)."""
     known = pattern(written, numbered=True).variables if written is not None else {}
     return tuple(name for name in references(text) if name not in known)
 
 
 def filled(text: str, variables: Mapping[str, str]) -> str:
-    """A text with nginx's variables in the place of the groups.
+    """Replace the group references in ``text`` with nginx variables.
 
     Raises:
-        KeyError: it takes what is no group; :func:`unknown` tells that before.
+        KeyError: A group is undefined; check with :func:`undefined_groups` first.
     """
     return _REFERENCE.sub(
         lambda match: f"${{{variables[match['braced'] or match['number'] or match['name'] or '$']}}}", text

@@ -19,7 +19,7 @@ SWITCHES = {"rabbitmq": rabbitmq.ENABLED, "solr": solr.ENABLED}
 
 
 def platform_settings(project: Project, release_name: str | None) -> dict[str, Any]:
-    """The inventory variables for a project without errors.
+    """Return the inventory variables that suit a valid project.
 
     Args:
         release_name: The machines' Debian release. By default, the newest one that needs no package source.
@@ -63,7 +63,7 @@ def _settings_on(
 
 
 def _runs_on(release: debian.Release, project: Project, application: Application) -> bool:
-    """Whether Debian's own packages supply a supported PHP and the extensions."""
+    """Return whether Debian's own packages supply a supported PHP version and all extensions."""
     packages = project.packages.get(application.name, Packages())
     if project.generated:
         listed = packages.supported.php or (release.php,)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads YAML as the platform does, and keeps the line of every key and the text of every value.
+"""Parse YAML as the platform does, preserving the line of each key and the source text of each value.
 
-Keys that are given twice are told. Scalars are those of Symfony's parser, which ece-tools uses (symfony/yaml 5,
-``Inline::evaluateScalar``): PyYAML's own reads ``yes`` as true.
+Duplicate keys are reported. Scalars follow Symfony's parser, which ece-tools uses (symfony/yaml 5,
+``Inline::evaluateScalar``); PyYAML differs, for example by reading ``yes`` as true.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from trivet.release.project.syntax import explained
 from trivet.user_input import QUOTES, NoTextError, called, decoded, too_large, unseen
 
 KNOWN_TAGS = (CONSTANT_TAG, "!include", "!archive")
-TWICE = "is given a second time"
+TWICE = "is defined twice"
 MOST_VALUES = 100_000
-"""That aliases repeat. A file has hundreds; ten lines of aliases of aliases have billions."""
+"""Limit on values expanded from aliases: real files have hundreds, but nested aliases can produce billions."""
 CONFLICT = re.compile(r"^(<{7} |>{7} )")
 _TYPOGRAPHIC = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]")
 STANDARD = "tag:yaml.org,2002:"
@@ -33,7 +33,7 @@ STANDARD = "tag:yaml.org,2002:"
 
 @dataclass(frozen=True)
 class Constant:
-    """A constant of PHP, such as ``\\PDO::MYSQL_ATTR_LOCAL_INFILE``; ece-tools gives it its value."""
+    """A PHP constant such as ``\\PDO::MYSQL_ATTR_LOCAL_INFILE``, which ece-tools resolves."""
 
     name: str
 
@@ -43,7 +43,7 @@ class Constant:
 
 @dataclass(frozen=True)
 class Tagged:
-    """A value behind another tag, such as ``!include``."""
+    """A scalar with another tag, such as ``!include``."""
 
     tag: str
     text: str
@@ -57,8 +57,8 @@ class Leaf:
     """A scalar.
 
     Attributes:
-        written: its text as it stands in the file; without quotes.
-        style: ``"``, ``'``, ``|`` or ``>``; None without quotes.
+        written: Source text, without quotes.
+        style: ``"``, ``'``, ``|`` or ``>``; None for a plain scalar.
     """
 
     value: Plain
@@ -68,13 +68,13 @@ class Leaf:
 
     @property
     def changes(self) -> bool:
-        """Whether it is a number whose text is another than what is written: ``0612345670``, ``20.10``."""
+        """Whether this is a number that prints differently from its source text, like ``0612345670`` or ``20.10``."""
         number = isinstance(self.value, int | float) and not isinstance(self.value, bool)
         return number and bool(self.written) and str(self.value) != self.written
 
     @property
     def kind(self) -> str:
-        """The name of its type, as PHP (and so ece-tools) calls it."""
+        """The PHP type name, as used in ece-tools messages."""
         if isinstance(self.value, bool):
             return "boolean"
         if isinstance(self.value, int):
@@ -95,7 +95,7 @@ class Listing:
 
 @dataclass(frozen=True)
 class Pair:
-    """A key of a mapping with its value; ``line`` is the key's."""
+    """A key and its value; ``line`` is the line of the key."""
 
     key: str
     line: int
@@ -104,7 +104,7 @@ class Pair:
 
 @dataclass(frozen=True)
 class Table:
-    """A mapping, in the file's order; keys are text, as the files mean them."""
+    """A mapping in file order. Keys are always strings."""
 
     pairs: tuple[Pair, ...]
     line: int
@@ -115,7 +115,6 @@ class Table:
         return {pair.key: pair for pair in self.pairs}
 
     def get(self, key: str) -> Pair | None:
-        """The pair of a key."""
         return self._by_key.get(key)
 
     def __iter__(self) -> Iterator[Pair]:
@@ -126,7 +125,7 @@ Value = Leaf | Listing | Table
 
 
 def plain(value: Value) -> Any:
-    """The value as data for JSON."""
+    """Convert a value to JSON-serializable data."""
     if isinstance(value, Listing):
         return [plain(item) for item in value.items]
     if isinstance(value, Table):
@@ -137,21 +136,15 @@ def plain(value: Value) -> Any:
 
 
 def read(content: bytes, file: str, report: Report) -> Table | None:
-    """Read one file.
+    """Parse a file's top-level mapping; return None if the file is empty or invalid.
 
-    Args:
-        content: what the file has; a byte order mark and CR LF are no part of it.
-        file: its path within the project, for messages.
-        report: takes the errors.
-
-    Returns:
-        Its top-level mapping; None when the file is empty, has only comments, or could not be read.
+    A byte order mark and CRLF line endings are accepted. ``file`` is used only in the findings added to ``report``.
     """
     return mapping(read_any(content, file, report), file, report)
 
 
 def mapping(value: Value | None, file: str, report: Report) -> Table | None:
-    """The top-level mapping of a file that was read; what is none is told."""
+    """Return ``value`` if it is a mapping, otherwise None. Reports an error unless the file is empty."""
     if value is None or isinstance(value, Table):
         return value
     if not (isinstance(value, Leaf) and value.value is None):
@@ -160,21 +153,14 @@ def mapping(value: Value | None, file: str, report: Report) -> Table | None:
 
 
 def read_any(content: bytes, file: str, report: Report, *, tags: Collection[str] = KNOWN_TAGS) -> Value | None:
-    """Read one file that may also be a list; None when it could not be read.
-
-    Args:
-        content: its bytes.
-        file: its path, for messages.
-        report: takes what is wrong.
-        tags: those that mean something in it.
-    """
-    if why := too_large(len(content)):
-        report.error(file, 0, "", why)
+    """Parse a file with any top-level type; return None if it is invalid. Tags not in ``tags`` are errors."""
+    if message := too_large(len(content)):
+        report.error(file, 0, "", message)
         return None
     try:
         text = decoded(content)
-    except NoTextError as problem:
-        report.error(file, problem.line, "", problem.what)
+    except NoTextError as error:
+        report.error(file, error.line, "", error.what)
         return None
     for number, row in enumerate(text.splitlines(), 1):
         if CONFLICT.match(row):
@@ -187,29 +173,29 @@ def read_any(content: bytes, file: str, report: Report, *, tags: Collection[str]
 def _composed(text: str, file: str, report: Report) -> Node | None:
     text, misplaced = respaced(text)
     by_character: dict[str, list[Misplaced]] = {}
-    for place in misplaced:
-        by_character.setdefault(place.character, []).append(place)
+    for occurrence in misplaced:
+        by_character.setdefault(occurrence.character, []).append(occurrence)
     for character, (first, *others) in by_character.items():
         also = f"; also in {len(others)} more line{'s' if len(others) > 1 else ''}" if others else ""
-        what = f"column {first.column}: {called(character)} stands where a space or nothing belongs{also}"
-        report.error(file, first.line, "", what)
+        message = f"column {first.column}: found {called(character)}; replace it with a space or remove it{also}"
+        report.error(file, first.line, "", message)
     try:
         node: Node | None = Loader(text).get_single_node()
         return node
-    except MarkedYAMLError as problem:
-        # What follows from a space that is none is no second mistake.
+    except MarkedYAMLError as error:
+        # A syntax error caused by a misplaced character is already reported.
         if not misplaced:
-            report.error(file, *explained(problem, text))
-    except ReaderError as problem:
-        line = text.encode()[: problem.position].count(b"\n") + 1
-        report.error(file, line, "", f"the character {chr(problem.character)!r} is not allowed in YAML")
-    except YAMLError as problem:
-        report.error(file, 0, "", f"cannot be read as YAML: {problem}")
+            report.error(file, *explained(error, text))
+    except ReaderError as error:
+        line = text.encode()[: error.position].count(b"\n") + 1
+        report.error(file, line, "", f"the character {chr(error.character)!r} is not allowed in YAML")
+    except YAMLError as error:
+        report.error(file, 0, "", f"is not valid YAML: {error}")
     return None
 
 
 class _Converter:
-    """From PyYAML's nodes to values; finds keys that are given twice."""
+    """Convert PyYAML nodes to values, and report duplicate keys."""
 
     def __init__(self, file: str, report: Report, tags: Collection[str]) -> None:
         self._tags = tags
@@ -223,8 +209,8 @@ class _Converter:
         line = node.start_mark.line + 1
         if not isinstance(node, MappingNode | SequenceNode):
             return self._leaf(node, path)
-        if (wrong := self._endless(node)) is not None:
-            self._refuse(node, path, wrong)
+        if (message := self._endless(node)) is not None:
+            self._refuse(node, path, message)
             return Leaf(None, line)
         self._check_tag(node, "", path)
         self._open.add(id(node))
@@ -236,18 +222,17 @@ class _Converter:
             self._open.discard(id(node))
 
     def _endless(self, node: Node) -> str | None:
-        """What is wrong with the aliases that lead here; None when nothing is."""
+        """Return an error message if aliases are recursive or expand beyond the limits, otherwise None."""
         if id(node) in self._open:
             return "an alias contains itself"
         if id(node) in self._seen:
             self._repeated += 1 + len(node.value)
         self._seen.add(id(node))
         if self._repeated > MOST_VALUES:
-            return f"aliases make more than {MOST_VALUES} values"
-        return f"aliases lead more than {DEEPEST} levels down" if len(self._open) >= DEEPEST else None
+            return f"aliases expand to more than {MOST_VALUES} values"
+        return f"aliases are nested more than {DEEPEST} levels deep" if len(self._open) >= DEEPEST else None
 
     def _refuse(self, node: Node, path: tuple[str, ...], what: str) -> None:
-        """Tell it; only once."""
         if not any(finding.message == what for finding in self._report.errors):
             self._report.error(self._file, node.start_mark.line + 1, ".".join(path), what)
 
@@ -257,26 +242,26 @@ class _Converter:
         if (text := self._check_tag(node, written, path)) is not None:
             return Leaf(text, line, text, "'")
         if style is None and written and (character := unseen(written[0] + written[-1])) is not None:
-            message = f"{called(character)} stands at an end of `{written.strip()}`; remove it"
+            message = f"`{written.strip()}` starts or ends with {called(character)}; remove it"
             self._report.error(self._file, line, ".".join(path), message)
         if style is None and (quoted := _TYPOGRAPHIC.fullmatch(written)) is not None:
-            message = f"the typographic quotes of `{written}` are letters in YAML; write `\"` or `'`"
+            message = f"YAML does not treat the typographic quotes in `{written}` as quotes; write `\"` or `'`"
             self._report.error(self._file, line, ".".join(path), message)
             return Leaf(quoted[1], line, quoted[1], "'")
         return Leaf(_scalar(node), line, written, style)
 
     def _check_tag(self, node: Node, written: str, path: tuple[str, ...]) -> str | None:
-        """Tell a tag that means nothing, such as a password that begins with ``!``; returns what was meant."""
+        """Report an unknown tag, such as an unquoted password that starts with ``!``, and return it as text."""
         tag = node.tag or ""
         if not tag.startswith("!") or tag in ("!", *self._tags):
             return None
         text = f"{tag} {written}".strip()
-        message = f"`{text}` is a tag in YAML and no text; put quotes around it"
+        message = f"YAML reads `{text}` as a tag, not a string; quote it"
         self._report.error(self._file, node.start_mark.line + 1, ".".join(path), message)
         return text
 
     def _pairs(self, node: MappingNode, path: tuple[str, ...]) -> Mapping[str, Pair]:
-        own: dict[str, Pair] = {}
+        explicit: dict[str, Pair] = {}
         merged: dict[str, Pair] = {}
         for key_node, value_node in node.value:
             line = key_node.start_mark.line + 1
@@ -284,14 +269,14 @@ class _Converter:
                 merged = {**self._merge(value_node, path, line), **merged}
                 continue
             key = self._key(key_node, path)
-            where = (*path, key)
-            if (first := own.get(key)) is not None:
-                message = f"key `{key}` {TWICE} (first at line {first.line}); put both under the first"
-                self._report.error(self._file, line, ".".join(where), message)
+            key_path = (*path, key)
+            if (first := explicit.get(key)) is not None:
+                message = f"key `{key}` {TWICE} (first at line {first.line}); merge the two definitions"
+                self._report.error(self._file, line, ".".join(key_path), message)
                 continue
-            own[key] = Pair(key, line, self.value(value_node, where))
-        inherited = {key: pair for key, pair in merged.items() if key not in own}
-        return {**inherited, **own}
+            explicit[key] = Pair(key, line, self.value(value_node, key_path))
+        inherited = {key: pair for key, pair in merged.items() if key not in explicit}
+        return {**inherited, **explicit}
 
     def _key(self, node: Node, path: tuple[str, ...]) -> str:
         if not isinstance(node, ScalarNode):
@@ -300,26 +285,26 @@ class _Converter:
             return str(Constant(node.value))
         key = str(node.value)
         if (character := unseen(key)) is not None:
-            message = f"{called(character)} is a part of this key; remove it"
+            message = f"this key contains {called(character)}; remove it"
             self._report.error(self._file, node.start_mark.line + 1, ".".join((*path, key)), message)
             return key.replace(character, "")
         return key
 
     def _merge(self, node: Node, path: tuple[str, ...], line: int) -> dict[str, Pair]:
-        """The pairs that ``<<`` brings; of several mappings the first wins."""
+        """Return the pairs merged in by ``<<``. Earlier mappings take precedence."""
         sources = node.value if isinstance(node, SequenceNode) else [node]
-        found: dict[str, Pair] = {}
+        merged: dict[str, Pair] = {}
         for source in sources:
             if not isinstance(source, MappingNode):
                 self._report.error(self._file, line, ".".join((*path, "<<")), "`<<` needs a mapping to merge")
                 continue
-            if (wrong := self._endless(source)) is not None:
-                self._refuse(source, path, wrong)
+            if (message := self._endless(source)) is not None:
+                self._refuse(source, path, message)
                 continue
             self._open.add(id(source))
-            found = {**self._pairs(source, path), **found}
+            merged = {**self._pairs(source, path), **merged}
             self._open.discard(id(source))
-        return found
+        return merged
 
 
 def _scalar(node: Node) -> Plain:
@@ -327,7 +312,7 @@ def _scalar(node: Node) -> Plain:
         return Constant(str(node.value))
     if node.tag in KNOWN_TAGS:
         return Tagged(node.tag, str(node.value))
-    # `!!str 12` is text, and `!!int "12"` a number.
+    # `!!str 12` is a string, and `!!int "12"` is a number.
     quoted = isinstance(node, ScalarNode) and bool(node.style)
     if (quoted and not _is_number(node.tag)) or node.tag == f"{STANDARD}str":
         return str(node.value)
@@ -339,17 +324,17 @@ def _is_number(tag: str | None) -> bool:
 
 
 def evaluated(text: str) -> str | int | float | bool | None:
-    """What an unquoted scalar is, by Symfony's rules: ``yes`` and ``12:30`` stay text, ``010`` is octal."""
-    low = text.lower()
-    if text in ("", "~") or low == "null":
+    """Evaluate a plain scalar by Symfony's rules: ``yes`` and ``12:30`` are strings, and ``010`` is octal."""
+    lowered = text.lower()
+    if text in ("", "~") or lowered == "null":
         return None
-    if low in ("true", "false"):
-        return low == "true"
-    if low in (".inf", "+.inf"):
+    if lowered in ("true", "false"):
+        return lowered == "true"
+    if lowered in (".inf", "+.inf"):
         return float("inf")
-    if low == "-.inf":
+    if lowered == "-.inf":
         return float("-inf")
-    if low == ".nan":
+    if lowered == ".nan":
         return float("nan")
     return _number(text)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``routes.yaml``: which URL is answered by what (Adobe's guide, routes/*.md; Platform.sh's documentation)."""
+"""Parse ``routes.yaml`` (Adobe's guide, routes/*.md; Platform.sh's documentation)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ CODES = (301, 302, 307, 308)
 DEFAULT_URL = "https://{default}/"
 PRODUCTION = ("production", "master", "main")
 NEVER_IN_KEY = ("accept-encoding", "connection", "cookie", "proxy-authorization", "te", "upgrade")
-"""Headers that the platform refuses: they are of a connection, or have a key of their own."""
+"""Headers that the platform rejects in a cache key: they are hop-by-hop or handled separately."""
 _HEADER = re.compile(r"[A-Za-z0-9-]+")
 _URL = re.compile(r"(?P<scheme>https?)://(?P<host>[^/]+)(?P<path>/.*)?")
 _PLACEHOLDER = re.compile(r"\$?\{[^{}/]*\}")
@@ -35,9 +35,9 @@ class PathRedirect:
     """A redirect of a path within a route.
 
     Attributes:
-        prefix: whether deeper paths are redirected too; a prefix ends at a slash.
-        append_suffix: whether what follows the prefix is kept.
-        expires: how long the answer may be kept, as written here or for all redirects of the route; else empty.
+        prefix: Also redirect paths below this one; a prefix matches whole path segments.
+        append_suffix: Append the rest of the path to the target.
+        expires: Cache lifetime from this redirect or the route's default; empty if neither is set.
     """
 
     path: str
@@ -52,13 +52,12 @@ class PathRedirect:
 
 @dataclass(frozen=True)
 class Cache:
-    """What of a route is kept, and for whom.
+    """The cache settings of a route.
 
     Attributes:
-        default_ttl_seconds: for answers that do not say how long they may be kept; 0 keeps none of them.
-        cookies: names, or expressions between slashes, that an answer depends on; ``*`` alone: who has any cookie gets
-            no kept answer.
-        headers: of the request, that an answer depends on.
+        default_ttl_seconds: Lifetime of responses that specify none; 0 does not cache them.
+        cookies: Cookie names or ``/patterns/`` in the cache key. With ``*``, any cookie bypasses the cache.
+        headers: Request headers in the cache key.
     """
 
     default_ttl_seconds: int = 0
@@ -68,17 +67,17 @@ class Cache:
 
 @dataclass(frozen=True)
 class Route:
-    """One route.
+    """A route.
 
     Attributes:
-        url: with the domain of the environment; as written where that is not known.
-        original_url: as written.
+        url: URL with the environment's domain filled in, if it is known.
+        original_url: URL as written in the file.
         type: ``upstream`` or ``redirect``.
-        upstream: name of the application; empty for a redirect.
-        to: target of a redirect; empty for an upstream.
-        cache: None when nothing is kept.
-        includes: whether pages include others (SSI).
-        line: where it stands; 0 when it follows from others.
+        upstream: Application name; empty for a redirect.
+        to: Redirect target; empty for an upstream.
+        cache: None if caching is disabled.
+        includes: Whether server-side includes (SSI) are enabled.
+        line: Line in the file; 0 for an implicit route.
     """
 
     url: str
@@ -95,7 +94,7 @@ class Route:
     line: int = 0
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         data = asdict(self)
         for item in (data, *data["redirects"]):
             del item["line"]
@@ -109,25 +108,18 @@ def read_routes(
     report: Report,
     services: Sequence[Service] = (),
 ) -> list[Route]:
-    """The routes as written; what is wrong with them is told.
+    """Parse the routes, without resolving placeholders, and add problems to ``report``.
 
-    Args:
-        table: the file's content; None when it says nothing.
-        file: its path within the project.
-        applications: those that a route may lead to.
-        report: takes what is wrong.
-        services: of the project. A route to a Varnish leads to the application behind it.
-
-    Returns:
-        Without a route in the file the platform's default: https to the only application.
+    If there are none, return the platform's default: HTTPS to the only application. A route to a Varnish service goes
+    to the application behind it.
     """
     if table is None or not table.pairs:
-        message = f"no routes are given; {DEFAULT_URL} is served by the only application, and http redirects to it"
+        message = f"no routes are defined; {DEFAULT_URL} is served by the only application, and http redirects to it"
         report.warning(file, 0, "", message)
         return [Route(DEFAULT_URL, DEFAULT_URL, "upstream", applications[0].name)] if applications else []
     top = Section(table, file, (), report)
     routes = [route for pair in top if (route := _route(top, pair.key, applications, services)) is not None]
-    # A route that could not be read may have been one.
+    # An invalid route may have been the upstream route.
     if routes and len(routes) == len(list(top)) and not any(route.type == "upstream" for route in routes):
         report.error(file, routes[0].line, "", "every route is a redirect; at least one needs `type: upstream`")
     _check_primary(top, routes)
@@ -140,17 +132,17 @@ def read_routes(
 def _route(top: Section, key: str, applications: Sequence[Application], services: Sequence[Service]) -> Route | None:
     match = _URL.fullmatch(key)
     if match is None:
-        top.error(key, "a route begins with http:// or https://, as `https://{default}/`")
+        top.error(key, "a route must start with http:// or https://, such as `https://{default}/`")
         return None
-    if (wrong := _wrong_host(match["host"])) is not None:
-        top.error(key, wrong)
+    if (problem := _wrong_host(match["host"])) is not None:
+        top.error(key, problem)
         return None
     section = top.section(key)
     section.only(keys.ROUTE)
     top.single_line(key, key)
     kind = section.text("type")
     if kind not in TYPES:
-        section.error("type", f"`{kind}` is no type of route; upstream or redirect{near(kind, TYPES)}")
+        section.error("type", f"`{kind}` is not a valid route type; use upstream or redirect{near(kind, TYPES)}")
         return None
     if "*" in match["host"]:
         top.note(key, "a wildcard needs a certificate that covers it")
@@ -158,12 +150,12 @@ def _route(top: Section, key: str, applications: Sequence[Application], services
     if kind == "upstream":
         upstream = _upstream(section, applications, services)
     elif not (to := section.text("to")):
-        section.error("to", "a redirect needs `to`, the URL that it leads to")
-    elif (wrong := _wrong_target(to)) is not None:
-        section.error("to", wrong)
+        section.error("to", "a redirect needs a target URL in `to`")
+    elif (problem := _wrong_target(to)) is not None:
+        section.error("to", problem)
     section.literal("to", to)
-    unread = ("to",) if kind == "upstream" else ("upstream", "cache", "ssi", "redirects", "primary")
-    section.no_effect(unread, f"with `type: {kind}`")
+    unused_keys = ("to",) if kind == "upstream" else ("upstream", "cache", "ssi", "redirects", "primary")
+    section.no_effect(unused_keys, f"with `type: {kind}`")
     return Route(
         url=with_host(key),
         original_url=key if match["path"] else f"{key}/",
@@ -181,29 +173,29 @@ def _route(top: Section, key: str, applications: Sequence[Application], services
 
 
 def _wrong_host(host: str) -> str | None:
-    """What is wrong with the host of a route; None when nothing is."""
+    """Return an error message for an invalid route host, or None."""
     for placeholder in _PLACEHOLDER.findall(host):
         if placeholder not in PLACEHOLDERS:
-            meant = f"{{{placeholder.strip('${} ').lower()}}}"
-            return f"there is no placeholder `{placeholder}`{near(meant, PLACEHOLDERS)}"
+            normalized = f"{{{placeholder.strip('${} ').lower()}}}"
+            return f"unknown placeholder `{placeholder}`{near(normalized, PLACEHOLDERS)}"
     name, colon, port = host.partition(":")
     if colon:
-        return f"a route has no port; write it without `:{port}`"
+        return f"a route must not have a port; remove `:{port}`"
     bare = _PLACEHOLDER.sub("x", name).removeprefix("*.")
-    return None if is_host(host_name(bare)) else f"`{name}` is no host name"
+    return None if is_host(host_name(bare)) else f"`{name}` is not a valid host name"
 
 
 def _wrong_target(to: str) -> str | None:
-    """What is wrong with the target of a route's redirect; a path would lead to the same route again."""
+    """Return an error message for an invalid redirect target, or None. A bare path would match the same route."""
     match = _URL.fullmatch(to)
     if match is None:
-        return f"`{to}` is no URL; write `https://{to.lstrip('/')}`"
-    wrong = [item for item in _PLACEHOLDER.findall(match["host"]) if item not in PLACEHOLDERS]
-    return _wrong_host(match["host"]) if wrong else None
+        return f"`{to}` is not a valid URL; write `https://{to.lstrip('/')}`"
+    unknown_placeholders = [item for item in _PLACEHOLDER.findall(match["host"]) if item not in PLACEHOLDERS]
+    return _wrong_host(match["host"]) if unknown_placeholders else None
 
 
 def with_host(url: str) -> str:
-    """The URL with its host as browsers ask for it."""
+    """Return the URL with its host normalized as browsers send it."""
     match = _URL.fullmatch(url)
     return f"{match['scheme']}://{host_name(match['host'])}{match['path'] or ''}" if match is not None else url
 
@@ -215,26 +207,26 @@ def _upstream(section: Section, applications: Sequence[Application], services: S
     if varnish is not None and known and name not in known:
         return _behind_varnish(section, varnish, known)
     if not name:
-        section.error("upstream", "`upstream` is missing; write for instance `upstream: 'mymagento:http'`")
+        section.error("upstream", "`upstream` is missing; for example, write `upstream: 'mymagento:http'`")
     elif known and name not in known:
-        section.error("upstream", f"there is no application `{name}`{near(name, known)}")
+        section.error("upstream", f"unknown application `{name}`{near(name, known)}")
     elif endpoint not in ("", "http", "php"):
-        section.error("upstream", f"an application has the endpoint `http`, not `{endpoint}`")
+        section.error("upstream", f"an application's endpoint must be `http`, not `{endpoint}`")
     return name
 
 
 def _behind_varnish(section: Section, varnish: Service, applications: Sequence[str]) -> str:
-    """The application that a route to a Varnish service leads to."""
+    """Return the name of the application behind a Varnish service."""
     backends = [name for name in dict.fromkeys(varnish.backends or applications) if name in applications]
     if not backends or (len(backends) > 1 and not varnish.backends):
-        remedy = f"name the application here, such as `{applications[0]}:http`"
-        section.error("upstream", f"the Varnish service `{varnish.id}` relates to no application; {remedy}")
+        hint = f"name the application here, such as `{applications[0]}:http`"
+        section.error("upstream", f"the Varnish service `{varnish.id}` has no relationship to an application; {hint}")
         return varnish.id
     others = f"; no request of this route reaches {', '.join(backends[1:])}" if backends[1:] else ""
     section.warning(
         "upstream",
         f"the page cache (`cache_enabled` in the inventory) replaces the Varnish service `{varnish.id}` and its VCL;"
-        f" the route leads to `{backends[0]}`{others}",
+        f" the route goes to `{backends[0]}`{others}",
     )
     return backends[0]
 
@@ -246,24 +238,26 @@ def _cache(route: Section) -> Cache | None:
     section.only(keys.CACHE)
     seconds = section.number("default_ttl", 0) or 0
     if seconds < 0:
-        section.error("default_ttl", f"{seconds} is no number of seconds")
-    found = Cache(seconds, section.texts("cookies", Cache.cookies), section.texts("headers", Cache.headers))
-    for name in found.headers:
+        section.error("default_ttl", f"must be 0 or more seconds, not {seconds}")
+    cache = Cache(seconds, section.texts("cookies", Cache.cookies), section.texts("headers", Cache.headers))
+    for name in cache.headers:
         if not _HEADER.fullmatch(name):
-            section.error("headers", f"`{name}` is no header")
+            section.error("headers", f"`{name}` is not a valid header name")
         elif name.lower() in NEVER_IN_KEY:
-            more = "; write `cookies`" if name.lower() == "cookie" else ""
-            section.error("headers", f"answers cannot be kept by `{name}`{more}")
+            hint = "; use `cookies` instead" if name.lower() == "cookie" else ""
+            section.error("headers", f"`{name}` cannot be part of the cache key{hint}")
     if not section.truth("enabled", True):
         return None
-    _check_cookies(section, found.cookies)
-    return found
+    _check_cookies(section, cache.cookies)
+    return cache
 
 
 def _check_cookies(section: Section, cookies: Sequence[str]) -> None:
     if "*" in cookies:
         if len(cookies) > 1:
-            section.warning("cookies", "the other entries have no effect beside `*`; remove it or them")
+            section.warning(
+                "cookies", "the other entries have no effect together with `*`; remove either `*` or the others"
+            )
         return
     for name in cookies:
         is_expression = len(name) > len("//") and name.startswith("/") and name.endswith("/")
@@ -272,7 +266,7 @@ def _check_cookies(section: Section, cookies: Sequence[str]) -> None:
             continue
         section.single_line("cookies", name)
         if is_expression and (problem := patterns.problem(name[1:-1])) is not None:
-            # nginx gets only simple expressions; the others match every cookie.
+            # Only simple patterns are passed to nginx; complex ones match every cookie.
             report = section.warning if set(name) & set("\\(){}|") else section.error
             report("cookies", f"`{name}` {problem}")
 
@@ -286,7 +280,7 @@ def _includes(route: Section) -> bool:
 
 
 def _is_off(route: Section, key: str) -> bool:
-    """Whether the short form is written, ``cache: false``."""
+    """Return whether the key uses the short form, as in ``cache: false``."""
     pair = route.table.get(key)
     return pair is not None and isinstance(pair.value, Leaf) and pair.value.value is False
 
@@ -297,7 +291,7 @@ def _redirects(section: Section) -> tuple[PathRedirect, ...]:
     paths = section.section("paths")
     if not list(paths):
         section.no_effect(["expires"], "without `paths`")
-    found = []
+    redirects = []
     for pair in paths:
         entry = paths.section(pair.key)
         entry.only(keys.REDIRECT)
@@ -308,14 +302,14 @@ def _redirects(section: Section) -> tuple[PathRedirect, ...]:
         _check_path(paths, pair.key, regexp=regexp)
         if regexp:
             enabled = (key for key in ("prefix", "append_suffix") if plain(entry.table).get(key))
-            entry.no_effect(enabled, "with `regexp: true`; use a group of the expression in `to`")
+            entry.no_effect(enabled, "with `regexp: true`; use a capture group in `to`")
         if not entry.has("to"):
             paths.error(pair.key, "a redirect needs `to`")
-        elif to.startswith(("{", "http")) and (wrong := _wrong_target(to)) is not None:
-            entry.error("to", wrong)
+        elif to.startswith(("{", "http")) and (problem := _wrong_target(to)) is not None:
+            entry.error("to", problem)
         for name in patterns.unknown(to, pair.key if regexp else None):
-            entry.error("to", f"`${name.removeprefix('$')}` is no group of the path's expression")
-        found.append(
+            entry.error("to", f"`${name.removeprefix('$')}` is not a capture group of the path's pattern")
+        redirects.append(
             PathRedirect(
                 path=pair.key,
                 to=to,
@@ -327,13 +321,13 @@ def _redirects(section: Section) -> tuple[PathRedirect, ...]:
                 line=pair.line,
             )
         )
-    return tuple(found)
+    return tuple(redirects)
 
 
 def _check_path(paths: Section, path: str, *, regexp: bool) -> None:
     paths.single_line(path, path)
     if not regexp and not path.startswith("/"):
-        paths.error(path, "a path begins with a slash")
+        paths.error(path, "a path must start with a slash")
     elif regexp and (problem := patterns.problem(path)) is not None:
         paths.error(path, problem)
 
@@ -343,23 +337,25 @@ def _code(redirect: Section) -> int:
     if code == 0:
         redirect.no_effect(["code"], "when it is 0; the default of 302 applies")
     elif code is not None and code not in CODES:
-        redirect.error("code", f"{code} is no redirect; one of {', '.join(str(item) for item in CODES)}")
+        redirect.error(
+            "code", f"{code} is not a valid redirect code; use one of {', '.join(str(item) for item in CODES)}"
+        )
     return code or 302
 
 
 def _in_seconds(expires: str) -> str:
-    """The duration without milliseconds, which nginx refuses in ``expires``."""
+    """Convert milliseconds to seconds, because nginx rejects ``ms`` in ``expires``."""
     return re.sub(r"^([0-9]+)ms$", lambda match: f"{int(match[1]) // 1000}s", expires)
 
 
 def _check_overridden(file: str, routes: Sequence[Route], report: Report) -> None:
-    """Warn about a route whose settings another route for the same address replaces."""
+    """Warn about routes that are overridden by another route for the same URL."""
     by_url = {with_host(route.original_url): route for route in routes}
     for route in routes:
         url = with_host(route.original_url)
         secure = by_url.get(url.replace("http://", "https://", 1), route)
         if by_url[url] is not route:
-            message = f"has no effect: the route in line {by_url[url].line} has the same URL; remove one of them"
+            message = f"has no effect: the route on line {by_url[url].line} has the same URL; remove one of them"
             report.warning(file, route.line, route.url, message)
         elif route.type == secure.type == "upstream" and (
             route.upstream != secure.upstream
@@ -371,27 +367,29 @@ def _check_overridden(file: str, routes: Sequence[Route], report: Report) -> Non
 
 
 def _check_implied_redirects(file: str, routes: Sequence[Route], report: Report) -> None:
-    """Refuse an https route that cannot be the target of the redirect from http."""
+    """Reject HTTPS routes that cannot be the target of the implicit redirect from HTTP."""
     urls = {route.url for route in routes}
     for route in routes:
         if "$" in route.url and route.url.replace("https://", "http://", 1) not in urls:
-            report.error(file, route.line, route.url, "must not have a `$`, which nginx takes for a variable")
+            report.error(file, route.line, route.url, "must not contain `$`, which nginx interprets as a variable")
 
 
 def _check_expires(section: Section) -> None:
     expires = section.text("expires")
     if expires and not EXPIRES.fullmatch(expires):
-        section.error("expires", f"`{expires}` is no duration; write -1, or a number with ms, s, m, h, d, w, M or y")
+        section.error(
+            "expires", f"`{expires}` is not a valid duration; write -1, or a number with ms, s, m, h, d, w, M or y"
+        )
 
 
 def _check_primary(top: Section, routes: Sequence[Route]) -> None:
     primary = [route for route in routes if route.primary]
     for route in primary[1:]:
-        top.error(route.url, f"only one route is primary, and `{primary[0].url}` is")
+        top.error(route.url, f"only one route can be primary, and `{primary[0].url}` already is")
 
 
 def _check_hops(file: str, routes: Sequence[Route], report: Report) -> None:
-    """Tell redirects that lead to another redirect, and those that lead back to themselves."""
+    """Report redirect chains and redirect loops."""
     by_host: dict[str, list[Route]] = {}
     for route in routes:
         if route.type == "redirect":
@@ -406,11 +404,11 @@ def _check_hops(file: str, routes: Sequence[Route], report: Report) -> None:
                 else:
                     report.warning(file, redirect.line, key, f"{target}: two hops")
         if route.type == "redirect" and _slashed(route.to) == _slashed(route.url):
-            report.error(file, route.line, route.url, "this redirect leads to itself")
+            report.error(file, route.line, route.url, "this route redirects to itself")
 
 
 def _leads_back(route: Route, redirect: PathRedirect, other: Route) -> bool:
-    """Whether the second hop ends in the path that was redirected; a prefix ends at a slash."""
+    """Return whether the second redirect returns to the path that the first one redirects."""
     if redirect.regexp or _host(other.to) != _host(route.url):
         return False
     path = _path(other.to)
@@ -432,36 +430,35 @@ def _slashed(url: str) -> str:
 
 
 def resolved(routes: Sequence[Route], domains: Sequence[str], environment: str) -> list[Route]:
-    """The routes with the environment's domains, and those of the scheme that is not given.
+    """Fill in the environment's domains and add the implicit route for the other scheme.
+
+    An HTTP-only route is also served over HTTPS. For an HTTPS-only route, HTTP redirects to it.
 
     Args:
-        routes: as written.
-        domains: host names of the environment, the main one first; none leaves ``{default}`` and ``{all}`` as they are.
-        environment: its name; outside of production an absolute domain becomes one below the environment's own.
-
-    Only http is given: https is served, too. Only https is given: http redirects to it.
+        domains: Host names, primary first. If empty, ``{default}`` and ``{all}`` stay unresolved.
+        environment: Outside production, a literal domain becomes a subdomain of the primary domain.
     """
     domains = [host_name(domain) for domain in domains]
-    concrete: dict[str, Route] = {}
+    by_url: dict[str, Route] = {}
     for route in sorted(routes, key=lambda item: "{default}" in item.url):
-        # `{default}` comes last, so that it wins where `{all}` gives the same URL.
+        # `{default}` is processed last, so that it takes precedence over `{all}` for the same URL.
         urls = _urls(with_host(route.original_url), domains, environment)
         for url, domain in zip(urls, domains or ["{all}"], strict=False):
-            # In a target, `{all}` is the domain of the route itself.
+            # In a redirect target, `{all}` means the domain of the route itself.
             redirects = tuple(replace(item, to=item.to.replace("{all}", domain)) for item in route.redirects)
             to = _target(route.to.replace("{all}", domain), domains)
-            concrete[url] = replace(route, url=url, to=to, redirects=redirects)
-    for url, route in list(concrete.items()):
+            by_url[url] = replace(route, url=url, to=to, redirects=redirects)
+    for url, route in list(by_url.items()):
         scheme, rest = url.split("://", 1)
         other = f"{'http' if scheme == 'https' else 'https'}://{rest}"
-        if other in concrete:
+        if other in by_url:
             continue
         if scheme == "http":
-            concrete[other] = replace(route, url=other, primary=False, line=0)
+            by_url[other] = replace(route, url=other, primary=False, line=0)
         else:
             original = route.original_url.replace("https://", "http://", 1)
-            concrete[other] = Route(other, original, "redirect", to=url)
-    return sorted(concrete.values(), key=lambda item: (item.url.split("://")[1], item.url))
+            by_url[other] = Route(other, original, "redirect", to=url)
+    return sorted(by_url.values(), key=lambda item: (item.url.split("://")[1], item.url))
 
 
 def _urls(url: str, domains: Sequence[str], environment: str) -> list[str]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A mapping of one of the files while it is read: takes values out by key, and tells what does not fit."""
+"""Typed access to a YAML mapping that reports invalid values as findings."""
 
 from __future__ import annotations
 
@@ -13,20 +13,17 @@ from trivet.release.project.reader import Leaf, Listing, Pair, Table, Value, pla
 from trivet.user_input import QUOTES, called, misread
 
 TRUTHS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
-"""Words that parsers of YAML take for true and false; Symfony's takes the first of each alone."""
+"""Words that YAML parsers read as booleans; Symfony's parser accepts only ``true`` and ``false``."""
 CONTROL = re.compile(r"[\x00-\x1f\x7f]")
-"""Characters that the configuration of nginx, PHP and systemd cannot hold."""
+"""Characters that nginx, PHP and systemd configuration cannot contain."""
 
 
 class Section:
-    """A mapping with its place.
+    """A YAML mapping and its location in a project file.
 
     Args:
-        table: the mapping.
-        file: path of the file within the project.
-        path: keys that lead to it.
-        report: takes what does not fit.
-        deployed: False within an application that deploys leave out.
+        path: Keys that lead to the mapping.
+        deployed: False inside an application that deploys skip.
     """
 
     def __init__(
@@ -39,101 +36,92 @@ class Section:
         self.report = report
 
     def __iter__(self) -> Iterator[Pair]:
-        """The pairs whose keys count: those that start with a dot are ignored everywhere, as on the platform."""
+        """Iterate over the pairs, skipping keys that start with a dot, as the platform does."""
         return (pair for pair in self.table if not pair.key.startswith("."))
 
     def has(self, key: str) -> bool:
-        """Whether the key is given, with whatever value."""
         return self.table.get(key) is not None
 
     def line(self, key: str | None = None) -> int:
-        """The line of a key; the section's own without one."""
+        """Return the line of a key, or of the section if the key is missing or None."""
         pair = self.table.get(key) if key is not None else None
         return pair.line if pair is not None else self.table.line
 
     def name(self, *keys: str) -> str:
-        """The path of a key, for messages."""
+        """Return the dotted path of a key, for messages."""
         return ".".join((*self.path, *keys))
 
     def error(self, key: str, message: str) -> None:
-        """Add an error about a key."""
         self.report.error(self.file, self.line(key), self.name(key), message)
 
     def warning(self, key: str, message: str) -> None:
-        """Add a warning about a key."""
         self.report.warning(self.file, self.line(key), self.name(key), message)
 
     def undeployable(self, key: str, message: str) -> None:
-        """Report a value that would stop a deploy: an error, or a warning where no deploy reads it."""
+        """Report a value that would break a deploy: as an error, or as a warning if deploys skip this section."""
         (self.error if self.deployed else self.warning)(key, message)
 
     def note(self, key: str, message: str) -> None:
-        """Add a note about a key."""
         self.report.note(self.file, self.line(key), self.name(key), message)
 
     def only(self, keys: Iterable[Key], *, strict: bool = False) -> None:
-        """Warn about keys that nobody reads, and by name about those that are documented and not served here.
-
-        Args:
-            keys: those that are read.
-            strict: whether another key is an error, where what it was meant for must not be left out.
-        """
+        """Warn about unknown and unsupported keys. With ``strict``, unknown keys are errors."""
         known = {key.name: key for key in keys}
         for pair in self:
             if pair.key not in known:
-                tell = self.error if strict else self.warning
-                tell(pair.key, f"nobody reads this key{near(pair.key, known)}")
+                report = self.error if strict else self.warning
+                report(pair.key, f"unknown key{near(pair.key, known)}")
             elif known[pair.key].use is Use.IGNORED:
                 instead = known[pair.key].instead
-                message = "is documented by the platform and not served here; it is ignored"
+                message = "is not supported by Trivet and is ignored"
                 self.warning(pair.key, f"{message}: {instead}" if instead else message)
 
     def no_effect(self, keys: Iterable[str], reason: str) -> None:
-        """Warn about those of the keys that are given; ``reason`` continues "has no effect"."""
+        """Warn "has no effect <reason>" for each of ``keys`` that is set."""
         for key in filter(self.has, keys):
             self.warning(key, f"has no effect {reason}")
 
     def single_line(self, key: str, *values: str) -> None:
-        """Refuse values of a key that have a control character."""
+        """Reject values that contain a control character."""
         if match := CONTROL.search("".join(values)):
-            remedy = "write it on one line, or after `>-`" if match[0] == "\n" else "remove it"
-            self.undeployable(key, f"must not have the control character {match[0]!r}; {remedy}")
+            hint = "write it on one line, or use `>-`" if match[0] == "\n" else "remove it"
+            self.undeployable(key, f"must not contain the control character {match[0]!r}; {hint}")
 
     def literal(self, key: str, *values: str) -> None:
-        """Refuse values of a key that nginx cannot take as plain text."""
+        """Reject values that nginx cannot use as literal text."""
         self.single_line(key, *values)
         if "$" in "".join(values):
-            self.undeployable(key, "must not have a `$`, which nginx takes for a variable; remove it")
+            self.undeployable(key, "must not contain `$`, which nginx interprets as a variable; remove it")
 
     def text(self, key: str, default: str = "") -> str:
-        """A text; a number is taken as it is written."""
+        """Return a string value; numbers keep their source text."""
         pair = self.table.get(key)
         if pair is None or (isinstance(pair.value, Leaf) and pair.value.value is None):
             return default
         if isinstance(pair.value, Leaf):
             return as_text(pair.value)
-        self.error(key, f"must be text, not {_article(pair.value)}")
+        self.error(key, f"must be a string, not {_article(pair.value)}")
         return default
 
     def command(self, key: str, default: str = "") -> str:
-        """A text for a shell, which takes a no-break space or a typographic quote for a letter."""
+        """Return a shell command, and report no-break spaces and typographic quotes in it."""
         command = self.text(key, default)
-        if (found := misread(command)) is None:
+        if (mistake := misread(command)) is None:
             return command
-        index, character = found
+        index, character = mistake
         before = command[:index]
         pair = self.table.get(key)
         line = self.line(key)
         if pair is not None and isinstance(pair.value, Leaf) and pair.value.style == "|":
             line = pair.value.line + 1 + before.count("\n")
-        where = f"stands behind `{before.split()[-1]}`" if before.split() else "is the first character"
-        what = "write `\"` or `'`" if character in QUOTES else "write a space"
-        message = f"{called(character)} {where}; a shell takes it for a letter: {what}"
+        position = f"after `{before.split()[-1]}`" if before.split() else "at the start"
+        hint = "write `\"` or `'`" if character in QUOTES else "write a space"
+        message = f"found {called(character)} {position}, which the shell treats as part of a word; {hint}"
         self.report.error(self.file, line, self.name(key), message)
         return command
 
     def number(self, key: str, default: int | None = None) -> int | None:
-        """A whole number."""
+        """Return an integer value."""
         pair = self.table.get(key)
         if pair is None:
             return default
@@ -144,27 +132,27 @@ class Section:
         ):
             return pair.value.value
         if isinstance(pair.value, Leaf) and pair.value.style and pair.value.written.strip().isdecimal():
-            self.warning(key, f"`{pair.value.written}` is a text; take its quotes away")
+            self.warning(key, f"`{pair.value.written}` is a string; remove the quotes")
             return int(pair.value.written)
-        self.error(key, f"must be a whole number, not {_article(pair.value)}")
+        self.error(key, f"must be an integer, not {_article(pair.value)}")
         return default
 
     def truth(self, key: str, default: bool) -> bool:
-        """True or false."""
+        """Return a boolean value; accepts ``yes``, ``on`` and the like with a warning."""
         pair = self.table.get(key)
         if pair is None:
             return default
         if isinstance(pair.value, Leaf) and isinstance(pair.value.value, bool):
             return pair.value.value
-        if isinstance(pair.value, Leaf) and (meant := TRUTHS.get(pair.value.written.strip().lower())) is not None:
-            advice = "take its quotes away" if pair.value.style else f"write `{str(meant).lower()}`"
-            self.warning(key, f"`{pair.value.written}` is a text; {advice}")
-            return meant
+        if isinstance(pair.value, Leaf) and (boolean := TRUTHS.get(pair.value.written.strip().lower())) is not None:
+            advice = "remove the quotes" if pair.value.style else f"write `{str(boolean).lower()}`"
+            self.warning(key, f"`{pair.value.written}` is a string; {advice}")
+            return boolean
         self.error(key, f"must be true or false, not {_article(pair.value)}")
         return default
 
     def texts(self, key: str, default: tuple[str, ...] = ()) -> tuple[str, ...]:
-        """A list of texts."""
+        """Return a list of strings; accepts a single scalar with a warning."""
         pair = self.table.get(key)
         if pair is None or (isinstance(pair.value, Leaf) and pair.value.value is None):
             return default
@@ -174,13 +162,13 @@ class Section:
                 return tuple(as_text(item) for item in items)
         if isinstance(pair.value, Leaf):
             text = as_text(pair.value)
-            self.warning(key, f"must be a list; `{text}` is taken as its only entry: write `[{text}]`")
+            self.warning(key, f"must be a list; `{text}` is treated as its only entry: write `[{text}]`")
             return (text,)
-        self.error(key, f"must be a list of texts, not {_article(pair.value)}")
+        self.error(key, f"must be a list of strings, not {_article(pair.value)}")
         return default
 
     def section(self, key: str) -> Section:
-        """The mapping behind a key; an empty one when it is not given or is none."""
+        """Return the mapping under a key; empty if the key is missing or has another type."""
         pair = self.table.get(key)
         path = (*self.path, key)
         if pair is not None and isinstance(pair.value, Table):
@@ -191,14 +179,14 @@ class Section:
 
 
 def as_text(leaf: Leaf) -> str:
-    """A scalar as a process would get it: ``true``, never ``True``, and ``0612345670`` as it is written."""
+    """Format a scalar for an environment variable: ``true`` instead of ``True``, and ``0612345670`` unchanged."""
     if isinstance(leaf.value, bool):
         return "true" if leaf.value else "false"
     return "" if leaf.value is None else str(as_written(leaf))
 
 
 def as_written(value: Value) -> Any:
-    """As :func:`trivet.release.project.reader.plain`, but a number is text where its own text would be another."""
+    """Convert a value to JSON-serializable data, keeping numbers such as ``20.10`` as their source text."""
     if isinstance(value, Listing):
         return [as_written(item) for item in value.items]
     if isinstance(value, Table):
@@ -207,7 +195,7 @@ def as_written(value: Value) -> Any:
 
 
 def _is_empty(value: Value) -> bool:
-    """Whether nothing is given, or an empty list, which is an empty mapping in PHP."""
+    """Return whether a value is null or an empty list, which PHP treats as an empty mapping."""
     return not value.items if isinstance(value, Listing) else isinstance(value, Leaf) and value.value is None
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``services.yaml``: the services of a project (Adobe's guide, services/*.md; Platform.sh's documentation)."""
+"""Parse ``services.yaml`` (Adobe's guide, services/*.md; Platform.sh's documentation)."""
 
 from __future__ import annotations
 
@@ -20,18 +20,18 @@ DATABASES = ("mysql", "mariadb")
 VARNISH = "varnish"
 DEFAULT_SCHEMA = "main"
 CONTAINER_ID = re.compile(r"(?!app$)[a-z](?:[a-z0-9-]{0,40}[a-z0-9])?")
-"""Ids that can name a container of a branch environment."""
+"""Service ids that are valid as container names in a branch environment."""
 
 
 @dataclass(frozen=True)
 class Family:
-    """What a type of service is.
+    """A service type.
 
     Attributes:
-        endpoints: names that a relationship may use; the first is the default.
-        disk: whether it keeps data on a disk of its own.
-        oldest: the oldest version that Magento 2.4.3 asks for; None when it does not matter.
-        served: whether this installation has a counterpart.
+        endpoints: Endpoint names; the first is the default.
+        disk: Whether the service stores data on its own disk.
+        oldest: Minimum version required by Magento 2.4.3; None if there is no minimum.
+        served: Whether Trivet provides this service.
     """
 
     endpoints: tuple[str, ...]
@@ -76,17 +76,15 @@ FAMILIES: Mapping[str, Family] = {
 
 @dataclass(frozen=True)
 class Service:
-    """One service of a project.
+    """A service of a project.
 
     Attributes:
-        id: its name in the file; a renamed one is another service, without the data.
-        type: family, such as ``mysql``.
-        version: as written, such as ``10.6``; empty when none is given.
-        disk_mb: megabytes; None when the family keeps none or none is given.
-        endpoints: names that a relationship may use; the first is the default.
-        configuration: as written.
-        line: where it stands.
-        backends: of a Varnish, the applications that it relates to.
+        id: Its key in the file. Renaming it creates a new, empty service.
+        type: Family name, such as ``mysql``.
+        version: As written, such as ``10.6``; may be empty.
+        disk_mb: None if the file does not set it.
+        endpoints: Endpoint names; the first is the default.
+        backends: For Varnish, the applications behind it.
     """
 
     id: str
@@ -100,29 +98,23 @@ class Service:
 
     @property
     def label(self) -> str:
-        """As the file names its type, such as ``rabbitmq:3.11``."""
+        """Type and version, such as ``rabbitmq:3.11``."""
         return f"{self.type}:{self.version}" if self.version else self.type
 
     @property
     def served(self) -> bool:
-        """Whether this installation has a counterpart."""
+        """Whether Trivet provides this type of service."""
         return FAMILIES[self.type].served
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         data = asdict(self)
         del data["line"], data["backends"]
         return {**data, "endpoints": list(self.endpoints)}
 
 
 def read_services(table: Table | None, file: str, report: Report) -> tuple[Service, ...]:
-    """The services of the file; what cannot be read is told and left out.
-
-    Args:
-        table: the file's content; None for no services.
-        file: its path within the project.
-        report: takes what is wrong.
-    """
+    """Parse the services and add problems to ``report``. Services with an invalid id or type are omitted."""
     if table is None:
         return ()
     top = Section(table, file, (), report)
@@ -133,14 +125,14 @@ def read_services(table: Table | None, file: str, report: Report) -> tuple[Servi
 def _service(top: Section, name: str) -> Service | None:
     section = top.section(name)
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_-]*", name):
-        top.error(name, "a service id has letters, digits, hyphens and underscores only")
+        top.error(name, "a service id must contain only letters, digits, hyphens and underscores")
         return None
     kind, _, version = section.text("type").partition(":")
     if not kind:
-        top.error(name, "`type` is missing; write for instance `type: mysql:10.6`")
+        top.error(name, "`type` is missing; for example, write `type: mysql:10.6`")
         return None
     if kind not in FAMILIES:
-        section.error("type", f"`{kind}` is no type of service{near(kind, FAMILIES)}")
+        section.error("type", f"`{kind}` is not a valid service type{near(kind, FAMILIES)}")
         return None
     section.only(keys.SERVICE)
     family = FAMILIES[kind]
@@ -159,8 +151,8 @@ def _service(top: Section, name: str) -> Service | None:
             settings["endpoints"] = {key: endpoint or {} for key, endpoint in settings["endpoints"].items()}
         settings |= {"schemas": list(schemas)} if configuration.has("schemas") else {}
     if family.served and not CONTAINER_ID.fullmatch(name):
-        rule = "use at most 42 lower-case letters, digits and hyphens, a letter first, and not `app`"
-        top.warning(name, f"branch environments refuse this id; {rule}")
+        rule = "use at most 42 lower-case letters, digits and hyphens, starting with a letter; `app` is reserved"
+        top.warning(name, f"this id is not valid in branch environments; {rule}")
     return Service(
         id=name,
         type=kind,
@@ -174,7 +166,7 @@ def _service(top: Section, name: str) -> Service | None:
 
 
 def _check_family(section: Section, configuration: Section, kind: str) -> None:
-    """Warn about keys that only other types of service read."""
+    """Warn about keys that apply only to other service types."""
     reason = f"for a service of type `{kind}`"
     if kind != VARNISH:
         section.no_effect(["relationships"], reason)
@@ -183,11 +175,11 @@ def _check_family(section: Section, configuration: Section, kind: str) -> None:
     if kind != "solr":
         configuration.no_effect(["cores", "configsets", "core_config"], reason)
     if kind not in (*DATABASES, "solr") and configuration.has("endpoints"):
-        configuration.warning("endpoints", f"only the names of endpoints have an effect {reason}")
+        configuration.warning("endpoints", f"only the endpoint names have an effect {reason}")
 
 
 def _backends(section: Section) -> tuple[str, ...]:
-    """The targets of a service's relationships, in the short form or the long one."""
+    """Return the targets of a service's relationships, written in the short or long form."""
     relationships = plain(section.table).get("relationships")
     return tuple(
         str((target.get("service") if isinstance(target, dict) else target) or name).partition(":")[0]
@@ -196,7 +188,7 @@ def _backends(section: Section) -> tuple[str, ...]:
 
 
 def disk(section: Section) -> int | None:
-    """The key ``disk`` in megabytes, told when it is below the platform's least."""
+    """Return ``disk`` in megabytes, and report a value below the platform's minimum."""
     size = section.number("disk")
     if size is not None and size < SMALLEST_DISK_MB:
         section.error("disk", f"{size} is below the minimum of {SMALLEST_DISK_MB} MB")
@@ -204,25 +196,27 @@ def disk(section: Section) -> int | None:
 
 
 def older(version: str, than: tuple[int, ...]) -> bool:
-    """Whether a version such as ``10.0`` is below ``(10, 4)``; one that is no number is not."""
+    """Return whether a version such as ``10.0`` is below ``(10, 4)``; False if it has no digits."""
     numbers = tuple(int(part) for part in re.findall(r"\d+", version))
     return bool(numbers) and numbers < than[: len(numbers)]
 
 
 def _check_version(section: Section, kind: str, version: str, family: Family) -> None:
     if not version:
-        section.warning("type", f"`{kind}` has no version; write for instance `{kind}:1.2`")
+        section.warning("type", f"`{kind}` has no version; for example, write `{kind}:1.2`")
     elif family.oldest is not None and older(version, family.oldest):
-        wanted = ".".join(str(part) for part in family.oldest)
+        minimum = ".".join(str(part) for part in family.oldest)
         section.warning(
-            "type", f"`{kind}:{version}` is past its end of life; {kind} {wanted} or later is offered instead"
+            "type", f"`{kind}:{version}` has reached end of life; {kind} {minimum} or later is provided instead"
         )
 
 
 def _endpoints(family: Family, configuration: Section) -> tuple[str, ...]:
-    """The endpoints that the configuration names, else the family's own."""
-    named = tuple(pair.key for pair in configuration.section("endpoints")) if configuration.has("endpoints") else ()
-    return named or family.endpoints
+    """Return the configured endpoint names, or the family's defaults."""
+    configured = (
+        tuple(pair.key for pair in configuration.section("endpoints")) if configuration.has("endpoints") else ()
+    )
+    return configured or family.endpoints
 
 
 def _check_mysql(configuration: Section, schemas: tuple[str, ...]) -> None:
@@ -233,20 +227,22 @@ def _check_mysql(configuration: Section, schemas: tuple[str, ...]) -> None:
         endpoint.only(keys.ENDPOINT)
         default = endpoint.text("default_schema")
         if default and default not in schemas:
-            endpoint.error("default_schema", f"there is no schema `{default}`{near(default, schemas)}")
+            endpoint.error("default_schema", f"unknown schema `{default}`{near(default, schemas)}")
         privileges = endpoint.section("privileges")
         granted |= {entry.key for entry in privileges}
         if not list(privileges):
             endpoints.warning(
-                pair.key, "has no `privileges`, so it can use no database; add `privileges: {main: admin}`"
+                pair.key, "has no `privileges`, so it cannot access any database; add `privileges: {main: admin}`"
             )
         elif default in schemas and not privileges.has(default):
             endpoint.warning("default_schema", f"the endpoint cannot use `{default}`; add it to `privileges`")
         for entry in privileges:
             if entry.key not in schemas:
-                privileges.error(entry.key, f"there is no schema `{entry.key}`{near(entry.key, schemas)}")
-            if (right := privileges.text(entry.key)) not in PRIVILEGES:
-                privileges.error(entry.key, f"`{right}` is no right; one of {', '.join(PRIVILEGES)}")
+                privileges.error(entry.key, f"unknown schema `{entry.key}`{near(entry.key, schemas)}")
+            if (privilege := privileges.text(entry.key)) not in PRIVILEGES:
+                privileges.error(
+                    entry.key, f"`{privilege}` is not a valid privilege; use one of {', '.join(PRIVILEGES)}"
+                )
     if granted and (unused := [schema for schema in schemas if schema not in granted]):
         configuration.warning("schemas", f"`{unused[0]}` is not created, because no endpoint has `privileges` for it")
     properties = configuration.section("properties")

@@ -1,23 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Sizes as nginx and PHP read them, and as people write them."""
+"""Detect sizes such as ``2GB`` that are not in the syntax of nginx and PHP."""
 
 from __future__ import annotations
 
 import re
 
 SIZE = re.compile(r"\d+[kKmMgG]?")
-"""As nginx writes one, and PHP."""
+"""The size syntax of nginx and PHP."""
 _BYTES = re.compile(r"(?P<size>\d+)\s*(?P<unit>[kKmMgG])(?:i?[bB])?")
 
 
 def size_instead(size: str) -> str:
-    """The end of a message: how to write it."""
+    """Return a message suffix that suggests the correct spelling of a size."""
     match = _BYTES.fullmatch(size)
     return f"; write `{match['size']}{match['unit'].lower()}`" if match is not None else ", such as `250m`"
 
 
 def misread_by_php(value: str) -> str:
-    """The warning about a size such as ``2GB``; empty for any other value."""
+    """Return a warning for a size such as ``2GB``; empty for any other value."""
     match = _BYTES.fullmatch(value)
     if match is None or value[-1] not in "bB":
         return ""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``.magento.env.yaml``: what ece-tools reads; handed to it unchanged, and checked here in its own words.
+"""Validate ``.magento.env.yaml`` with the error messages of ece-tools, which later reads the file unchanged.
 
 Names, types, stages and values are those of ece-tools 2002.2 (``config/schema.yaml``).
 """
@@ -20,7 +20,7 @@ STAGES = ("global", "build", "deploy", "post-deploy")
 
 @dataclass(frozen=True)
 class Variable:
-    """A variable: its type as PHP calls it, the stages it may stand in, and the values it may have."""
+    """An ece-tools variable: its PHP type, allowed stages and allowed values."""
 
     type: str
     stages: tuple[str, ...]
@@ -95,13 +95,7 @@ VARIABLES: Mapping[str, Variable] = {
 
 
 def check_stages(table: Table | None, file: str, report: Report) -> None:
-    """Tell what ece-tools would refuse.
-
-    Args:
-        table: the file's content; None when it says nothing, which is as good as no file.
-        file: its path within the project.
-        report: takes what is wrong.
-    """
+    """Report everything that ece-tools would reject. ``table`` is None for a missing or empty file."""
     if table is None:
         return
     top = Section(table, file, (), report)
@@ -114,7 +108,7 @@ def check_stages(table: Table | None, file: str, report: Report) -> None:
     for pair in stages:
         if pair.key not in STAGES:
             stages.error(
-                pair.key, f"The stage {pair.key} is not allowed; one of {', '.join(STAGES)}{near(pair.key, STAGES)}"
+                pair.key, f"The stage {pair.key} is not allowed; use one of {', '.join(STAGES)}{near(pair.key, STAGES)}"
             )
             continue
         stage = stages.section(pair.key)
@@ -124,21 +118,21 @@ def check_stages(table: Table | None, file: str, report: Report) -> None:
 
 def _check(stage: Section, stage_name: str, name: str, value: Leaf | Listing | Table) -> None:
     variable = VARIABLES.get(name)
-    what = f"The {name} variable"
+    subject = f"The {name} variable"
     if variable is None:
-        stage.error(name, f"{what} is not allowed in configuration{near(name, VARIABLES)}")
+        stage.error(name, f"{subject} is not allowed in configuration{near(name, VARIABLES)}")
     elif stage_name not in variable.stages:
         move = f"Move it to one of the possible stages: {', '.join(variable.stages)}."
-        stage.error(name, f"{what} is not supposed to be in stage {stage_name}. {move}")
+        stage.error(name, f"{subject} is not supposed to be in stage {stage_name}. {move}")
     elif value.kind != variable.type:
         use = f"Use the following type: {variable.type}."
-        stage.error(name, f"{what} contains an invalid value of type {value.kind}. {use}")
-    elif (wrong := _unfit(variable, plain(value))) is not None:
-        stage.error(name, f"{what} contains an invalid value {wrong}")
+        stage.error(name, f"{subject} contains an invalid value of type {value.kind}. {use}")
+    elif (problem := _unfit(variable, plain(value))) is not None:
+        stage.error(name, f"{subject} contains an invalid value {problem}")
 
 
 def _unfit(variable: Variable, given: Any) -> str | None:
-    """The value with what could be used instead; None when it may be used."""
+    """Return the end of the error message for a disallowed value, or None if the value is allowed."""
     if variable.allowed and given not in variable.allowed:
         options = ", ".join(option for option in variable.allowed if option)
         return f"{given}. Use one of the available value options: {options}."

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong with the syntax of a YAML file: the line that has to be mended, and a sentence."""
+"""Turn YAML syntax errors into readable messages that point at the line to fix."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ import re
 from yaml.error import MarkedYAMLError
 
 _SPACELESS = re.compile(r"""\s*(?:- +)?(?P<key>[\w./-]+|"[^"]*"|'[^']*'):(?![\s:/]|$)(?P<value>.*)""")
-"""``disk:2048``; what has a slash after the colon is a URL."""
+"""Matches ``disk:2048``, but not a URL, which has a slash after the colon."""
 LONGEST_SHOWN = 100
-"""Characters of a line that stand in a message."""
+"""Maximum length of a source line quoted in a message."""
 _SCANNED = ("while scanning a simple key", "while scanning a quoted scalar", "while parsing a flow")
 
 
@@ -20,25 +20,23 @@ def _shown(row: str) -> str:
 
 
 def explained(problem: MarkedYAMLError, text: str) -> tuple[int, str, str]:
-    """The line, an empty key and the sentence for a finding.
+    """Return (line, empty key, message) for a syntax error in ``text``.
 
-    Args:
-        problem: as PyYAML tells it. It stumbles over a mistake where the next thing begins, often a line later.
-        text: of the file.
+    PyYAML reports an error where the next token starts, which is often one line too late.
     """
     rows = text.splitlines()
     mark = problem.problem_mark or problem.context_mark
     line = mark.line + 1 if mark is not None else 0
     if (missing := _without_space(problem, rows, line)) is not None:
         return missing
-    ended = "end" in (problem.problem or "") or "could not find" in (problem.problem or "")
-    if problem.context_mark is not None and ended and str(problem.context).startswith(_SCANNED):
+    is_unterminated = "end" in (problem.problem or "") or "could not find" in (problem.problem or "")
+    if problem.context_mark is not None and is_unterminated and str(problem.context).startswith(_SCANNED):
         mark = problem.context_mark
         line = mark.line + 1
     row = rows[line - 1] if 0 < line <= len(rows) else ""
     column = mark.column + 1 if mark is not None else 0
     if row.lstrip().startswith("```"):
-        return line, "", "a fence of Markdown was copied along; remove it"
+        return line, "", "found a Markdown code fence; remove it"
     indentation = row[: len(row) - len(row.lstrip())]
     if "\t" in indentation:
         column = indentation.index("\t") + 1
@@ -49,20 +47,20 @@ def explained(problem: MarkedYAMLError, text: str) -> tuple[int, str, str]:
             f"column {column}: a tab is used for indentation, which YAML forbids; use spaces: {_shown(shown)}",
         )
     if row[column - 1 : column] == "\t":
-        return line, "", f"column {column}: a tab stands where YAML takes spaces alone: {_shown(row)}"
-    what = problem.problem or problem.context or "cannot be read"
-    if str(problem.context).startswith("while scanning a quoted scalar") and "end" in what:
-        what = "a quote is opened and never closed"
-    return line, "", f"column {column}: {what}: {_shown(row)}"
+        return line, "", f"column {column}: found a tab where YAML allows only spaces: {_shown(row)}"
+    reason = problem.problem or problem.context or "cannot be read"
+    if str(problem.context).startswith("while scanning a quoted scalar") and "end" in reason:
+        reason = "a quote is opened and never closed"
+    return line, "", f"column {column}: {reason}: {_shown(row)}"
 
 
 def _without_space(problem: MarkedYAMLError, rows: list[str], line: int) -> tuple[int, str, str] | None:
-    """A key that has no space after its colon, at the line of the problem or at the one before it."""
+    """Return a finding for a key without a space after its colon, on or just before the reported line."""
     if not any(words in (problem.problem or "") for words in ("could not find expected ':'", "mapping values are")):
         return None
-    before = next((number for number in range(line - 1, 0, -1) if rows[number - 1].strip()), 0)
-    places = [problem.context_mark.line + 1] if problem.context_mark is not None else []
-    for number in (*places, before):
+    previous_line = next((number for number in range(line - 1, 0, -1) if rows[number - 1].strip()), 0)
+    candidates = [problem.context_mark.line + 1] if problem.context_mark is not None else []
+    for number in (*candidates, previous_line):
         match = _SPACELESS.fullmatch(rows[number - 1]) if 0 < number <= len(rows) else None
         if match is not None:
             key = match["key"]

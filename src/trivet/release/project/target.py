@@ -11,7 +11,7 @@ from trivet.node.specs import debian
 
 @dataclass(frozen=True)
 class Target:
-    """An environment. The defaults stand for one that is not known yet.
+    """The capabilities of an environment. The defaults apply when it is not known yet.
 
     Attributes:
         php_versions: The versions that its machines can install.

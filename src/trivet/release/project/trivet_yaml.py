@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``.trivet.yaml``: what Trivet alone wants to know of an application. Optional; the platform does not read it."""
+"""Parse the optional ``.trivet.yaml``: Trivet-specific application settings, which the platform ignores."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ MANAGED = {"crypt": "run `trivet magento key ENV FILE`", "install": "Trivet keep
 
 @dataclass(frozen=True)
 class Own:
-    """What a project says of one application to Trivet.
+    """The settings of one application in ``.trivet.yaml``.
 
     Attributes:
-        health_page: path that a node must answer with 200 to get requests.
-        warm_up: pages that are asked before a release gets traffic.
-        hold: whether requests wait while a release is switched: ``auto`` (ask Magento; for another application
-            ``always``), ``always``, ``never``, or a command that exits 0 for no and 2 for yes.
-        nodejs: Node.js version of the build; empty for what the repository declares.
+        health_page: path that must return 200 for a node to receive requests.
+        warm_up: pages to request before a release gets traffic.
+        hold: whether to hold requests while switching releases: ``auto`` (Magento decides; ``always`` for other
+            applications), ``always``, ``never``, or a command that exits 0 for no and 2 for yes.
+        nodejs: Node.js version of the build; empty to use the version that the repository declares.
         static: when the built-in recipe generates static content.
         stores: ``CODE``, ``store:CODE`` or ``website:CODE`` by host name, written as in the routes.
         env: values that the built-in recipe merges into ``env.php``.
@@ -53,39 +53,33 @@ class Own:
 
     @property
     def hold_command(self) -> str | None:
-        """The command that decides; None where a word does."""
+        """The ``hold`` command; None if ``hold`` is ``auto``, ``always`` or ``never``."""
         return None if self.hold in HOLDS else self.hold
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return {**asdict(self), "warm_up": list(self.warm_up), "public": list(self.public)}
 
 
 def read_own(table: Table | None, applications: Sequence[str], report: Report) -> dict[str, Own]:
-    """What is said of each application, defaults filled in; what is wrong is told.
-
-    Args:
-        table: the file's content; None when there is none.
-        applications: names of the project's applications.
-        report: takes what is wrong.
-    """
-    found = {name: Own() for name in applications}
+    """Return the settings of each application, with defaults applied, and add problems to ``report``."""
+    settings = {name: Own() for name in applications}
     if table is None:
-        return found
+        return settings
     top = Section(table, FILE, (), report)
     top.only(OWN)
-    said = top.section("applications")
-    for pair in said:
-        if pair.key not in found:
-            said.error(pair.key, f"there is no application `{pair.key}`{near(pair.key, applications)}")
+    section = top.section("applications")
+    for pair in section:
+        if pair.key not in settings:
+            section.error(pair.key, f"unknown application `{pair.key}`{near(pair.key, applications)}")
             continue
-        found[pair.key] = _own(said.section(pair.key))
-    return found
+        settings[pair.key] = _own(section.section(pair.key))
+    return settings
 
 
 def _own(section: Section) -> Own:
     section.only(OWN_APPLICATION)
-    own = Own(
+    settings = Own(
         health_page=section.text("health_page", Own.health_page),
         warm_up=section.texts("warm_up", Own.warm_up),
         hold=section.command("hold", Own.hold),
@@ -95,19 +89,21 @@ def _own(section: Section) -> Own:
         env=_env(section.section("env")),
         public=section.texts("public", ()),
     )
-    for prefix in own.public:
+    for prefix in settings.public:
         if not re.fullmatch(r"/[^\x00-\x1f\x7f*?]+", prefix):
             section.error("public", f"`{prefix}` must be the start of a path, such as `/media/import/feeds/`")
-    if own.static not in STATIC_MODES:
-        section.error("static", f"`{own.static}` must be {' or '.join(STATIC_MODES)}{near(own.static, STATIC_MODES)}")
-    if not own.health_page.startswith("/"):
-        section.error("health_page", f"`{own.health_page}` is no path: it begins with a slash")
-    for page in own.warm_up:
+    if settings.static not in STATIC_MODES:
+        section.error(
+            "static", f"`{settings.static}` must be {' or '.join(STATIC_MODES)}{near(settings.static, STATIC_MODES)}"
+        )
+    if not settings.health_page.startswith("/"):
+        section.error("health_page", f"`{settings.health_page}` must be a path that starts with a slash")
+    for page in settings.warm_up:
         if not page.startswith("/"):
-            section.error("warm_up", f"`{page}` is no path: it begins with a slash")
-    if (wrong := _wrong_hold(own.hold)) is not None:
-        section.error("hold", wrong)
-    return own
+            section.error("warm_up", f"`{page}` must be a path that starts with a slash")
+    if (problem := _wrong_hold(settings.hold)) is not None:
+        section.error("hold", problem)
+    return settings
 
 
 def _stores(section: Section) -> dict[str, str]:
@@ -138,17 +134,17 @@ def _env(section: Section) -> dict[str, Any]:
 
 
 def _wrong_hold(hold: str) -> str | None:
-    """What is wrong with it; one word that is near a known one is a slip and no command."""
+    """Return an error message for an invalid ``hold``, or None. A word close to a keyword counts as a typo."""
     if hold in HOLDS:
         return None
     try:
         words = shlex.split(hold)
-    except ValueError as problem:
-        return f"cannot be read as a command: {problem}"
+    except ValueError as error:
+        return f"is not a valid command: {error}"
     if not words:
-        return f"is empty; one of {', '.join(HOLDS)}, or a command"
-    meant = TRUTHS.get(hold.strip().lower())
-    if meant is not None:
-        return f"`{hold}` is none of {', '.join(HOLDS)}; did you mean `{'always' if meant else 'never'}`?"
+        return f"is empty; use one of {', '.join(HOLDS)}, or a command"
+    boolean = TRUTHS.get(hold.strip().lower())
+    if boolean is not None:
+        return f"`{hold}` is not one of {', '.join(HOLDS)}; did you mean `{'always' if boolean else 'never'}`?"
     hint = near(hold, HOLDS) if len(words) == 1 else ""
-    return f"`{hold}` is none of {', '.join(HOLDS)}{hint}" if hint else None
+    return f"`{hold}` is not one of {', '.join(HOLDS)}{hint}" if hint else None

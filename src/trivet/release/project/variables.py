@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the names of an environment's variables say of them. Pure.
+"""Split an environment's variables by their name prefix.
 
-On the platform a variable is *visible during build* or not. Here one that builds see has ``build:`` before its name,
-and the running application does not get it: a password for packages has nothing to do on the nodes.
+The platform marks a variable as *visible during build*; Trivet uses the prefix ``build:`` instead. Such variables are
+not passed to the running application, so that package credentials never reach the nodes.
 """
 
 from __future__ import annotations
@@ -13,27 +13,27 @@ from collections.abc import Mapping
 from trivet.user_input import VARIABLE_NAME
 
 ENVIRONMENT, INI, BUILD = "env:", "php:", "build:"
-"""A variable of every process, a setting of PHP, and one of builds alone."""
+"""Prefixes of process environment variables, PHP settings and build-only variables."""
 NAME = re.compile(VARIABLE_NAME)
 
 
 def for_builds(variables: Mapping[str, str]) -> dict[str, str]:
-    """Those of builds, as :class:`trivet.release.build.BuildSettings` has their names."""
+    """Return the build variables, named as :class:`trivet.release.build.BuildSettings` expects."""
     return _named(variables, BUILD)
 
 
 def for_processes(variables: Mapping[str, str]) -> dict[str, str]:
-    """Those of every process of the application, by their own names."""
+    """Return the process environment variables, without their prefix."""
     return _named(variables, ENVIRONMENT)
 
 
 def for_php(variables: Mapping[str, str]) -> dict[str, str]:
-    """Those that are settings of PHP, by their own names."""
+    """Return the PHP settings, without their prefix."""
     return _named(variables, INI)
 
 
 def for_code(variables: Mapping[str, str]) -> dict[str, str]:
-    """Those that stand in ``MAGENTO_CLOUD_VARIABLES`` alone."""
+    """Return the variables that appear only in ``MAGENTO_CLOUD_VARIABLES``."""
     return {name: value for name, value in variables.items() if not name.startswith((ENVIRONMENT, INI, BUILD))}
 
 

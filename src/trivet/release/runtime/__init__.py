@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a release runs with: the configuration of nginx and PHP-FPM, mounts, and the variables of the platform.
+"""Generate a release's runtime configuration: nginx, PHP-FPM, mounts and the platform's environment variables.
 
-Pure: text and values out of a project; nothing is asked and nothing is written here.
+Nothing in this package contacts a host or writes a file.
 """

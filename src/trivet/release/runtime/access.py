@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How an application reaches the services that it relates to: on the node itself, at the ports of the contracts."""
+"""Resolve an application's relationships to connection details, using the ports in the service specs."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from trivet.release.project.solr import core_of
 
 HOST = "127.0.0.1"
 REPLICA_SUFFIXES = ("-slave", "-replica")
-"""What ends the name of a relationship, or of an endpoint, that only reads."""
+"""Suffixes that mark a relationship or endpoint as read-only."""
 LONGEST_NAME = 64
 _REDIS = ("redis", "redis-persistent", "valkey", "valkey-persistent")
 _CACHES = ("redis", "valkey")
-"""Names of a relationship to the cache that ece-tools looks for."""
+"""The relationship names under which ece-tools looks for the cache."""
 _SEARCH = ("opensearch", "elasticsearch")
 SCHEMES = {
     **dict.fromkeys(DATABASES, "mysql"),
@@ -36,12 +36,7 @@ SCHEMES = {
 
 @dataclass(frozen=True)
 class Login:
-    """By what an endpoint is entered.
-
-    Attributes:
-        username: None where the service knows none, as Redis.
-        password: None where none is asked.
-    """
+    """Credentials for an endpoint. A field is None if the service does not use it."""
 
     username: str | None = None
     password: str | None = None
@@ -49,14 +44,13 @@ class Login:
 
 @dataclass(frozen=True)
 class ServiceAccess:
-    """What an endpoint of a service is on a node.
+    """Connection details of one relationship.
 
     Attributes:
-        service: its id, or the name of an application.
-        endpoint: its name.
-        type: as the file names it, such as ``mysql:10.6``.
-        path: schema, virtual host or core; None where there is none.
-        query: what the platform adds, such as ``is_master``.
+        service: Service id or application name.
+        type: Type and version, such as ``mysql:10.6``.
+        path: Schema, virtual host or Solr core, if any.
+        query: Extra platform fields, such as ``is_master``.
     """
 
     service: str
@@ -71,8 +65,8 @@ class ServiceAccess:
     query: Mapping[str, Any] = field(default_factory=dict)
 
     def to_dict(self, cluster: str) -> dict[str, Any]:
-        """As it stands in ``MAGENTO_CLOUD_RELATIONSHIPS``."""
-        found: dict[str, Any] = {
+        """Return the entry for ``MAGENTO_CLOUD_RELATIONSHIPS``."""
+        entry: dict[str, Any] = {
             "scheme": self.scheme,
             "host": self.host,
             "hostname": self.host,
@@ -90,15 +84,15 @@ class ServiceAccess:
             "fragment": None,
             "query": dict(self.query),
         }
-        return {**found, "vhost": self.path} if self.scheme == "amqp" else found
+        return {**entry, "vhost": self.path} if self.scheme == "amqp" else entry
 
 
 Reach = Callable[[Relationship, Service], tuple[str, int]]
-"""Host and port at which an application finds what it relates to."""
+"""Returns the host and port of a relationship's service."""
 
 
 def on_node(terms: SettingValues) -> Reach:
-    """Where a node's applications find services: at the proxy of the node itself."""
+    """Return a locator that points every relationship to the node's local proxy."""
     return lambda item, service: (HOST, terms[_port(item, service)])
 
 
@@ -110,64 +104,59 @@ def accesses(
     reach: Reach | None = None,
     applications: Mapping[str, str] | None = None,
 ) -> dict[str, ServiceAccess]:
-    """The endpoints that an application relates to, by the name of the relationship.
+    """Return the connection details of an application's relationships, by name.
 
-    A relationship to a database or to the cache gets a twin that only reads, ``<name>-slave``, as every Pro cluster
-    has: ece-tools asks for it when ``MYSQL_USE_SLAVE_CONNECTION`` or ``REDIS_USE_SLAVE_CONNECTION`` is set. That of the
-    cache has both names, ``redis-slave`` and ``valkey-slave``: ece-tools takes the one of the backend that
-    ``REDIS_BACKEND`` or ``VALKEY_BACKEND`` sets, whatever the relationship is called.
+    As on a Magento Cloud Pro cluster, each database and cache relationship gets a read-only ``<name>-slave``, which
+    ece-tools uses with ``MYSQL_USE_SLAVE_CONNECTION`` or ``REDIS_USE_SLAVE_CONNECTION``. The cache gets both
+    ``redis-slave`` and ``valkey-slave``, because ece-tools picks the name from ``REDIS_BACKEND`` or ``VALKEY_BACKEND``.
 
-    Without a relationship for sessions, the cache also gets the twin ``<name>-session``, which leads to the persistent
-    instance. ece-tools would otherwise keep sessions in the cache, which evicts keys and saves nothing.
+    If there is no session relationship, ``<name>-session`` is added and points to the persistent instance. Otherwise
+    ece-tools would store sessions in the cache, which evicts keys and is not persistent.
 
     Args:
-        project: that the application is part of.
-        application: whose relationships are meant.
-        terms: the ports of the environment.
-        logins: by service id and endpoint; one that is missing needs none.
-        reach: where services are found; by default as on a node.
-        applications: the addresses of the applications that are served, by their names.
+        logins: Credentials by (service id, endpoint); endpoints without an entry need none.
+        locate: Finds a service's address; defaults to the node's local proxy.
+        applications: Address of each deployed application, by name.
 
     Raises:
-        InputError: a relationship leads to what this installation does not have.
+        InputError: A relationship refers to an unknown or unsupported service.
     """
-    at = applications or {}
-    found: dict[str, ServiceAccess] = {}
+    addresses = applications or {}
+    by_name: dict[str, ServiceAccess] = {}
     for item in application.relationships:
-        found[item.name] = _access(project, application, item, terms, logins, reach or on_node(terms), at)
-    twins = [(item, f"{item.name}-slave") for item in application.relationships]
-    twins += [(item, f"{name}-slave") for item in application.relationships if item.name in _CACHES for name in _CACHES]
-    if not any(f"{name}-session" in found for name in _CACHES):
-        twins += [(item, f"{item.name}-session") for item in application.relationships if item.name in _CACHES]
-    for item, twin in twins:
+        by_name[item.name] = _access(project, application, item, terms, logins, reach or on_node(terms), addresses)
+    aliases = [(item, f"{item.name}-slave") for item in application.relationships]
+    aliases += [
+        (item, f"{name}-slave") for item in application.relationships if item.name in _CACHES for name in _CACHES
+    ]
+    if not any(f"{name}-session" in by_name for name in _CACHES):
+        aliases += [(item, f"{item.name}-session") for item in application.relationships if item.name in _CACHES]
+    for item, alias in aliases:
         service = _service(project, item)
-        if service is None or _reads(item) or twin in found:
+        if service is None or _reads(item) or alias in by_name:
             continue
         if service.type in DATABASES or (service.type in _REDIS and not _keeps_sessions(item, service)):
-            twice = replace(item, name=twin)
-            found[twin] = _access(project, application, twice, terms, logins, reach or on_node(terms), at)
-    return found
+            aliased = replace(item, name=alias)
+            by_name[alias] = _access(project, application, aliased, terms, logins, reach or on_node(terms), addresses)
+    return by_name
 
 
 def database_name(application: str, service: str, schema: str) -> str:
-    """What a schema of a database service is called in the cluster, which is one for all of them.
+    """Return the name of a schema's database on the cluster, which all database services share.
 
-    That of the first schema is the application's own name.
-
-    Raises:
-        InputError: it would be too long.
+    The default schema of the default service is named after the application. Raises InputError if the name is too long.
     """
-    words = [application, *([service] if service not in (*DATABASES, "database") else [])]
-    name = re.sub(r"[^a-z0-9_]", "_", "_".join([*words, *([schema] if schema != DEFAULT_SCHEMA else [])]).lower())
+    parts = [application, *([service] if service not in (*DATABASES, "database") else [])]
+    name = re.sub(r"[^a-z0-9_]", "_", "_".join([*parts, *([schema] if schema != DEFAULT_SCHEMA else [])]).lower())
     if len(name) > LONGEST_NAME:
-        raise InputError(f"the database of schema {schema} of {application} would be called {name}, which is too long")
+        raise InputError(f"the database name {name} for schema {schema} of {application} is too long")
     return name
 
 
 def rights_of(service: Service, endpoint: str) -> Mapping[str, str]:
-    """What an endpoint of a database may do, by schema (Adobe's guide, services/mysql.md).
+    """Return a database endpoint's privileges by schema (Adobe's guide, services/mysql.md).
 
-    Without ``endpoints`` the one endpoint ``mysql`` is the administrator of every schema.
+    Without ``endpoints``, the single endpoint ``mysql`` has ``admin`` on every schema.
     """
     configured = service.configuration.get("endpoints") or {}
     if endpoint in configured:
@@ -186,14 +175,14 @@ def _access(
 ) -> ServiceAccess:
     service = _service(project, item)
     if service is None:
-        other = next((one for one in project.applications if one.name == item.service), None)
+        other = next((candidate for candidate in project.applications if candidate.name == item.service), None)
         if other is None:
-            raise InputError(f"relationship {item.name}: there is no service {item.service}", "trivet project check")
+            raise InputError(f"relationship {item.name}: unknown service {item.service}", "trivet project check")
         label = f"{other.runtime}:{other.version}"
         host = applications.get(other.name, HOST)
         return ServiceAccess(other.name, "http", label, "http", host, terms[web.NGINX_PORT])
     if service.type not in SCHEMES:
-        raise InputError(f"relationship {item.name}: {service.label} is not to be had here", "trivet project check")
+        raise InputError(f"relationship {item.name}: {service.label} is not supported", "trivet project check")
     login = logins.get((service.id, item.endpoint), Login())
     host, port = reach(item, service)
     return ServiceAccess(
@@ -231,7 +220,7 @@ def _port(item: Relationship, service: Service) -> Port:
     else:
         backend = "search" if service.type in _SEARCH else service.type
     port = BACKENDS[backend].local
-    assert port is not None, f"{backend} is reached by applications"
+    assert port is not None, f"{backend} has no local port"
     return port
 
 

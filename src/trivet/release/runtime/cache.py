@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a release runs with behind the page cache, so that a shop needs no change of its own."""
+"""Configure a release for the Varnish page cache, so that the shop itself needs no changes."""
 
 from __future__ import annotations
 
@@ -10,34 +10,34 @@ from trivet.errors import InputError
 from trivet.node.specs.cache import INSTANCE_HEADER, PURGE_PORT
 
 KIND, VARNISH = "CONFIG__DEFAULT__SYSTEM__FULL_PAGE_CACHE__CACHING_APPLICATION", "2"
-"""Wins over the database, where a shop from Magento Cloud has Fastly."""
+"""Overrides the database setting, which is Fastly in a shop from Magento Cloud."""
 OVERRIDE = "MAGENTO_DC__OVERRIDE"
-"""JSON whose keys take the place of those of ``env.php``."""
+"""JSON whose keys override those of ``env.php``."""
 
 
 def magento_variables(given: Mapping[str, str]) -> dict[str, str]:
-    """The variables of a Magento, with those that have it tag its pages and send purges.
+    """Add the variables that make Magento tag its pages and send purge requests.
 
     Raises:
-        InputError: one of its own contradicts them.
+        InputError: An existing variable conflicts with them.
     """
-    remedy = "remove it from variables.env, or by trivet variable delete; or set cache_enabled: false"
+    hint = "remove it from variables.env, or with trivet variable delete; or set cache_enabled: false"
     if given.get(KIND, VARNISH) != VARNISH:
-        raise InputError(f"the variable {KIND} is {given[KIND]!r}, and the page cache needs {VARNISH}", remedy)
+        raise InputError(f"the variable {KIND} is {given[KIND]!r}, but the page cache requires {VARNISH}", hint)
     try:
         override = {**json.loads(given.get(OVERRIDE) or "{}")}
-    except (ValueError, TypeError) as problem:
-        raise InputError(f"the variable {OVERRIDE} is no JSON object", remedy) from problem
+    except (ValueError, TypeError) as error:
+        raise InputError(f"the variable {OVERRIDE} is not a JSON object", hint) from error
     override["http_cache_hosts"] = [{"host": "127.0.0.1", "port": str(PURGE_PORT.default)}]
     return {**given, KIND: VARNISH, OVERRIDE: json.dumps(override)}
 
 
 def server(directives: str, instance: str) -> str:
-    """An application's directives for nginx. Varnish keeps only pages that name the instance that serves."""
+    """Add the instance header to nginx directives. Varnish caches only pages from the active instance."""
     return f"add_header {INSTANCE_HEADER.default} {instance} always;\n{directives}"
 
 
 def sites(by_host: Mapping[str, str]) -> dict[str, str]:
-    """Those of hosts with a cache of ``routes.yaml``. No purge reaches that one, so it keeps no page with tags."""
-    never = "proxy_no_cache $upstream_http_x_magento_tags;"
-    return {host: f"{never}\n{directives}" for host, directives in by_host.items()}
+    """Stop nginx's ``routes.yaml`` cache from storing tagged pages, because purge requests do not reach it."""
+    no_cache = "proxy_no_cache $upstream_http_x_magento_tags;"
+    return {host: f"{no_cache}\n{directives}" for host, directives in by_host.items()}

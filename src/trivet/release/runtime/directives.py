@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Words and blocks as nginx reads them (``ngx_conf_read_token``)."""
+"""Quote strings and format blocks for nginx configuration (see ``ngx_conf_read_token``)."""
 
 from __future__ import annotations
 
@@ -9,28 +9,20 @@ from trivet.errors import InputError
 
 
 def word(text: str) -> str:
-    """A word in quotes in which only nginx's variables count: the caller has put them there, or there are none.
-
-    Raises:
-        InputError: it has a character that no configuration can hold.
-    """
+    """Quote a string; nginx still expands variables in it. Raises InputError for control characters."""
     if any(ord(character) < 32 or ord(character) == 127 for character in text):
-        raise InputError(f"{text!r} has a control character, which no address, header or pattern of nginx may have")
+        raise InputError(f"{text!r} contains a control character, which is not allowed in nginx configuration")
     escaped = text.replace("\\", "\\\\").replace('"', '\\"')
     return f'"{escaped}"'
 
 
 def literal(text: str) -> str:
-    """A word without any variable.
-
-    Raises:
-        InputError: it has a dollar, which nginx takes for a variable and knows no other way to write.
-    """
+    """Quote a string that must not contain variables. Raises InputError for ``$``, which nginx cannot escape."""
     if "$" in text:
-        raise InputError(f"`{text}` has a `$`, which nginx takes for a variable; leave it out")
+        raise InputError(f"`{text}` contains `$`, which nginx interprets as a variable; remove it")
     return word(text)
 
 
 def block(head: str, lines: Iterable[str]) -> list[str]:
-    """A block with its lines moved in."""
+    """Return the lines of a block, with its body indented."""
     return [f"{head} {{", *(f"    {line}" if line else line for line in lines), "}"]

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which mounts of an application belong to one release: each has folders of its own in their place.
+"""Give each Magento release its own copy of the mounts that a deploy regenerates.
 
-That is so for a Magento alone. Every deploy writes its settings anew, and makes its static content and templates: a
-release that serves must keep those that it began with. Where static content is made when it is first asked for
-(``SCD_ON_DEMAND``), all nodes must see it at once: it stays on the shared volume.
+Every deploy rewrites the settings, static content and templates, while the active release must keep using its own.
+With ``SCD_ON_DEMAND``, static content is generated on request and must be visible to all nodes immediately, so it stays
+on the shared volume.
 """
 
 from __future__ import annotations
@@ -17,16 +17,16 @@ from pathlib import Path
 from trivet.release.project.application import Application, Mount
 
 SETTINGS, GENERATED = "settings", "generated"
-"""Sources of such mounts, which no file of a project can name: on the shared volume, and on each node's own disk."""
+"""Internal sources of per-release mounts: on the shared volume, and on each node's local disk."""
 SHARED = ("shared", "service")
 CONFIGURATION = "app/etc"
 FOLDERS = {"pub/static": "pub/static", "var/view_preprocessed": "var"}
-"""Path of each that is generated, and the mount that must be there."""
+"""Maps each generated directory to the shared mount that the application must have for it."""
 SHOPS = re.compile(
     r"(magento|mage-os)/(product-\w+-edition|magento-cloud-metapackage|magento2-base|magento2.*|mage.*os.*)"
 )
 MARKS = ("bin/magento", "composer.json")
-"""Files by which a Magento is known."""
+"""Files that identify a Magento project."""
 PACKAGE = "pkg:composer/magento/magento2-base@"
 ON_DEMAND = "SCD_ON_DEMAND"
 ON_DEMAND_SAID = re.compile(rf"^\s+{ON_DEMAND}\s*:\s*['\"]?(true|yes|on|1)\b", re.IGNORECASE | re.MULTILINE)
@@ -35,35 +35,43 @@ ON_DEMAND_SAID = re.compile(rf"^\s+{ON_DEMAND}\s*:\s*['\"]?(true|yes|on|1)\b", r
 def with_own_folders(
     application: Application, files: Path, custom: Mapping[str, str], parts: Path | None = None
 ) -> Application:
-    """The application with the mounts that belong to its releases.
+    """Return the application with per-release mounts for its settings and generated files.
 
     Args:
-        files: folder with the project's files.
-        custom: variables of the environment.
-        parts: list of what its release is made of. An earlier Trivet kept no other sign of a Magento.
+        files: Directory with the project files.
+        custom: The environment's variables.
+        sbom: The release's SBOM; for releases from older Trivet versions it is the only evidence of Magento.
     """
     if not runs_magento(application, files, parts):
         return application
     shared = {mount.path: mount for mount in application.mounts if mount.source in SHARED}
     generated = {} if _on_demand(application, files, custom) else FOLDERS
-    wanted = ((CONFIGURATION, SETTINGS, CONFIGURATION), *((path, GENERATED, at) for path, at in generated.items()))
-    own = {path: Mount(path, source, path, shared[at].line) for path, source, at in wanted if at in shared}
-    return replace(application, mounts=(*(item for item in application.mounts if item.path not in own), *own.values()))
+    candidates = (
+        (CONFIGURATION, SETTINGS, CONFIGURATION),
+        *((path, GENERATED, parent) for path, parent in generated.items()),
+    )
+    per_release = {
+        path: Mount(path, source, path, shared[parent].line) for path, source, parent in candidates if parent in shared
+    }
+    return replace(
+        application,
+        mounts=(*(item for item in application.mounts if item.path not in per_release), *per_release.values()),
+    )
 
 
 def runs_magento(application: Application, files: Path, parts: Path | None) -> bool:
-    """Whether an application is a Magento; the arguments are those of :func:`with_own_folders`."""
+    """Return whether an application is Magento. Takes the same arguments as :func:`with_release_mounts`."""
     return is_magento(files / application.root.strip("/")) or _has_magento(parts)
 
 
 def is_magento(folder: Path) -> bool:
-    """Whether a folder has a Magento: its console, or the package that brings it."""
+    """Return whether a directory has ``bin/magento`` or a composer.json that requires Magento."""
     console, packages = (folder / name for name in MARKS)
     if console.is_file():
         return True
     try:
-        asked = json.loads(packages.read_text(encoding="utf-8-sig"))["require"]
-        return any(SHOPS.fullmatch(str(name).lower()) for name in asked)
+        required = json.loads(packages.read_text(encoding="utf-8-sig"))["require"]
+        return any(SHOPS.fullmatch(str(name).lower()) for name in required)
     except (OSError, ValueError, KeyError, TypeError):
         return False
 
@@ -73,9 +81,9 @@ def _has_magento(parts: Path | None) -> bool:
 
 
 def _on_demand(application: Application, files: Path, custom: Mapping[str, str]) -> bool:
-    """Whether static content is made when it is first asked for (ece-tools, ``SCD_ON_DEMAND``)."""
-    said = {**application.environment, **custom}
-    if any(str(said.get(name, "")).lower() in ("1", "true") for name in (ON_DEMAND, f"env:{ON_DEMAND}")):
+    """Return whether ``SCD_ON_DEMAND`` is enabled by a variable or in ``.magento.env.yaml``."""
+    variables = {**application.environment, **custom}
+    if any(str(variables.get(name, "")).lower() in ("1", "true") for name in (ON_DEMAND, f"env:{ON_DEMAND}")):
         return True
     try:
         text = (files / application.root.strip("/") / ".magento.env.yaml").read_text(encoding="utf-8", errors="replace")

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``web.locations`` as values with the platform's defaults, and the areas of the URL space that they make.
+"""Apply the platform's defaults to ``web.locations``, and map URL prefixes to directories ("areas").
 
-Rules [Platform.sh, create-apps/image-properties/web.md; Adobe's guide, web-property.md]: the most specific prefix wins,
-and it ends at a slash; ``root`` takes the place of the prefix; a rule is matched against the whole path, the first one
-that matches counts, and overrides what it names.
+Rules (Platform.sh, create-apps/image-properties/web.md; Adobe's guide, web-property.md): the longest prefix wins and
+matches whole path segments; ``root`` replaces the prefix; rules are matched against the whole path, and the first match
+overrides the keys that it sets.
 """
 
 from __future__ import annotations
@@ -21,18 +21,18 @@ from trivet.release.runtime.paths import Places, mount_of
 
 @dataclass(frozen=True)
 class Answers:
-    """How a request is answered.
+    """How a location or rule handles requests.
 
     Attributes:
-        passthru: what answers for a file that is missing or not allowed: a path (nginx's variables in it), True for
-            the application itself, False for nothing.
-        index: files that answer for a folder; the first that is there.
-        expires: as nginx writes it; ``off`` for none.
-        scripts: whether PHP files run.
-        allow: whether files are sent.
-        headers: of static answers.
-        buffered: whether a request is read to its end before it is handed on; None for nginx's default.
-        largest_request: as nginx writes it; empty for nginx's own.
+        passthru: Fallback for missing or denied files: a path (may contain nginx variables), True for the application,
+            or False for none.
+        index: Index files; the first that exists is used.
+        expires: In nginx syntax; ``off`` for none.
+        scripts: Whether PHP files are executed.
+        allow: Whether static files are served.
+        headers: Response headers for static files.
+        buffered: Whether requests are buffered; None for nginx's default.
+        largest_request: Maximum request size in nginx syntax; empty to inherit it.
     """
 
     passthru: str | bool = False
@@ -47,7 +47,7 @@ class Answers:
 
 @dataclass(frozen=True)
 class Rule:
-    """Answers for the paths that match."""
+    """The settings for paths that match a pattern."""
 
     pattern: Pattern
     answers: Answers
@@ -55,15 +55,15 @@ class Rule:
 
 @dataclass(frozen=True)
 class Area:
-    """A part of the URL space whose files lie in one folder of the host.
+    """A URL prefix whose files are in a single host directory.
 
     Attributes:
-        prefix: of its paths, without a slash at its end.
-        itself: whether the prefix without anything after it belongs to it.
-        folder: of the host; None when nothing is static.
-        built: second folder of the host to look in, for what a build keeps for a mount; None when there is none.
-        path: the same folder within the application's own namespace.
-        document_root: what PHP gets as such: the root of the location that it belongs to.
+        prefix: URL prefix without a trailing slash.
+        itself: Whether the bare prefix also matches.
+        folder: Host directory; None if there are no static files.
+        built: Fallback host directory with the files that the build saved for a mount, if any.
+        path: ``folder`` as seen in the application's mount namespace.
+        document_root: PHP's document root, which is the root of the area's location.
     """
 
     prefix: str
@@ -77,17 +77,17 @@ class Area:
 
 
 def areas(application: Application, places: Places) -> tuple[Area, ...]:
-    """All of an application, the longest prefix first. A mount below a location's root is an area of its own.
+    """Return an application's areas, longest prefix first. Each mount below a location's root is a separate area.
 
     Raises:
-        InputError: a root leads out of the application.
+        InputError: A root is outside the application.
     """
-    found = [area for key in application.locations for area in _of_location(application, places, key)]
-    return tuple(sorted(found, key=lambda area: (len(area.prefix), not area.itself), reverse=True))
+    unsorted = [area for key in application.locations for area in _of_location(application, places, key)]
+    return tuple(sorted(unsorted, key=lambda area: (len(area.prefix), not area.itself), reverse=True))
 
 
 def target(found: tuple[Area, ...], path: str) -> Area | None:
-    """The area that a path belongs to."""
+    """Return the area that serves a URL path."""
     for area in found:
         if path.startswith(f"{area.prefix}/") or (area.itself and path == area.prefix):
             return area
@@ -95,12 +95,12 @@ def target(found: tuple[Area, ...], path: str) -> Area | None:
 
 
 def _of_location(application: Application, places: Places, key: str) -> Iterator[Area]:
-    given = application.locations[key]
+    config = application.locations[key]
     prefix = key.rstrip("/")
     itself = prefix == key
-    answers = _answers(given, Answers(), {})
-    rules = tuple(_rule(written, rule, answers) for written, rule in given.get("rules", {}).items())
-    root = given.get("root")
+    answers = _answers(config, Answers(), {})
+    rules = tuple(_rule(source, rule, answers) for source, rule in config.get("rules", {}).items())
+    root = config.get("root")
     if root is None:
         yield Area(prefix, itself, None, None, places.home, places.home, answers, rules)
         return
@@ -108,10 +108,10 @@ def _of_location(application: Application, places: Places, key: str) -> Iterator
     document_root = _joined(places.home, root)
     yield _area(application, places, root, prefix, itself, document_root, answers, rules)
     for mount in application.mounts:
-        inner = posixpath.relpath(mount.path, root)
-        below = f"{prefix}/{inner}"
-        if inner.split("/")[0] not in (".", "..") and _owner(application, below) == key:
-            yield _area(application, places, mount.path, below, True, document_root, answers, rules)
+        relative_path = posixpath.relpath(mount.path, root)
+        url_path = f"{prefix}/{relative_path}"
+        if relative_path.split("/")[0] not in (".", "..") and _owner(application, url_path) == key:
+            yield _area(application, places, mount.path, url_path, True, document_root, answers, rules)
 
 
 def _area(
@@ -130,9 +130,9 @@ def _area(
 
 
 def _owner(application: Application, path: str) -> str:
-    """The location that a path belongs to; for that of a location itself, that one."""
-    around = [key for key in application.locations if f"{path}/".startswith(f"{key.rstrip('/')}/")]
-    return max(around, key=len, default="")
+    """Return the key of the location that serves a URL path."""
+    enclosing = [key for key in application.locations if f"{path}/".startswith(f"{key.rstrip('/')}/")]
+    return max(enclosing, key=len, default="")
 
 
 def _joined(folder: str, path: str) -> str:
@@ -141,12 +141,12 @@ def _joined(folder: str, path: str) -> str:
 
 def _rule(written: str, given: Mapping[str, Any], base: Answers) -> Rule:
     passthru = given.get("passthru")
-    made = pattern(written, numbered=isinstance(passthru, str) and "$" in passthru)
-    return Rule(made, _answers(given, base, made.variables))
+    converted = pattern(written, numbered=isinstance(passthru, str) and "$" in passthru)
+    return Rule(converted, _answers(given, base, converted.variables))
 
 
 def _answers(given: Mapping[str, Any], base: Answers, variables: Mapping[str, str]) -> Answers:
-    """What is given, over what holds without it."""
+    """Apply the explicitly set keys on top of ``base``."""
     passthru = given.get("passthru", base.passthru)
     if isinstance(given.get("passthru"), str):
         passthru = filled(given["passthru"], variables)
@@ -164,7 +164,7 @@ def _answers(given: Mapping[str, Any], base: Answers, variables: Mapping[str, st
 
 
 def _expires(written: Any) -> str:
-    """As nginx writes it, which knows no milliseconds here."""
+    """Convert a duration for nginx's ``expires``, which does not accept milliseconds."""
     text = str(written)
     if text.endswith("ms"):
         return f"{int(text[:-2]) // 1000}s"

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a Magento that was built takes the database of the nodes. Reads the release's files, and asks no host.
+"""Check, from a release's files, whether its Magento accepts the MariaDB version on the nodes.
 
-Magento compares the server's version with patterns, and its commands end with "Current version of RDBMS is not
-supported" where none fits (``Magento\\Framework\\DB\\Adapter\\SqlVersionProvider``). The patterns are an argument of
-that class: ``app/etc/di.xml`` has Magento's own, and ``etc/di.xml`` of any module may add some.
+Magento commands fail with "Current version of RDBMS is not supported" unless the server version matches one of the
+patterns passed to ``Magento\\Framework\\DB\\Adapter\\SqlVersionProvider``. ``app/etc/di.xml`` defines Magento's own
+patterns, and any module's ``etc/di.xml`` can add more.
 """
 
 from __future__ import annotations
@@ -26,29 +26,29 @@ PROVIDER = r"Magento\Framework\DB\Adapter\SqlVersionProvider"
 ARGUMENT = "supportedVersionPatterns"
 ETC = "app/etc"
 BASES = ("vendor/magento/magento2-base", "vendor/mage-os/magento2-base")
-"""Packages that composer copies ``app/etc`` from."""
+"""Packages that Composer copies ``app/etc`` from."""
 AUTOLOADED = "vendor/composer/autoload_files.php"
-"""Names the ``registration.php`` of each module that came by composer, so that no folder has to be searched."""
+"""Lists the ``registration.php`` of each Composer-installed module, which avoids a directory search."""
 REGISTRATION = re.compile(r"""\$(vendor|base)Dir\s*\.\s*['"]/([^'"]+)/registration\.php['"]""")
 DISABLED = re.compile(r"""['"](\w+)['"]\s*=>\s*0\b""")
 FILES = (
     *("*app/etc/*di.xml", "*app/etc/config.php", "*/etc/di.xml", "*/etc/module.xml", "*/registration.php"),
     AUTOLOADED,
 )
-"""Patterns for all that is read here; ``*`` stands for any text, with slashes."""
+"""Patterns for every file that this module reads; ``*`` also matches slashes."""
 NAMED_GROUP = re.compile(r"\(\?<(?=[A-Za-z_])")
-"""As PHP writes its beginning; Python has another way."""
+"""The start of a named group in PCRE syntax, which differs from Python's."""
 PATCH_RELEASES = range(100)
-"""Of a MariaDB such as 11.8: a pattern may want one of them, and nodes get newer ones."""
+"""Patch levels to try for a series such as 11.8: a pattern may require one, and nodes receive updates."""
 
 
 @dataclass(frozen=True, slots=True)
 class Taken:
-    """What Magento says of databases.
+    """The database versions that Magento accepts.
 
     Attributes:
-        patterns: regular expressions of PHP, by the names that Magento tells them by; None where one is no text.
-        replaced: a module has put a class of its own in the place of the check, or around it.
+        patterns: PHP regular expressions by Magento's display name; None for a value that is not a string.
+        replaced: A module overrides the version check with a preference or plugin.
     """
 
     patterns: Mapping[str, str | None]
@@ -56,45 +56,37 @@ class Taken:
 
 
 def check_built(release: Path, terms: SettingValues, where: str) -> None:
-    """Refuse a Magento whose commands would refuse the MariaDB of the nodes. Anything else than a Magento passes.
+    """Raise InputError if a built release is a Magento that would reject the environment's MariaDB.
 
     Args:
-        release: the folder with the code of a release that was built, which has ``vendor`` and ``app`` in it.
-        terms: of the environment that it is to go to.
-        where: its name, for a reader.
-
-    Raises:
-        InputError: it would; names what Magento takes, and both ways out.
+        release: Directory with the built code, including ``vendor`` and ``app``.
+        environment_name: Used in the error message.
     """
     if (error := refusal(databases_of(release), terms[SERIES], where)) is not None:
         raise error
 
 
 def refusal(taken: Taken | None, series: str, where: str, supported: Sequence[str] = ()) -> InputError | None:
-    """The error for a Magento that would refuse a MariaDB series; None if it would not.
+    """Return the error for a Magento that would reject a MariaDB series, or None.
 
     Args:
-        supported: The series that its vendor supports, if known.
+        supported: The series that the vendor supports, if known.
     """
     if taken is None or taken.replaced or any(_fits(pattern, series) for pattern in taken.patterns.values()):
         return None
     other_series = f"set `{SERIES.name}` and `{DATABASE_SOURCE}`"
     if hosts := [item.version for item in RELEASES.values() if supported and preset_has_series(supported[-1], item)]:
         settings = f'`{SERIES.name}: "{supported[-1]}"` and `{DATABASE_SOURCE}: mariadb`'
-        other_series = f"take Debian {' or '.join(hosts)} with {settings}"
+        other_series = f"use Debian {' or '.join(hosts)} with {settings}"
     return InputError(
-        f"this Magento accepts only {', '.join(taken.patterns)}, and {where} has MariaDB {series}",
+        f"this Magento accepts only {', '.join(taken.patterns)}, but {where} has MariaDB {series}",
         f"set `{ALLOW_UNLISTED}: true` in the inventory to run on {series} without the vendor's support; or, before"
         f" the first converge, {other_series} (docs/how-to/magento.md#mariadb)",
     )
 
 
 def allows_unlisted(variables: Mapping[str, object]) -> bool:
-    """Whether an inventory lets builds extend Magento's list.
-
-    Raises:
-        InputError: The setting is not a truth value.
-    """
+    """Return whether the inventory lets builds extend Magento's list. Raises InputError for a non-boolean value."""
     try:
         return Switch(name=ALLOW_UNLISTED, default=False, what="").read(variables.get(ALLOW_UNLISTED, False))
     except ValueError as error:
@@ -102,51 +94,47 @@ def allows_unlisted(variables: Mapping[str, object]) -> bool:
 
 
 def databases_before_build(repository: Path, supported: Sequence[str]) -> Taken | None:
-    """What a repository shows of Magento's list. Without ``vendor/``, the series that its vendor supports stand in.
-
-    Args:
-        supported: These series; empty if unknown.
-    """
+    """Return the accepted databases of an unbuilt repository. Without ``vendor/``, assume the ``supported`` series."""
     if any((repository / base).is_dir() for base in BASES):
         return databases_of(repository)
     if not supported:
         return None
     listed = {f"MariaDB {series}": rf"^{re.escape(series)}\." for series in supported}
-    own = _read(repository, repository / ETC) or Taken({})
-    return Taken({**listed, **own.patterns}, own.replaced)
+    from_modules = _read(repository, repository / ETC) or Taken({})
+    return Taken({**listed, **from_modules.patterns}, from_modules.replaced)
 
 
 def databases_of(release: Path) -> Taken | None:
-    """What the Magento of a release says of databases; None where there is none, or it says nothing."""
+    """Return the databases that a release accepts; None if it is not Magento or defines no patterns."""
     etc = next((path for path in _etc_folders(release) if (path / "di.xml").is_file()), None)
     return _read(release, etc) if etc is not None else None
 
 
 def _read(release: Path, etc: Path) -> Taken | None:
-    off = _disabled(etc)
-    found: dict[str, str | None] = {}
+    disabled = _disabled(etc)
+    patterns: dict[str, str | None] = {}
     replaced = False
     for path in [*sorted(etc.glob("*di.xml")), *sorted(etc.glob("*/*di.xml")), *_of_modules(release)]:
-        if (root := _tree(path)) is None or _module(path) in off:
+        if (root := _tree(path)) is None or _module(path) in disabled:
             continue
         replaced = replaced or _replaces(root)
-        found |= _patterns(root)
-    return Taken(found, replaced) if found or replaced else None
+        patterns |= _patterns(root)
+    return Taken(patterns, replaced) if patterns or replaced else None
 
 
 def _etc_folders(release: Path) -> Iterator[Path]:
-    """Where ``app/etc`` is: the deploy hook of ece-tools copies what the build kept over the mount."""
+    """Yield the possible ``app/etc`` directories; ece-tools copies the build's saved one over the mount."""
     yield release / BUILT / ETC
     yield release / ETC
     yield from (release / base / ETC for base in BASES)
 
 
 def _of_modules(release: Path) -> Iterator[Path]:
-    """``etc/di.xml`` of each module: those that composer loads, and those of ``app/code`` (as Magento looks there)."""
+    """Yield the ``etc/di.xml`` of each module in ``app/code`` or loaded by Composer."""
     folders = sorted(path.parent for path in release.glob("app/code/*/*/registration.php"))
-    listed = release / AUTOLOADED
-    if listed.is_file():
-        text = listed.read_text(encoding="utf-8", errors="replace")
+    autoload_file = release / AUTOLOADED
+    if autoload_file.is_file():
+        text = autoload_file.read_text(encoding="utf-8", errors="replace")
         for base, folder in REGISTRATION.findall(text):
             folders.append(release / ("vendor" if base == "vendor" else "") / folder)
     else:
@@ -155,12 +143,12 @@ def _of_modules(release: Path) -> Iterator[Path]:
         if (path := folder / "etc/di.xml").is_file():
             yield path
         else:
-            # A package may register a module that lies in a folder of its own.
+            # A package may register a module in a subdirectory.
             yield from sorted(folder.glob("*/etc/di.xml"))
 
 
 def _tree(path: Path) -> ElementTree.Element | None:
-    """The file as a tree; None where it says nothing of databases, or Magento could not read it either."""
+    """Parse a di.xml; return None if it is invalid or does not mention the version check."""
     try:
         content = path.read_bytes()
         return ElementTree.fromstring(content) if PROVIDER.rpartition("\\")[2].encode() in content else None
@@ -180,7 +168,7 @@ def _patterns(root: ElementTree.Element) -> dict[str, str | None]:
 
 
 def _replaces(root: ElementTree.Element) -> bool:
-    """Whether another class is asked: instead of Magento's own (a preference), or around it (a plugin)."""
+    """Return whether the file defines a preference or plugin for the version check."""
     return any(_names(item, "for") for item in root.iter("preference")) or any(
         _names(kind, "name") and kind.find("plugin") is not None for kind in root.iter("type")
     )
@@ -191,13 +179,13 @@ def _names(item: ElementTree.Element, attribute: str) -> bool:
 
 
 def _text(item: ElementTree.Element) -> str | None:
-    """The text of an item; None for a constant of PHP and the like."""
+    """Return an item's string value; None for other types, such as a PHP constant."""
     kind = next((value for name, value in item.attrib.items() if name.rpartition("}")[2] == "type"), "string")
     return (item.text or "").strip() if kind == "string" else None
 
 
 def _fits(pattern: str | None, mariadb: str) -> bool:
-    """Whether a server says a version that a pattern fits. What cannot be read here refuses nothing."""
+    """Return whether any patch release of a series matches. A pattern that cannot be evaluated counts as a match."""
     if pattern is None:
         return True
     pattern = NAMED_GROUP.sub("(?P<", pattern)
@@ -208,13 +196,13 @@ def _fits(pattern: str | None, mariadb: str) -> bool:
 
 
 def _disabled(etc: Path) -> frozenset[str]:
-    """The modules that are turned off."""
+    """Return the names of the modules that ``config.php`` disables."""
     path = etc / "config.php"
     return frozenset(DISABLED.findall(path.read_text(encoding="utf-8", errors="replace")) if path.is_file() else ())
 
 
 def _module(di: Path) -> str | None:
-    """The module that a file is of."""
+    """Return the name of the module that a di.xml belongs to."""
     try:
         return next((item.get("name") for item in ElementTree.parse(di.parent / "module.xml").iter("module")), None)
     except (OSError, ElementTree.ParseError, LookupError, ValueError):

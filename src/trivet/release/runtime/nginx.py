@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``web.locations`` as directives of nginx.
+"""Render ``web.locations`` as nginx directives.
 
-nginx runs outside of the release's mount namespace: it looks for files on the host's paths, and gives PHP the paths
-that PHP sees. How the text is built, and why:
+nginx runs outside the release's mount namespace, so it reads files by their host paths and passes the namespace paths
+to PHP. The generated configuration follows these rules:
 
-- Every area of the URL space is a regular expression, the longest prefix first. ``$trivet_file`` is what follows the
-  prefix; ``root`` with ``try_files $trivet_file`` takes the place of ``alias``, which fails beside ``try_files``.
-- A rule is a regular expression inside of its area, tested against the whole path.
-- What PHP answers has no headers of static answers, and is in a location of its own.
-- ``if`` stands only before ``rewrite`` and ``return``: else nginx takes another configuration than written.
+- Each area is a regex location, longest prefix first. ``$trivet_file`` is the path after the prefix; ``root`` with
+  ``try_files $trivet_file`` replaces ``alias``, which does not work with ``try_files``.
+- Each rule is a regex location nested in its area and matched against the whole path.
+- PHP requests have their own locations, so they do not get the headers for static files.
+- ``if`` is used only with ``rewrite`` and ``return``; otherwise nginx applies an unexpected configuration.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from trivet.release.runtime.locations import Answers, Area, Rule, areas, target
 from trivet.release.runtime.paths import Places
 
 HIDDEN = r"/\.(?!well-known(?:/|\z))"
-"""Files that begin with a dot: never sent and never run, whatever a rule says."""
+"""Dotfiles are never served or executed, regardless of any rule."""
 PARAMETERS = (
     ("QUERY_STRING", "$args"),
     ("REQUEST_METHOD", "$request_method"),
@@ -47,22 +47,19 @@ PARAMETERS = (
     ("SERVER_PORT", "$trivet_port"),
     ("HTTPS", "$trivet_https if_not_empty"),
     ("REDIRECT_STATUS", "200"),
-    # A client's header `Proxy` would become the proxy of PHP's own requests (httpoxy).
+    # A client's `Proxy` header would otherwise set the proxy for PHP's outgoing requests (httpoxy).
     ("HTTP_PROXY", '""'),
 )
 
 
 def server(application: Application, places: Places, protection: private.Protection | None = None) -> str:
-    """The directives that answer for an application, to stand inside of a ``server`` block.
+    """Return an application's directives for a ``server`` block. Pass ``protection`` for Magento.
 
-    They need ``$trivet_https`` (``on`` or empty) from the ``http`` block, and take ``fastcgi_read_timeout``,
-    ``fastcgi_send_timeout`` and ``client_max_body_size`` from what stands around them.
-
-    Args:
-        protection: Given for a Magento.
+    The ``http`` block must define ``$trivet_https`` (``on`` or empty). ``fastcgi_read_timeout``,
+    ``fastcgi_send_timeout`` and ``client_max_body_size`` are inherited.
 
     Raises:
-        InputError: a root leads out of the application, or a value cannot be written for nginx.
+        InputError: A root is outside the application, or a value cannot be expressed in nginx syntax.
     """
     return "\n".join([*_Server(application, places, protection).lines(), ""])
 
@@ -78,15 +75,15 @@ class _Server:
         self._named: dict[tuple[str, ...], str] = {}
 
     def lines(self) -> list[str]:
-        answers = [line for area in self._areas for line in ["", *self._area(area)]]
+        settings = [line for area in self._areas for line in ["", *self._area(area)]]
         named = [line for body, name in self._named.items() for line in ["", *block(f"location {name}", body)]]
         return [
             *(self._fastcgi() if self._php else self._http()),
             "",
             *block(f"location ~ {word(HIDDEN)}", ["return 404;"]),
             *(self._protection.lines(self._areas, self._home) if self._protection else []),
-            *answers,
-            # What no location names.
+            *settings,
+            # Paths that match no location.
             "",
             *block("location /", ["return 404;"]),
             *named,
@@ -131,13 +128,13 @@ class _Server:
         file = "/.*" if area.itself is False else "(?:/.*)?"
         head = f"location ~ {word(f'(?s)^{re.escape(area.prefix)}(?<trivet_file>{file})' + chr(92) + 'z')}"
         if area.folder is None:
-            # Without a root nothing is a file.
+            # A location without a root has no static files.
             bodies = [block(self._rule_head(rule), self._fallback(area, rule.answers)) for rule in area.rules]
             return block(head, [*_joined(bodies), *block('location ~ "^"', self._fallback(area, area.answers))])
         rules = [block(self._rule_head(rule), self._answers(area, rule.answers)) for rule in area.rules]
         lines = [
             f"root {literal(area.folder)};",
-            # A link of the application must not lead to what is not its own.
+            # Do not follow the application's symlinks to files of other owners.
             f"disable_symlinks if_not_owner from={literal(area.folder)};",
             *_joined(rules),
             *self._answers(area, area.answers),
@@ -149,7 +146,7 @@ class _Server:
         return f"location ~ {word(rule.pattern.text)}"
 
     def _answers(self, area: Area, answers: Answers) -> list[str]:
-        """Scripts, folders and files, in this order."""
+        """Return the nested locations for scripts, directories and files, in that order."""
         limit = [f"client_max_body_size {answers.largest_request};"] if answers.largest_request else []
         lines = [*limit]
         if answers.scripts and self._php:
@@ -168,7 +165,7 @@ class _Server:
         ]
 
     def _folder(self, area: Area, answers: Answers) -> list[str]:
-        """The first index file that is there answers as if it had been asked for."""
+        """Rewrite a directory request to the first index file that exists."""
         tests = [
             f"if (-f {word(f'{area.folder}${{trivet_file}}{_plain(name)}')}) "
             f'{{ rewrite "(?s)^(.*)\\\\z" {word(f"$1{_plain(name)}")} last; }}'
@@ -177,7 +174,7 @@ class _Server:
         return [*tests, *self._fallback(area, answers)]
 
     def _file(self, area: Area, answers: Answers) -> list[str]:
-        # A folder with an index is asked for again with a slash at its end, so that relative links work.
+        # Redirect a directory with an index file to its URL with a trailing slash, so that relative links work.
         lines = [
             f"if (-f {word(f'{area.folder}${{trivet_file}}/{_plain(name)}')}) "
             '{ rewrite "(?s)^(.*)\\\\z" "$1/" permanent; }'
@@ -189,7 +186,7 @@ class _Server:
             return [*lines, *self._fallback(area, answers)]
         jump = self._jump(area, answers)
         if area.built is not None:
-            # ece-tools makes links of what the build kept for a mount; they are links inside of the namespace.
+            # ece-tools symlinks the files that the build saved for a mount; those links resolve only in the namespace.
             body = [f"root {literal(area.built)};", *self._static(answers), f"try_files $trivet_file {jump};"]
             jump = self._name(body)
         return [*lines, *self._static(answers), f"try_files $trivet_file {jump};"]
@@ -197,15 +194,15 @@ class _Server:
     def _static(self, answers: Answers) -> list[str]:
         headers = [f"add_header {literal(name)} {literal(value)};" for name, value in answers.headers.items()]
         if self._protection:
-            # A browser applies every Content-Security-Policy, but takes only the first X-Content-Type-Options.
-            own = {name.lower() for name in answers.headers} - {"content-security-policy"}
+            # Browsers apply every Content-Security-Policy header, but only the first X-Content-Type-Options.
+            custom = {name.lower() for name in answers.headers} - {"content-security-policy"}
             headers += [
-                f"add_header {name} {value};" for name, value in private.HEADERS.items() if name.lower() not in own
+                f"add_header {name} {value};" for name, value in private.HEADERS.items() if name.lower() not in custom
             ]
         return [f"expires {answers.expires};", *headers, "gzip_static on;"]
 
     def _jump(self, area: Area, answers: Answers) -> str:
-        """What ``try_files`` ends with."""
+        """Return the last argument of ``try_files``."""
         if answers.passthru is False:
             return "=404"
         return self._name(self._fallback(area, answers))
@@ -214,7 +211,7 @@ class _Server:
         return self._named.setdefault(tuple(body), f"@trivet-{len(self._named) + 1}")
 
     def _fallback(self, area: Area, answers: Answers) -> list[str]:
-        """What answers for a file that is missing or may not be sent."""
+        """Return the directives that handle a missing or denied file."""
         passthru = answers.passthru
         if passthru is False:
             return ["return 404;" if answers.allow else "return 403;"]
@@ -223,8 +220,10 @@ class _Server:
         path = f"{area.prefix}/index.php" if passthru is True else str(passthru)
         if "$" in path or "?" in path or not path.endswith(".php"):
             return [f"rewrite ^ {word(path)} last;"]
-        own = self._target(path) or area
-        return self._run(own.document_root, path, own.path + path.removeprefix(own.prefix), "", answers)
+        script_area = self._target(path) or area
+        return self._run(
+            script_area.document_root, path, script_area.path + path.removeprefix(script_area.prefix), "", answers
+        )
 
     def _run(self, root: str, name: str, file: str, info: str, answers: Answers) -> list[str]:
         return [
@@ -241,7 +240,7 @@ class _Server:
 
 
 def _set(root: str, name: str, file: str, info: str) -> list[str]:
-    """What differs between the scripts; the parameters are the same for all of them."""
+    """Set the per-script variables that the shared FastCGI parameters refer to."""
     return [
         f"set $trivet_document_root {word(root)};",
         f"set $trivet_script_name {word(name)};",
@@ -257,7 +256,7 @@ def _buffering(kind: str, answers: Answers) -> list[str]:
 
 
 def _plain(name: str) -> str:
-    """An index file's name, which has no variable."""
+    """Escape an index file name, without adding quotes."""
     return literal(name)[1:-1]
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where the parts of a release lie on a node, and what its mounts are made of."""
+"""The paths of a release and its mounts on a node."""
 
 from __future__ import annotations
 
@@ -10,22 +10,22 @@ from trivet.errors import InputError
 from trivet.release.project.application import Application, Mount
 
 HOME = "/app"
-"""The code as the application sees it: shops write this path into php.ini, op-exclude.txt and scripts."""
+"""The code directory as the application sees it. Projects hard-code it in php.ini, op-exclude.txt and scripts."""
 
 
 @dataclass(frozen=True)
 class Places:
-    """Where things are on a node; every path is absolute.
+    """The absolute paths of a release on a node.
 
     Attributes:
-        release: the code, read-only, as the host (and so nginx) sees it.
-        shared: folder of the application's shared mounts, the same on all nodes.
-        local: folder of its ``local``, ``instance`` and ``storage`` mounts, of this node alone.
-        temporary: folder of its ``tmp`` mounts.
-        socket: between nginx and PHP-FPM.
-        generated: folder of this node for what belongs to the release.
-        settings: the same on the shared volume.
-        home: the code as PHP-FPM, hooks, crons and workers see it, in their own mount namespace.
+        release: The read-only code, as the host and nginx see it.
+        shared: Parent of the shared mounts, identical on all nodes.
+        local: Parent of the node-local ``local``, ``instance`` and ``storage`` mounts.
+        temporary: Parent of the ``tmp`` mounts.
+        socket: The socket between nginx and PHP-FPM.
+        home: The code as PHP-FPM, hooks, crons and workers see it in their mount namespace.
+        generated: Parent of the per-release mounts on the local disk.
+        settings: Parent of the per-release mounts on the shared volume.
     """
 
     release: str
@@ -38,11 +38,7 @@ class Places:
     settings: str = ""
 
     def source(self, mount: Mount) -> str:
-        """The folder of the host that a mount shows.
-
-        Raises:
-            InputError: the mount leads out of its folder.
-        """
+        """Return the host directory behind a mount. Raises InputError if it escapes its parent directory."""
         folders = {
             "shared": self.shared,
             "service": self.shared,
@@ -53,11 +49,7 @@ class Places:
         return _below(folders.get(mount.source, self.local), mount.source_path)
 
     def on_host(self, application: Application, path: str) -> str:
-        """A path of the application, relative to its root, as the host sees it: below a mount it is the mount's folder.
-
-        Raises:
-            InputError: the path leads out of the application.
-        """
+        """Translate an application-relative path to a host path, following mounts. Raises InputError if it escapes."""
         path = posixpath.normpath(path or ".")
         mount = mount_of(application, path)
         if mount is None:
@@ -67,23 +59,14 @@ class Places:
 
 @dataclass(frozen=True)
 class BindMount:
-    """A folder that is shown at another place.
-
-    Attributes:
-        source: on the host.
-        target: in the mount namespace, below the code.
-    """
+    """A bind mount from a host directory to a path in the application's mount namespace."""
 
     source: str
     target: str
 
 
 def mounts(application: Application, places: Places) -> tuple[BindMount, ...]:
-    """What the mounts of an application are made of; parents come before what lies in them.
-
-    Raises:
-        InputError: a mount leads out of the application or of its source.
-    """
+    """Return an application's bind mounts, parents first. Raises InputError if a path escapes its directory."""
     return tuple(
         BindMount(places.source(mount), _below(places.home, mount.path))
         for mount in sorted(application.mounts, key=lambda mount: mount.path.split("/"))
@@ -91,14 +74,14 @@ def mounts(application: Application, places: Places) -> tuple[BindMount, ...]:
 
 
 def mount_of(application: Application, path: str) -> Mount | None:
-    """The innermost mount that a path of the application lies in; None when it is part of the release."""
+    """Return the innermost mount that contains a path; None if the path is part of the release."""
     while path and path not in application.mounts_by_path:
         path = path.rpartition("/")[0]
     return application.mounts_by_path.get(path)
 
 
 def _below(folder: str, path: str) -> str:
-    whole = posixpath.normpath(posixpath.join(folder, path))
-    if whole != folder and not whole.startswith(f"{folder.rstrip('/')}/"):
-        raise InputError(f"{path} leads out of {folder}", "trivet project check names the key")
-    return whole
+    joined = posixpath.normpath(posixpath.join(folder, path))
+    if joined != folder and not joined.startswith(f"{folder.rstrip('/')}/"):
+        raise InputError(f"{path} is outside {folder}", "trivet project check shows which key is wrong")
+    return joined

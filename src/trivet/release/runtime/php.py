@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""PHP-FPM's configuration of one release, and the PHP settings of its application."""
+"""Render a release's PHP-FPM configuration and PHP settings."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from trivet.release.project.application import Application
 from trivet.release.runtime.paths import HOME, Places
 
 LOGS = "/var/log/trivet-app"
-"""Folder of the slow logs, one for each application; the unit makes it."""
+"""Directory of the per-application slow logs; created by the systemd unit."""
 MAGENTO_INI = {"variables_order": "EGPCS"}
-"""Magento looks for ``CONFIG__…`` in ``$_ENV``, which Debian's PHP leaves empty."""
+"""Magento reads ``CONFIG__…`` from ``$_ENV``, which Debian's PHP leaves empty by default."""
 BLACKLIST = re.compile(
     r"^(?P<head>[ \t]*opcache\.blacklist_filename[ \t]*=[ \t]*)(?P<quote>[\"']?)(?=[^/\s\"'$])", re.M
 )
@@ -24,17 +24,13 @@ _PLAIN = re.compile(r"-?\d+[KMGkmg]?|[A-Za-z]\w*")
 def pool(
     application: Application, places: Places, *, user: str, master_file: str, pool_file: str, spare: bool = True
 ) -> str:
-    """The whole configuration of a PHP-FPM master with one pool, for one release of an application.
-
-    It runs in the foreground below systemd and logs to syslog.
+    """Return the configuration of a PHP-FPM master with one pool. It runs under systemd and logs to syslog.
 
     Args:
-        application: gives the pool its name.
-        places: where the socket is; the file with the process id lies beside it.
-        user: that the pool runs as; the group has the same name.
-        master_file: a file of the node with what holds for every master, ``process_control_timeout``.
-        pool_file: a file of the node with its sizes, ``pm`` and ``request_slowlog_timeout``.
-        spare: whether processes wait for requests; the node's memory is meant for those of one application.
+        user: User and group of the pool.
+        master_file: File on the node with the global settings, such as ``process_control_timeout``.
+        pool_file: File on the node with the ``pm`` sizes and ``request_slowlog_timeout``.
+        spare: Keep idle workers. A node's memory is sized for the idle workers of only one application.
     """
     lines = [
         "[global]",
@@ -70,16 +66,15 @@ def pool(
 
 
 def ini(application: Application, php_ini: str | None, extra: Mapping[str, str]) -> str:
-    """The PHP settings of an application, for PHP-FPM and the command line alike.
+    """Return an application's PHP settings, for both PHP-FPM and the command line.
 
     Args:
-        application: its ``variables.php`` follow the file.
-        php_ini: the project's own ``php.ini``, None when there is none. It is kept as it is, odd lines too, but for
-            ``${MAGENTO_CLOUD_APP_DIR}`` and a relative ``opcache.blacklist_filename``, which nothing else resolves.
-        extra: settings of the environment (variables ``php:…``); the last word.
+        php_ini: The project's ``php.ini``, if any. It is copied unchanged, except that ``${MAGENTO_CLOUD_APP_DIR}`` and
+            a relative ``opcache.blacklist_filename`` are resolved. ``variables.php`` overrides it.
+        extra: The environment's ``php:…`` variables, which override everything else.
 
     Raises:
-        InputError: a name or a value cannot stand in such a file.
+        InputError: A name or value is not valid in a php.ini.
     """
     text = (php_ini or "").removeprefix("\ufeff")
     for name in ("MAGENTO_CLOUD_APP_DIR", "PLATFORM_APP_DIR"):
@@ -88,16 +83,16 @@ def ini(application: Application, php_ini: str | None, extra: Mapping[str, str])
     settings = {**application.ini, **extra}
     if not settings:
         return text
-    # A section of the file would take what follows it.
+    # Start a new section, or the settings would fall into the last section of the project's file.
     lines = ["[PHP]", *(f"{name} = {_value(name, value)}" for name, value in settings.items()), ""]
     return "\n".join([*([text.rstrip("\r\n")] if text else []), *lines])
 
 
 def _value(name: str, value: str) -> str:
     if not re.fullmatch(r"[A-Za-z_][\w.-]*", name):
-        raise InputError(f"`{name}` is no name of a PHP setting")
+        raise InputError(f"`{name}` is not a valid PHP setting name")
     if re.search(r"[\x00-\x1f\x7f]", value) or "${" in value:
-        raise InputError(f"the PHP setting {name} has a control character or `${{`, which a php.ini cannot hold")
+        raise InputError(f"the PHP setting {name} must not contain a control character or `${{`")
     if _PLAIN.fullmatch(value):
         return value
     escaped = value.replace("\\", "\\\\").replace('"', '\\"')

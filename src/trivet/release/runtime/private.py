@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What nginx refuses for every Magento, whatever its ``web.locations`` say. Pure."""
+"""nginx rules that protect Magento's private files, regardless of ``web.locations``."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ GET = "/get.php"
 HEADERS = {"X-Content-Type-Options": "$trivet_nosniff", "Content-Security-Policy": "$trivet_sandbox"}
 """For static files. nginx omits a header whose value is empty."""
 GET_GUARD = r'if ($request_uri ~ "^[^?]*\.\.") { return 403; }'
-"""``get.php`` removes ``..`` from the path as it was sent, and so reads another file than nginx has checked."""
+"""``get.php`` strips ``..`` from the raw path, so it could read a different file than the one nginx checked."""
 
 
 @dataclass(frozen=True)
 class Protection:
-    """The rules for one application.
+    """The protection rules of one application.
 
     Attributes:
         public: Prefixes of URL paths that the project has exempted.
@@ -33,13 +33,13 @@ class Protection:
     public: Sequence[str] = ()
 
     def lines(self, areas: Sequence[Area], home: str) -> list[str]:
-        """The directives. They must precede the locations of the areas."""
+        """Return the directives, which must precede the locations of the areas."""
         served = [area for area in areas if area.folder is not None]
         media = posixpath.join(home, MEDIA)
         denied = [f"{prefix}/" for name in PRIVATE_FOLDERS for prefix in _prefixes(served, f"{media}/{name}")]
         denied += [rf"{prefix}/.*\.xml" for prefix in _prefixes(served, f"{media}/theme_customization")]
         denied += [f"{re.escape(area.prefix)}/.*(?:{SCRIPTS_AND_DUMPS})" for area in served if area.built is not None]
-        # It would take the file from the rest of the path.
+        # get.php would read the file named by the rest of the path.
         denied.append(f"{re.escape(GET)}/")
         lines = ['set $trivet_nosniff "";', 'set $trivet_sandbox "";']
         if uploads := "|".join(dict.fromkeys(_prefixes(served, media))):
@@ -56,7 +56,7 @@ class Protection:
 
 
 def _prefixes(areas: Sequence[Area], folder: str) -> Iterator[str]:
-    """Patterns of the URL paths below which the files of a folder are served."""
+    """Yield patterns for the URL prefixes under which a directory's files are served."""
     for area in areas:
         if f"{folder}/".startswith(f"{area.path}/"):
             yield re.escape(area.prefix + folder.removeprefix(area.path))

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``routes.yaml`` as directives of nginx, and as what a proxy has to know.
+"""Render the redirects of ``routes.yaml`` for nginx, and list its hosts and upstreams for the proxy.
 
-Rules [Platform.sh, define-routes/redirects.md; Adobe's guide, routes/redirects.md]: the most exact host wins, then the
-longest path. A redirect of a whole route answers 301 and keeps path and query. One of a path answers 302 unless it says
-otherwise, and keeps the query where it keeps the path.
+Rules (Platform.sh, define-routes/redirects.md; Adobe's guide, routes/redirects.md): the most specific host wins, then
+the longest path. A whole-route redirect returns 301 and keeps the path and query. A path redirect returns 302 by
+default, and keeps the query if it keeps the path.
 """
 
 from __future__ import annotations
@@ -23,12 +23,11 @@ _URL = re.compile(r"(?P<scheme>https?)://(?P<host>[^/]+)(?P<path>/.*)?")
 
 @dataclass(frozen=True)
 class Upstream:
-    """Which application answers for a part of a site.
+    """The application that serves a host and path prefix.
 
     Attributes:
-        host: name, or ``*.`` and a name.
-        path: that begins the paths of this part; ends with a slash, or is one path and what lies below it.
-        application: name.
+        host: Host name, optionally starting with ``*.``.
+        path: Path prefix, matched on whole segments.
     """
 
     host: str
@@ -37,57 +36,50 @@ class Upstream:
 
 
 def concrete(project: Project, domains: Sequence[str], environment: str) -> tuple[Route, ...]:
-    """The routes of a project with the environment's domains in them.
-
-    Args:
-        project: as checked, with or without domains.
-        domains: host names of the environment, the main one first.
-        environment: its name.
-    """
+    """Return a project's routes with the environment's domains (primary first) filled in, unless they already are."""
     if not any("{" in route.url for route in project.routes):
         return project.routes
     return tuple(resolved(project.routes, domains, environment))
 
 
 def host_names(routes: Iterable[Route]) -> tuple[str, ...]:
-    """Every host of the routes, which HAProxy answers for and a certificate covers; wildcards last."""
-    found = {_part(route.url, "host") for route in routes}
-    return tuple(sorted(found, key=lambda host: (host.startswith("*"), host)))
+    """Return the hosts that HAProxy must serve and a certificate must cover, wildcards last."""
+    hosts = {_part(route.url, "host") for route in routes}
+    return tuple(sorted(hosts, key=lambda host: (host.startswith("*"), host)))
 
 
 def upstreams(routes: Iterable[Route]) -> tuple[Upstream, ...]:
-    """Who answers for which part of which host; the first that fits counts."""
-    found = {
+    """Return the upstreams in matching order; the first match applies."""
+    unique = {
         Upstream(_part(route.url, "host"), _part(route.url, "path"), route.upstream)
         for route in routes
         if route.type == "upstream"
     }
-    return tuple(sorted(found, key=lambda item: _order(item.host, item.path)))
+    return tuple(sorted(unique, key=lambda item: _order(item.host, item.path)))
 
 
 def redirects(routes: Sequence[Route], domains: Sequence[str]) -> str:
-    """The redirects of the routes, to stand inside of a ``server`` block.
+    """Return the redirect directives of resolved routes, for a ``server`` block.
 
-    A request is redirected only when HAProxy says by which scheme it came (``X-Forwarded-Proto``): health checks and
-    the node itself get the page.
+    Only requests with HAProxy's ``X-Forwarded-Proto`` header are redirected, so health checks and local requests reach
+    the application.
 
     Args:
-        routes: with the environment's domains in them.
-        domains: for ``{default}`` in a redirect's target; none where no target has it.
+        domains: The first replaces ``{default}`` in redirect targets.
 
     Raises:
-        InputError: a target cannot be written for nginx.
+        InputError: A target cannot be expressed in nginx syntax.
     """
     ordered = sorted(routes, key=lambda route: _order(_part(route.url, "host"), _part(route.url, "path")))
     while ordered and not _redirecting(ordered[-1]):
         ordered.pop()
     if not ordered:
         return ""
-    made = _Redirects(domains)
+    renderer = _Redirects(domains)
     lines = ['set $trivet_url "$http_x_forwarded_proto://$host$request_uri";']
     for route in ordered:
-        lines += made.of(route)
-    return "\n".join([*lines, *made.locations, ""])
+        lines += renderer.of(route)
+    return "\n".join([*lines, *renderer.locations, ""])
 
 
 def _redirecting(route: Route) -> bool:
@@ -102,37 +94,40 @@ class _Redirects:
 
     def of(self, route: Route) -> list[str]:
         start = _start(route.url)
-        below = _part(route.url, "path").rstrip("/")
+        prefix = _part(route.url, "path").rstrip("/")
         if route.type == "redirect":
-            test = rf"(?s)^{start}{re.escape(below)}(?<trivet_rest>(?:[/?].*)?)\z"
-            return self._line("$trivet_url", test, f"{_slashless(self._to(route.to))}$trivet_rest", 301, "")
+            condition = rf"(?s)^{start}{re.escape(prefix)}(?<trivet_rest>(?:[/?].*)?)\z"
+            return self._line("$trivet_url", condition, f"{_slashless(self._to(route.to))}$trivet_rest", 301, "")
         exact = sorted(
             (item for item in route.redirects if not item.regexp), key=lambda item: (item.prefix, -len(item.path))
         )
-        regular = [item for item in route.redirects if item.regexp]
-        lines = [line for item in (*exact, *regular) for line in self._of_path(start, item)]
-        # This route answers, and none that is less exact. `break` would end the whole server's `set`, too.
-        mine = rf"^{start}{re.escape(below)}(?:[/?]|\z)"
-        return [*lines, f'if ($trivet_url ~ {word(mine)}) {{ set $trivet_url ""; }}']
+        by_regexp = [item for item in route.redirects if item.regexp]
+        lines = [line for item in (*exact, *by_regexp) for line in self._of_path(start, item)]
+        # Stop less specific routes from matching. `break` would also skip the server's later `set` directives.
+        route_pattern = rf"^{start}{re.escape(prefix)}(?:[/?]|\z)"
+        return [*lines, f'if ($trivet_url ~ {word(route_pattern)}) {{ set $trivet_url ""; }}']
 
     def _of_path(self, start: str, item: PathRedirect) -> list[str]:
         to = self._to(item.to)
         if item.regexp:
-            made = pattern(_ascii(item.path), numbered=True)
-            # The path as it was sent: a decoded one could bring line breaks into the answer's header.
-            here = word(f"^{start}(?<trivet_sent>[^?]*)")
-            lines = ['set $trivet_path "";', f"if ($trivet_url ~ {here}) {{ set $trivet_path $trivet_sent; }}"]
-            target = f"{filled(to, made.variables)}$is_args$args"
-            test = rf"(?!\A\z)(?:{made.text})"
-            return [*lines, *self._line("$trivet_path", test, target, item.code, item.expires)]
+            converted = pattern(_ascii(item.path), numbered=True)
+            # Match the raw path: a decoded one could inject line breaks into the response header.
+            origin_pattern = word(f"^{start}(?<trivet_sent>[^?]*)")
+            lines = [
+                'set $trivet_path "";',
+                f"if ($trivet_url ~ {origin_pattern}) {{ set $trivet_path $trivet_sent; }}",
+            ]
+            target = f"{filled(to, converted.variables)}$is_args$args"
+            condition = rf"(?!\A\z)(?:{converted.text})"
+            return [*lines, *self._line("$trivet_path", condition, target, item.code, item.expires)]
         path = re.escape(_ascii(item.path.rstrip("/") if item.prefix else item.path))
         if not item.prefix:
-            test = rf"^{start}{path}(?<trivet_rest>(?:\?.*)?)\z"
+            condition = rf"^{start}{path}(?<trivet_rest>(?:\?.*)?)\z"
             rest = "$trivet_rest" if item.append_suffix else ""
-            return self._line("$trivet_url", test, f"{_checked(to)}{rest}", item.code, item.expires)
-        test = rf"^{start}{path}(?<trivet_rest>(?:[/?].*)?)\z"
+            return self._line("$trivet_url", condition, f"{_checked(to)}{rest}", item.code, item.expires)
+        condition = rf"^{start}{path}(?<trivet_rest>(?:[/?].*)?)\z"
         target = f"{_slashless(to)}$trivet_rest" if item.append_suffix else _checked(to)
-        return self._line("$trivet_url", test, target, item.code, item.expires)
+        return self._line("$trivet_url", condition, target, item.code, item.expires)
 
     def _to(self, to: str) -> str:
         return _ascii(with_host(to.replace("{default}", self._default)))
@@ -142,7 +137,7 @@ class _Redirects:
         return [f"if ({variable} ~ {word(test)}) {{ set $trivet_to {word(to)}; rewrite ^ {name} last; }}"]
 
     def _location(self, code: int, expires: str) -> str:
-        """Where the answer is made: only a location can say how long it may be kept."""
+        """Return the internal location that sends a redirect; ``expires`` can only vary by location."""
         key = (code, expires)
         if key not in self._names:
             self._names[key] = f"/trivet-redirect-{code}-{expires}"
@@ -160,18 +155,18 @@ def _slashless(to: str) -> str:
 
 
 def _ascii(text: str) -> str:
-    """As a browser sends it."""
+    """Percent-encode non-ASCII characters, as browsers do."""
     return "".join(character if character.isascii() else quote(character) for character in text)
 
 
 def _start(url: str) -> str:
-    """The pattern of a route's scheme and host."""
+    """Return the pattern for a route's scheme and host."""
     host = re.escape(_part(url, "host"))
     return f"{_part(url, 'scheme')}://{host.replace(chr(92) + '*', '[^/]+')}"
 
 
 def parts(url: str) -> tuple[str, str, str]:
-    """Scheme, host and path of a route's URL."""
+    """Return the scheme, host and path of a route URL."""
     return _part(url, "scheme"), _part(url, "host"), _part(url, "path")
 
 

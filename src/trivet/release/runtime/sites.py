@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ``routes.yaml`` keeps (``cache``), puts together (``ssi``) and leads to further applications, for nginx.
+"""Render the ``cache``, ``ssi`` and multi-application routes of ``routes.yaml`` for nginx.
 
-A host with such a route gets a server of its own, which stands before that of the application and asks it as a proxy
-would: only so has each route its own settings, and an included part an address of its own. Rules [Platform.sh,
-define-routes/cache.md and ssi.md; Adobe's guide, routes/caching.md]: only GET and HEAD, ``Cache-Control`` before
-``default_ttl``, never an answer with ``Set-Cookie``.
+A host with such a route gets its own server, which proxies to the application's server. This gives each route its own
+settings and each SSI fragment its own URL. Caching rules (Platform.sh, define-routes/cache.md and ssi.md; Adobe's
+guide, routes/caching.md): only GET and HEAD, ``Cache-Control`` overrides ``default_ttl``, and responses with
+``Set-Cookie`` are never cached.
 
-The role ``nginx`` writes the zone ``trivet`` and these variables:
+The ``nginx`` role defines the cache zone ``trivet`` and these variables:
 
-- ``$trivet_keeps``: the zone; ``off`` for what did not come through HAProxy (health checks and warm-ups must reach the
-  application), for other methods, and for who logs in by a header.
-- ``$trivet_kept``: what became of the request.
-- ``$trivet_not_asked``: set when the application was not asked, and so has written no line into the log.
+- ``$trivet_keeps``: the zone, or ``off`` for requests that bypassed HAProxy (health checks and warm-ups must reach the
+  application), use another method or authenticate with a header.
+- ``$trivet_kept``: the cache status of the request.
+- ``$trivet_not_asked``: set if the request did not reach the application's server, which therefore did not log it.
 """
 
 from __future__ import annotations
@@ -25,9 +25,9 @@ from trivet.release.runtime.directives import block, literal, word
 from trivet.release.runtime.routes import parts
 
 UPSTREAM = "trivet_"
-"""Begins the names of the applications' own servers, as the agent writes them for nginx."""
+"""Prefix of the nginx upstream names that the agent writes for the applications."""
 FIRST_ADDRESS = 2
-"""Of 127.0.0.0/8: the first is where a node's applications find its services."""
+"""First host number in 127.0.0.0/8; 127.0.0.1 is reserved for the services."""
 PASSED = (
     "proxy_http_version 1.1;",
     "proxy_set_header Host $http_host;",
@@ -45,36 +45,36 @@ PASSED = (
     "access_log /var/log/nginx/access.log trivet buffer=32k flush=5s if=$trivet_not_asked;",
 )
 _SIMPLE = re.compile(r"(?!.*[*+?]\+)\^?(?:[^\\^$|(){}]|\((?:\?:)?[^\\^$(){}?]*\))*\$?")
-"""Expressions for a cookie's name that can be looked for within the whole header."""
+"""Cookie name patterns that are simple enough to match against the whole ``Cookie`` header."""
 
 
 def addresses(applications: Iterable[str]) -> dict[str, str]:
-    """Where nginx of a node answers for each application alone, for that node alone."""
+    """Assign each application the loopback address at which nginx serves only that application."""
     return {name: f"127.0.0.{number}" for number, name in enumerate(applications, FIRST_ADDRESS)}
 
 
 def sites(routes: Iterable[Route], applications: Sequence[str], release: str) -> Mapping[str, str]:
-    """The directives of each host with a cache, with parts or with a further application, for a ``server`` block.
+    """Return ``server`` directives, by host, for each host that uses caching, SSI or a secondary application.
 
     Args:
-        routes: with the environment's domains in them.
-        applications: names of those that are served. The first answers where no route says otherwise.
-        release: an answer is only kept for the release that gave it.
+        routes: Resolved routes.
+        applications: Names of the deployed applications; the first is the default.
+        release: Part of the cache key, so that releases never share cached responses.
 
     Raises:
-        InputError: a value cannot be written for nginx.
+        InputError: A value cannot be expressed in nginx syntax.
     """
     hosts: dict[str, dict[str, Route]] = {}
     for route in routes:
         if route.type == "upstream":
             scheme, host, path = parts(route.url)
-            below = hosts.setdefault(host, {})
-            if scheme == "https" or path not in below:
-                below[path] = route
+            by_path = hosts.setdefault(host, {})
+            if scheme == "https" or path not in by_path:
+                by_path[path] = route
     return {
-        host: _site(below, applications, release)
-        for host, below in hosts.items()
-        if any(route.cache or route.includes or route.upstream in applications[1:] for route in below.values())
+        host: _site(by_path, applications, release)
+        for host, by_path in hosts.items()
+        if any(route.cache or route.includes or route.upstream in applications[1:] for route in by_path.values())
     }
 
 
@@ -96,14 +96,14 @@ def _site(below: Mapping[str, Route], applications: Sequence[str], release: str)
 
 
 def _choice(cache: Cache, number: int) -> list[str]:
-    """Whether a request may get a kept answer, and by which cookies."""
+    """Return the directives that decide whether a request is cacheable and which cookies are in its key."""
     zone, cookies = f"$trivet_zone_{number}", f"$trivet_cookies_{number}"
     lines = [f"set {zone} $trivet_keeps;", f'set {cookies} "";']
     if "*" in cache.cookies:
         return [*lines, f"if ($http_cookie) {{ set {zone} off; }}"]
     for name in cache.cookies:
         if len(name) > 2 and name.startswith("/") and name.endswith("/"):
-            # One expression may fit several cookies. So all of them count: that keeps too many answers, never too few.
+            # A pattern may match several cookies, so key on the whole header. That is safe but caches more variants.
             lines.append(f"if ($http_cookie ~ {word(_in_header(name[1:-1]))}) {{ set {cookies} $http_cookie; }}")
     for name in cache.cookies:
         if not name.startswith("/"):
@@ -113,7 +113,7 @@ def _choice(cache: Cache, number: int) -> list[str]:
 
 
 def _in_header(expression: str) -> str:
-    """The expression for a cookie's name as one for the header. It may fit too much, never too little."""
+    """Convert a cookie name pattern to one for the whole header. It may match too much, but never too little."""
     if not _SIMPLE.fullmatch(expression):
         return "."
     start = r"(?:^|;)\s*" if expression.startswith("^") else ""
@@ -127,7 +127,7 @@ def _kept(cache: Cache, number: int, release: str) -> list[str]:
         [
             release,
             "$http_x_forwarded_proto://$http_host$request_uri",
-            # An included part has an address of its own, and the page's `$request_uri`.
+            # An SSI fragment has its own `$uri` but the page's `$request_uri`.
             "$uri",
             *(f"$http_{name}" for name in names),
             f"$trivet_cookies_{number}",

@@ -11,14 +11,14 @@ from trivet.release.runtime.directives import literal
 
 
 def directives(stores: Mapping[str, str], routes: Sequence[Route]) -> list[str]:
-    """Directives for a ``server`` block that set ``MAGE_RUN_CODE`` and ``MAGE_RUN_TYPE``; none without stores."""
+    """Return ``server`` directives that set ``MAGE_RUN_CODE`` and ``MAGE_RUN_TYPE``; none if there are no stores."""
     if not stores:
         return []
     lines = ['set $trivet_run_code "";', 'set $trivet_run_type "";']
-    for written, store in stores.items():
+    for configured_host, store in stores.items():
         kind, _, code = store.rpartition(":")
         values = f"set $trivet_run_code {literal(code)}; set $trivet_run_type {literal(kind or 'store')};"
-        lines += [f"if ($host = {literal(host)}) {{ {values} }}" for host in hosts_of(written, routes)]
+        lines += [f"if ($host = {literal(host)}) {{ {values} }}" for host in hosts_of(configured_host, routes)]
     return [
         *lines,
         "fastcgi_param MAGE_RUN_CODE $trivet_run_code if_not_empty;",

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The variables that the platform promises to hooks, crons, workers, PHP-FPM and shells.
+"""The platform's environment variables for hooks, crons, workers, PHP-FPM and shells.
 
-Names and shapes [Adobe's guide, environment/variables-cloud.md; ece-tools, src/Config/Environment*.php]. Each is given
-under both names, ``MAGENTO_CLOUD_X`` and ``PLATFORM_X``.
+Names and formats follow Adobe's guide (environment/variables-cloud.md) and ece-tools (src/Config/Environment*.php).
+Each variable is set as both ``MAGENTO_CLOUD_X`` and ``PLATFORM_X``.
 """
 
 from __future__ import annotations
@@ -40,27 +40,23 @@ def variables(
     entropy: str = "",
     smtp_host: str = "",
 ) -> dict[str, str]:
-    """Everything that an application's processes get.
+    """Return all environment variables for an application's processes.
 
-    Of two with the same name, the environment's (``env:X``) wins over the application's (``variables.env``), and the
-    platform's own over both.
+    The platform's variables override the environment's ``env:X``, which override the application's ``variables.env``.
 
     Args:
-        project: the whole of it, for its routes.
-        application: whose processes are meant.
-        environment: its name, which is the branch's.
-        project_id: of the project.
-        tree: id of the Git tree that was built.
-        services: by the name of the relationship, from :func:`trivet.release.runtime.access.accesses`.
-        domains: host names, the main one first.
-        custom: variables of the environment, by their names with prefixes.
-        entropy: a secret that stays the same, which applications sign with.
-        smtp_host: the mail server that takes messages; empty where none may leave.
+        environment: Environment name, also used as the branch name.
+        tree: Git tree id of the build.
+        services: Result of :func:`trivet.release.runtime.access.resolve_relationships`.
+        domains: Host names, primary first.
+        custom: The environment's variables, with their prefixes.
+        entropy: A stable secret that applications use for signing.
+        smtp_host: Mail server; empty if mail is disabled.
 
     Raises:
-        InputError: a name or a value cannot be a variable, or is larger than 128 KiB.
+        InputError: A name or value is invalid, or is larger than 128 KiB.
     """
-    own = {
+    platform = {
         "APP_DIR": HOME,
         "APPLICATION": _encoded(_application(application)),
         "APPLICATION_NAME": application.name,
@@ -78,36 +74,36 @@ def variables(
         "TREE_ID": tree,
         "VARIABLES": _encoded(for_code(custom)),
     }
-    found = {
+    merged = {
         **application.environment,
         **for_processes(custom),
-        **{f"{prefix}{name}": value for prefix in PREFIXES for name, value in own.items()},
+        **{f"{prefix}{name}": value for prefix in PREFIXES for name, value in platform.items()},
     }
-    for name, value in found.items():
+    for name, value in merged.items():
         _check(name, value)
-    return found
+    return merged
 
 
 def document_root(application: Application) -> str:
-    """The root of the location ``/``, as the application sees it."""
+    """Return the root of the location ``/``, as the application sees it."""
     root = str(application.locations.get("/", {}).get("root") or "").strip("/")
     return posixpath.normpath(posixpath.join(HOME, root))
 
 
 def locks(application: Application) -> str:
-    """The folder of Magento's file locks: on the shared mount ``var``, so that a lock holds on every node."""
+    """Return the directory for Magento's file locks: on ``var`` if that is shared, so that locks span all nodes."""
     mount = mount_of(application, "var/locks")
     return f"{HOME}/var/locks" if mount is not None and mount.source in ("shared", "service") else "/tmp/locks"
 
 
 def _check(name: str, value: str) -> None:
     if not re.fullmatch(PROCESS_VARIABLE_NAME, name):
-        raise InputError(f"`{name}` is no name of a variable: it takes letters, digits and _")
+        raise InputError(f"`{name}` is not a valid variable name: use letters, digits and _")
     if "\0" in value:
-        raise InputError(f"variable {name} has a byte of zero, which no variable can hold")
+        raise InputError(f"variable {name} must not contain a null byte")
     size = len(name.encode()) + len(value.encode()) + 2
     if size > LARGEST_VARIABLE_BYTES:
-        raise InputError(f"variable {name} has {size} bytes; the kernel takes {LARGEST_VARIABLE_BYTES}")
+        raise InputError(f"variable {name} is {size} bytes; the kernel's limit is {LARGEST_VARIABLE_BYTES}")
 
 
 def _encoded(data: Any) -> str:
@@ -115,7 +111,7 @@ def _encoded(data: Any) -> str:
 
 
 def _application(application: Application) -> dict[str, Any]:
-    """The application as its file says it, defaults filled in."""
+    """Return the value of ``MAGENTO_CLOUD_APPLICATION`` before encoding."""
     return {
         "name": application.name,
         "type": f"{application.runtime}:{application.version}",
@@ -148,7 +144,7 @@ def _application(application: Application) -> dict[str, Any]:
 
 
 def _routes(routes: Sequence[Route]) -> dict[str, Any]:
-    """As the platform gives them: one is primary, and redirects of paths are left out."""
+    """Return the routes in the platform's format: one is primary, and path redirects are omitted."""
     primary = _primary(routes)
     return {
         route.url: {
@@ -164,11 +160,11 @@ def _routes(routes: Sequence[Route]) -> dict[str, Any]:
 
 
 def _primary(routes: Sequence[Route]) -> Route | None:
-    """The one that says so; else the first upstream of the main domain, by https where there is one."""
+    """Return the route marked primary, or else the primary domain's first upstream route, preferring HTTPS."""
     upstream = [route for route in routes if route.type == "upstream"]
-    named = [route for route in upstream if route.primary]
+    marked = [route for route in upstream if route.primary]
     return min(
-        named or upstream,
+        marked or upstream,
         key=lambda route: (
             not re.fullmatch(r"https?://\{(default|all)\}/", route.original_url),
             not route.url.startswith("https://"),

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether an environment has services as new as a project asks for. Pure.
+"""Check that an environment's services are at least as new as a project requires.
 
-Only the first number of a version counts. Projects name the versions of the platform, such as ``mysql:10.6``, and
-Debian has others.
+Only major versions are compared, because projects name the platform's versions, such as ``mysql:10.6``, and Debian
+ships different ones.
 """
 
 from __future__ import annotations
@@ -17,36 +17,32 @@ from trivet.node.specs.host import DEBIAN_RELEASE
 from trivet.release.project.services import DATABASES, Service
 
 SUFFIX = "-persistent"
-"""Of the types of Redis and Valkey that keep their data."""
+"""Suffix of the persistent Redis and Valkey service types."""
 
 
 def check_versions(services: Iterable[Service], terms: SettingValues, where: str) -> None:
-    """Raise the first error of :func:`too_new`."""
+    """Raise the first error from :func:`version_errors`."""
     for error in too_new(services, terms, where):
         raise error
 
 
 def too_new(services: Iterable[Service], terms: SettingValues, where: str) -> Iterator[InputError]:
-    """An error for each service that is asked for in a newer version than there is.
-
-    Args:
-        where: The environment's name, for messages.
-    """
-    here = RELEASES[terms[DEBIAN_RELEASE]]
+    """Yield an error for each service whose required version is newer than the installed one."""
+    current = RELEASES[terms[DEBIAN_RELEASE]]
     for service in services:
-        wanted, (kind, has) = _first(service.version), _served(service, here, terms)
-        if not _first(has) or wanted <= _first(has):
+        required, (kind, installed) = _first(service.version), _served(service, current, terms)
+        if not _first(installed) or required <= _first(installed):
             continue
         newer = _newer(service)
-        other = f"; that of Debian {newer.version} is {_of_release(service, newer)}" if newer else ""
+        alternative = f"; Debian {newer.version} has {_of_release(service, newer)}" if newer else ""
         yield InputError(
-            f"services.yaml: {service.id}: type is {service.label}, and {where} has {kind} {has}{other}",
-            _advice(service, has, here, newer),
+            f"services.yaml: {service.id}: type is {service.label}, but {where} has {kind} {installed}{alternative}",
+            _advice(service, installed, current, newer),
         )
 
 
 def _newer(service: Service) -> Release | None:
-    """The first release that has a service as new as it is asked for."""
+    """Return the first Debian release that has the required version of a service."""
     return release_where(lambda release: _first(_of_release(service, release)) >= _first(service.version))
 
 
@@ -55,14 +51,14 @@ def _advice(service: Service, has: str, here: Release, newer: Release | None) ->
     if newer is None:
         return write
     if service.type in DATABASES and (newer is here or has != here.mariadb):
-        return f"{write}: {database.SERIES.name} in the inventory decides which series runs"
+        return f"{write}: {database.SERIES.name} in the inventory determines which series runs"
     if newer is here:
         return f"set {search.VERSION.name}: {newer.opensearch} in the inventory, or {write}"
-    return f"take nodes of Debian {newer.version} (docs/how-to/upgrade-debian.md), or {write}"
+    return f"use nodes with Debian {newer.version} (docs/how-to/upgrade-debian.md), or {write}"
 
 
 def _served(service: Service, here: Release, terms: SettingValues) -> tuple[str, str]:
-    """The program that answers for a service, and its version; that is empty where no version can be compared."""
+    """Return the program that provides a service, and its version (empty if it is not comparable)."""
     if service.type == "opensearch":
         return service.type, terms[search.VERSION] if terms[search.ENGINE] == service.type else ""
     if service.type in DATABASES:
@@ -76,7 +72,7 @@ def _served(service: Service, here: Release, terms: SettingValues) -> tuple[str,
 
 
 def _of_release(service: Service, release: Release) -> str:
-    """What a release has of it by default."""
+    """Return the default version of a service in a Debian release."""
     kind = service.type.removesuffix(SUFFIX)
     return {
         "mysql": release.mariadb,
@@ -89,6 +85,6 @@ def _of_release(service: Service, release: Release) -> str:
 
 
 def _first(version: str) -> int:
-    """The first number of a version; 0 where it has none."""
+    """Return the major version; 0 if it is not a number."""
     number = version.split(".")[0]
     return int(number) if number.isdecimal() else 0

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a Magento repository shows without cloud files: its version, its requirements, and the recipe that runs it."""
+"""Support for Magento repositories without Cloud files: version detection, requirements and the built-in recipe."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Composer's version constraints (getcomposer.org, "Versions and constraints"), applied to a PHP version."""
+"""Evaluate Composer version constraints (getcomposer.org, "Versions and constraints") against a PHP version."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 Version = tuple[int, ...]
 
 CURRENT_PATCH = 99
-"""Stands for the latest patch release, which is what a package repository supplies."""
+"""Represents the latest patch release, which is what package repositories supply."""
 COMPARISONS: Mapping[str, Callable[[Version, Version], bool]] = {
     ">=": operator.ge,
     ">": operator.gt,
@@ -25,7 +25,7 @@ RANGE = re.compile(rf"{NUMBER} - {NUMBER}")
 
 
 def allows(constraint: str, php: str) -> bool:
-    """Whether a constraint allows the latest patch release of a PHP version such as ``8.3``.
+    """Return whether a constraint allows the latest patch release of a PHP version such as ``8.3``.
 
     A constraint that cannot be parsed allows every version: Composer reports it.
     """

@@ -15,20 +15,20 @@ OBSOLETE_PHP = "7.4"
 
 
 def plain_recipe(packages: Packages, target: Target, store_hosts: Iterable[str]) -> dict[str, str]:
-    """The project files of a repository that has none, by path; empty if it is not a Magento shop."""
+    """Return the built-in recipe's files by path; empty if the repository is not a Magento project."""
     return recipe_files(packages, choose_php(packages, target), store_hosts) if packages.product else {}
 
 
 def choose_php(packages: Packages, target: Target) -> str:
-    """Keep the active release's PHP while it fits; otherwise take the newest that is available.
+    """Keep the active release's PHP version if it is compatible; otherwise choose the newest available.
 
-    If no available version fits, return one that the shop needs, so that the error can name it.
+    If none is compatible, return a version that the shop needs, so that the error can name it.
     """
     if is_too_old(packages.product, packages.version):
         return OBSOLETE_PHP
     available = usable_php(packages, target.php_versions)
     if not available:
         return (usable_php(packages, PHP_VERSIONS) or packages.supported.php or PHP_VERSIONS)[-1]
-    fitting = [php for php in available if php in packages.supported.php] or available
-    active = target.active_php() if len(fitting) > 1 else None
-    return active if active in fitting else fitting[-1]
+    compatible = [php for php in available if php in packages.supported.php] or available
+    active = target.active_php() if len(compatible) > 1 else None
+    return active if active in compatible else compatible[-1]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The files of an application as a build gets them: a file that Git ignores is absent."""
+"""Read an application's files as a build sees them: files that Git ignores count as missing."""
 
 from __future__ import annotations
 
@@ -17,13 +17,7 @@ GIT_SECONDS = 60
 
 
 class Files:
-    """Read access to the root folder of an application.
-
-    Args:
-        directory: The root of the repository.
-        root: The application's folder within it.
-        report: Receives errors about unreadable files.
-    """
+    """Read-only access to the application at ``root`` in a repository. Read errors are added to ``report``."""
 
     def __init__(self, directory: Path, root: str, report: Report) -> None:
         self._directory = directory
@@ -33,17 +27,17 @@ class Files:
         self.folder = directory / self._root
 
     def name(self, path: str) -> str:
-        """The path of a file within the repository, for messages."""
+        """Return a file's path relative to the repository, for messages."""
         return posixpath.join(self._root, path)
 
     def has(self, path: str) -> bool:
-        """Whether the build gets this file."""
+        """Return whether the build will include this file."""
         file = self.folder / path
         # A link in a pushed repository must not expose files of this machine.
         return file.is_file() and file.resolve().is_relative_to(self.folder.resolve()) and not self._is_ignored(path)
 
     def text(self, path: str) -> str:
-        """The content of a file; empty if it is absent or unreadable."""
+        """Return a file's content; empty if it is missing or unreadable."""
         if not self.has(path):
             return ""
         file = self.folder / path
@@ -57,7 +51,7 @@ class Files:
         return ""
 
     def document(self, path: str) -> dict[str, Any]:
-        """The JSON object in a file; empty if the file is absent or invalid."""
+        """Return the JSON object in a file; empty if the file is missing or invalid."""
         if path not in self._documents:
             self._documents[path] = self._parsed(path)
         return self._documents[path]
@@ -66,7 +60,7 @@ class Files:
         try:
             content = json.loads(self.text(path).strip() or "{}")
         except (ValueError, RecursionError) as error:
-            reason = getattr(error, "msg", "it is nested too deeply, or has too long a number")
+            reason = getattr(error, "msg", "it is nested too deeply, or contains a number that is too long")
             self._report.error(self.name(path), getattr(error, "lineno", 0), "", f"is not valid JSON: {reason}")
             return {}
         if not isinstance(content, dict):
@@ -75,13 +69,13 @@ class Files:
         return content
 
     def _is_ignored(self, path: str) -> bool:
-        # A repository that lies in an ignored folder of another one is built whole.
+        # If the project directory itself is ignored by an enclosing repository, all of its files are built.
         return self._git_ignores(path) and not self._git_ignores(str(self._directory.resolve()))
 
     def _git_ignores(self, path: str) -> bool:
         # Exit code 1 means "not ignored", 128 "not a work tree". A tracked file is never reported.
         argv = ["git", "-c", "core.fsmonitor=false", "check-ignore", "--quiet", "--", path]
-        # In the hook of a push, these would name the bare repository.
+        # In a push hook, the GIT_* variables would point to the bare repository.
         environ = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
         result = subprocess.run(
             argv, cwd=self.folder, env=environ, capture_output=True, check=False, timeout=GIT_SECONDS
@@ -90,11 +84,11 @@ class Files:
 
 
 def mapping(value: object) -> dict[str, Any]:
-    """A JSON object; empty for anything else. PHP writes an empty object as ``[]``."""
+    """Return ``value`` if it is a JSON object, otherwise an empty dict. PHP writes an empty object as ``[]``."""
     return value if isinstance(value, dict) else {}
 
 
 def objects(value: object) -> list[dict[str, Any]]:
-    """The objects of a JSON array or object."""
+    """Return the elements of a JSON array or object that are themselves objects."""
     items = value.values() if isinstance(value, dict) else value if isinstance(value, list) else ()
     return [item for item in items if isinstance(item, dict)]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ``composer.json`` and ``composer.lock`` require, and which Magento they install."""
+"""Read the requirements and the Magento version from ``composer.json`` and ``composer.lock``."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Packages:
         version: Version of the product, or its constraint if there is no lock file.
         php: PHP constraints, each with the first package that has it.
         extensions: Required PHP extensions, each with the first package that requires it.
-        private_hosts: Hosts that the build needs credentials for and the repository has none for.
+        private_hosts: Hosts that require credentials which the repository does not contain.
         vendored: Whether every locked package is committed in ``vendor/``, so that nothing is downloaded.
         fakes_php: Whether ``config.platform.php`` makes Composer ignore the real PHP version.
     """
@@ -52,7 +52,7 @@ class Packages:
 
     @property
     def supported(self) -> versions.Supported:
-        """What the product's vendor supports."""
+        """The service versions that the product's vendor supports."""
         return versions.supported(self.product, self.version)
 
     def conflict(self, php: str) -> str:
@@ -93,13 +93,13 @@ def read_packages(files: Files) -> Packages:
 
 
 def is_vendored(files: Files) -> bool:
-    """Whether ``vendor/`` is committed with every locked package at its locked version."""
+    """Return whether ``vendor/`` is committed with every locked package at its locked version."""
     locked = _versions(files.document(LOCK))
     return bool(locked) and locked <= _versions(files.document(INSTALLED))
 
 
 def hosts_with_credentials(auth: Mapping[str, Any]) -> set[str]:
-    """The hosts in a document of the form of ``auth.json``."""
+    """Return the hosts listed in a document in ``auth.json`` format."""
     return {host for method in auth.values() for host in mapping(method)}
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The built-in recipe: the project files that a plain Magento repository is deployed with.
+"""The built-in recipe: default project files for a plain Magento repository.
 
-``trivet project init`` writes the same texts, so a project behaves the same before and after.
+``trivet project init`` writes the same files, so running it does not change how a project is deployed.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ NAME = "magento"
 """Name of the application. Its database is named after it."""
 APPLICATION_FILE, SERVICES_FILE, ROUTES_FILE = ".magento.app.yaml", ".magento/services.yaml", ".magento/routes.yaml"
 
-APPLICATION = r"""# How Trivet builds and runs this shop. Every key: docs/reference/project-files.md
+APPLICATION = r"""# How Trivet builds and runs this shop. Reference: docs/reference/project-files.md
 name: @NAME@
 type: php:@PHP@
 disk: 5120
@@ -41,7 +41,7 @@ mounts:
   pub/media: shared:files/media
   pub/static: shared:files/static
 
-# Trivet supplies trivet-magento. With further commands in a hook, deploys skip less work.
+# Trivet supplies trivet-magento. Adding commands to a hook makes deploys skip fewer steps.
 hooks:
   build: trivet-magento build
   deploy: trivet-magento deploy
@@ -103,12 +103,12 @@ redis-session:
 opensearch:
   type: opensearch:2
   disk: 2048
-# Where an environment has no RabbitMQ, the queues are in the database.
+# If an environment has no RabbitMQ, the queues are in the database.
 rabbitmq:
   type: rabbitmq:3.10
 """
 
-ROUTES_HEADER = "# Each route also answers HTTPS. Add a route for each host under `stores` in .trivet.yaml.\n"
+ROUTES_HEADER = "# Each route is also served over HTTPS. Add a route for each host under `stores` in .trivet.yaml.\n"
 ROUTE = "{url}:\n  type: upstream\n  upstream: {name}:http\n"
 
 SETTINGS = f"""# Settings of the built-in Magento recipe: docs/how-to/magento.md
@@ -124,7 +124,7 @@ applications:
 
 
 def recipe_files(packages: Packages, php: str, store_hosts: Iterable[str]) -> dict[str, str]:
-    """The recipe's files by path."""
+    """Return the recipe's files by path."""
     application = APPLICATION.replace("@NAME@", NAME).replace("@PHP@", php)
     hosts = dict.fromkeys(("{default}", "{all}", *store_hosts))
     routes = [ROUTE.format(url=json.dumps(f"http://{host}/"), name=NAME) for host in hosts]
@@ -137,9 +137,9 @@ def recipe_files(packages: Packages, php: str, store_hosts: Iterable[str]) -> di
 
 
 def usable_php(packages: Packages, versions: Sequence[str]) -> list[str]:
-    """Those of some PHP versions that the lock file allows, the best last: supported ones, then the newest."""
+    """Return those of ``versions`` that the lock file allows, sorted so that the newest supported one is last."""
     listed = packages.supported.php
-    # Without a lock file, only the table shows what Composer will accept.
+    # Without a lock file, the table of supported versions is the only sign of what Composer will accept.
     candidates = versions if packages.has_lock or not listed else [php for php in versions if php in listed]
     allowed = [php for php in candidates if not packages.conflict(php)]
     return sorted(allowed, key=lambda php: (php in listed, php))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Complete an application with what its repository requires, and report what is wrong with the repository."""
+"""Add a repository's implicit requirements to its application, and check the repository's content."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ PACKAGED, UNAVAILABLE = php.Availability.PACKAGED, php.Availability.UNAVAILABLE
 
 
 def uses_recipe(application: Application) -> bool:
-    """Whether the deploy hook runs the built-in recipe."""
+    """Return whether the deploy hook runs the built-in recipe."""
     return magento.runs(application.hooks.get("deploy", ""), magento.DEPLOY)
 
 
@@ -30,7 +30,7 @@ def completed(application: Application, files: Files, packages: Packages, own: O
     """Add the extensions of the lock file, the Node.js version, and the recipe's settings from ``.trivet.yaml``."""
     known = {php.canonical(name) for name in (*application.extensions, *application.disabled_extensions)}
     known |= {*php.loaded_extensions(application.version, ()), *php.COMPILED_IN, *php.COMPILED_IN_SINCE}
-    # Composer refuses an extension that Trivet cannot install, unless the build hook tells it not to.
+    # Leave out extensions that Trivet cannot install; Composer rejects them unless the build hook overrides that.
     required = {php.canonical(name) for name in packages.extensions if _availability(name, application) is PACKAGED}
     settings = _recipe_settings(application, own, report)
     return replace(
@@ -42,10 +42,10 @@ def completed(application: Application, files: Files, packages: Packages, own: O
 
 
 def check_repository(application: Application, files: Files, packages: Packages, report: Report) -> None:
-    """Report what is wrong whatever the environment is."""
+    """Report the problems that do not depend on the environment."""
     lock = files.name(LOCK if packages.has_lock else MANIFEST)
     if conflict := packages.conflict(application.version):
-        report.warning(lock, 0, "", f"{conflict}, and the application runs on PHP {application.version}")
+        report.warning(lock, 0, "", f"{conflict}, but the application runs on PHP {application.version}")
     elif (listed := packages.supported.php) and application.version not in listed:
         message = f"{packages.label} supports PHP {' and '.join(listed)}; it will run on PHP {application.version}"
         report.warning(lock, 0, "", f"{message}, which its packages allow")
@@ -62,7 +62,7 @@ def _check_extensions(application: Application, packages: Packages, report: Repo
     file, key = application.file, "runtime.extensions"
     for name in application.extensions:
         if _availability(name, application) is UNAVAILABLE:
-            report.error(file, 0, key, f"Trivet has no extension `{name}`{near(name, php.PACKAGE_OF)}")
+            report.error(file, 0, key, f"unknown extension `{name}`{near(name, php.PACKAGE_OF)}")
         elif reason := php.UNSERVED.get(php.canonical(name)):
             report.warning(file, 0, key, f"`{name}` is not available ({reason}); the application runs without it")
     key = "runtime.disabled_extensions"
@@ -74,11 +74,11 @@ def _check_extensions(application: Application, packages: Packages, report: Repo
         elif name in reasons:
             report.warning(file, 0, key, f"`{name}` stays enabled: {reasons[name]}")
         elif owner := required.get(php.canonical(name)):
-            report.warning(file, 0, key, f"`{name}` is disabled, and {owner} requires it")
+            report.warning(file, 0, key, f"`{name}` is disabled, but {owner} requires it")
 
 
 def missing_extensions(application: Application, packages: Packages) -> dict[str, str]:
-    """The extensions that Composer requires and the builder will not have, each with a package that requires it."""
+    """Return the required extensions that the builder will lack, each with a package that requires it."""
     loaded = php.loaded_extensions(application.version, application.extensions, application.disabled_extensions)
     return {
         name: owner
@@ -122,16 +122,16 @@ def _recipe_settings(application: Application, own: Own, report: Report) -> dict
 
 
 def _nodejs(application: Application, files: Files, own: Own, report: Report) -> str:
-    own_key = f"applications.{application.name}.nodejs"
+    settings_key = f"applications.{application.name}.nodejs"
     if application.runtime == "nodejs":
         if own.nodejs:
-            report.warning(OWN_FILE, 0, own_key, "has no effect: `type` sets the version of this application")
+            report.warning(OWN_FILE, 0, settings_key, "has no effect: `type` sets the version of this application")
         return ""
     themes = []
     if magento.runs(application.hooks.get("build", ""), magento.BUILD):
         themes = sorted(f"{path.parent.relative_to(files.folder)}/" for path in files.folder.glob(magento.TAILWIND))
     if own.nodejs:
-        file, key, requirement = OWN_FILE, own_key, own.nodejs
+        file, key, requirement = OWN_FILE, settings_key, own.nodejs
     elif themes or nodejs.uses_nodejs(application):
         file, key, requirement = _declared_nodejs(files, ["", *themes])
     else:
@@ -146,7 +146,7 @@ def _nodejs(application: Application, files: Files, own: Own, report: Report) ->
 
 
 def _declared_nodejs(files: Files, folders: list[str]) -> tuple[str, str, str]:
-    """File, key and value of the first version that is declared in some folders."""
+    """Return the file, key and value of the first Node.js version declared in any of the directories."""
     for folder in folders:
         lines = (line.partition("#")[0].strip() for line in files.text(folder + NVMRC).splitlines())
         if version := next(filter(None, lines), ""):

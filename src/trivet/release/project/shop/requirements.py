@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which Debian release and package sources an application needs."""
+"""The Debian release and package sources that an application needs."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ PHP_SOURCE_LINE = f"{PHP_SOURCE}: sury"
 
 @dataclass(frozen=True)
 class Requirements:
-    """What an environment must offer to an application.
+    """What an application requires of an environment.
 
     Attributes:
-        product: Name and version of its Magento; empty for any other application.
+        product: Magento product and version; empty for any other application.
         debian: The Debian release that includes its PHP; None if only ``php_source`` supplies it.
-        mariadb: The series that its Magento supports; empty if unknown.
+        mariadb: The MariaDB series that its Magento version supports; empty if unknown.
         credentials: Hosts for which the build needs credentials in ``COMPOSER_AUTH``.
     """
 
@@ -33,7 +33,7 @@ class Requirements:
 
     @classmethod
     def of(cls, application: Application, packages: Packages) -> Requirements:
-        """The requirements of a PHP application."""
+        """Derive the requirements of a PHP application."""
         release = debian.release_where(lambda item: item.php == application.version)
         return cls(
             product=packages.label.strip(),
@@ -60,5 +60,5 @@ class Requirements:
         return lines
 
     def to_dict(self) -> dict[str, Any]:
-        """Plain data, ready for JSON."""
+        """Return a JSON-serializable dict."""
         return {**asdict(self), "mariadb": list(self.mariadb), "credentials": list(self.credentials)}

@@ -10,11 +10,9 @@ from trivet.release.project.routes import Route, with_host
 
 
 def hosts_of(written: str, routes: Sequence[Route]) -> list[str]:
-    """The names that a host has in an environment: outside production, a domain becomes a subdomain.
+    """Return the actual host names for a host in ``.trivet.yaml``, given the environment's resolved routes.
 
-    Args:
-        written: The host as ``.trivet.yaml`` has it.
-        routes: Resolved for the environment.
+    Outside production, a literal domain becomes a subdomain.
     """
     pairs = ((urlsplit(with_host(route.original_url)).netloc, urlsplit(route.url).netloc) for route in routes)
     return sorted({host for original, host in pairs if written in (original, host)})

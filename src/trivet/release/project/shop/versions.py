@@ -21,7 +21,7 @@ EXACT = re.compile(r"v?\d+\.\d+\.\d+(-\w+)?")
 
 @dataclass(frozen=True)
 class Supported:
-    """What one version of Magento supports, oldest first. Empty where the version is not in the table.
+    """The service versions that a Magento version supports, oldest first. Empty for an unknown version.
 
     Attributes:
         opensearch: Major versions.
@@ -58,11 +58,11 @@ MAGE_OS_BASES: Mapping[tuple[int, ...], tuple[str, tuple[str, ...]]] = {
     (1, 0, 2): ("2.4.7", ("8.3",)),
     (1, 0, 0): ("2.4.6-p3", ("8.1", "8.2")),
 }
-"""From which Mage-OS version on, newest first: the Magento version that it is based on, and its PHP versions."""
+"""By first Mage-OS version, newest first: the Magento version that it is based on, and its PHP versions."""
 
 
 def supported(product: str, version: str) -> Supported:
-    """Look a version up. A constraint such as ``>=2.4.8 <2.4.9`` counts as the latest patch of its first version."""
+    """Look up a version. A constraint such as ``>=2.4.8 <2.4.9`` counts as the latest patch of its first version."""
     line, patch = _parsed(version)
     if product == MAGE_OS:
         base, php = next((item for first, item in MAGE_OS_BASES.items() if line >= first), ("", ()))
@@ -79,7 +79,7 @@ def supported(product: str, version: str) -> Supported:
 
 
 def is_too_old(product: str, version: str) -> bool:
-    """Whether a version predates PHP 8.1."""
+    """Return whether a Magento version predates support for PHP 8.1."""
     return product == MAGENTO and (2,) < _parsed(version)[0] < min(LINES)
 
 
