@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A grid: Incus system containers on one Debian machine, with a network of their own. It knows no service."""
+"""Manage Incus system containers on one Debian machine. A grid is a set of containers with its own network."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The way out of throw-away containers: through this machine, and to nothing on it."""
+"""Outbound network access for ephemeral containers: NAT through the host, with no access to the host itself."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from trivet.containers.shell import attempt, run
 from trivet.containers.state import SUBNET_PREFIX
 
 BRIDGE = "trivet-build"
-# Grids count their subnets from 1.
+# Grid subnets are numbered from 1.
 SUBNET = f"{SUBNET_PREFIX}.0"
 PACKAGES = ("nftables",)
 TABLE = "trivet_build"
 CLOUD_METADATA = "169.254.0.0/16"
-"""Where a cloud gives its machines their credentials: nothing for a developer's code."""
+"""The cloud metadata range. It serves machine credentials, so project code must not reach it."""
 
 
 def names_only(bridges: str) -> str:
-    """The chain of nftables by which containers on these bridges ask this machine for names, and for nothing else."""
+    """Return an nftables input chain that allows only DNS queries to the host from these bridges."""
     return f"""\
   chain input {{
     type filter hook input priority -10;
@@ -38,23 +38,20 @@ table inet {TABLE} {{
   }}
 }}
 """
-"""A container asks this machine for names alone, and reaches no grid of it and no metadata of a cloud."""
+"""Containers may use the host only for DNS, and cannot reach its grids or cloud metadata."""
 
 
 def ensure_network() -> None:
-    """Have the bridge, and the rules for what comes from it."""
+    """Create the bridge if it is missing, and load its firewall rules."""
     if attempt(["incus", "network", "show", BRIDGE]).returncode != 0:
-        # Its dnsmasq answers for names; addresses are fixed.
+        # The bridge's dnsmasq provides DNS; addresses are static.
         run(["incus", "network", "create", BRIDGE, f"ipv4.address={SUBNET}.1/24", "ipv4.nat=true", "ipv6.address=none"])
     run(["nft", "-f", "-"], stdin=RULES)
     forwarding.let_pass(BRIDGE)
 
 
 def connect(name: str, address: str) -> None:
-    """Give a stopped container its device on the bridge.
-
-    It reaches no other container there and cannot speak for another.
-    """
+    """Attach a stopped container to the bridge, with port isolation and MAC and IP spoofing protection."""
     device = [
         *("nic", f"network={BRIDGE}", "name=eth0", f"ipv4.address={address}", "security.port_isolation=true"),
         *("security.mac_filtering=true", "security.ipv4_filtering=true"),
@@ -63,7 +60,7 @@ def connect(name: str, address: str) -> None:
 
 
 def bring_up(name: str, address: str) -> None:
-    """Set the address of a container that runs: it has no program that would."""
+    """Configure the address, route and resolver of a running container, which has no network manager."""
     script = (
         f"ip link set eth0 up && ip addr add {address}/24 dev eth0 && ip route add default via {SUBNET}.1"
         f" && echo nameserver {SUBNET}.1 >/etc/resolv.conf"
@@ -72,5 +69,5 @@ def bring_up(name: str, address: str) -> None:
 
 
 def address(host: int) -> str:
-    """The address with that last octet."""
+    """Return the address in the subnet with this last octet."""
     return f"{SUBNET}.{host}"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Throw-away containers: unprivileged, each with an id map of its own and no service in it.
+"""Ephemeral containers: unprivileged, each with its own id map, and without services.
 
-A container has a place of its kind, which is a lock that its process holds. An instance in a place whose lock is free
-is left over from a process that was killed, and goes when the next one of its kind is made.
+Each container occupies a numbered slot of its kind, which its process holds with a file lock. An instance in an
+unlocked slot was left by a killed process, and is removed when the next container of that kind is created.
 """
 
 from __future__ import annotations
@@ -25,26 +25,26 @@ from trivet.signals import ended_by_signals
 Progress = Callable[[str], None]
 
 MACHINE_LOCK = Path("/run/trivet-build/machine.lock")
-"""Held by whoever prepares this machine."""
+"""Held while this machine is being prepared."""
 PACKAGES = egress.PACKAGES
-"""Debian packages that this machine needs for every such container beside those of a grid."""
+"""Debian packages that ephemeral containers need on the host, in addition to those of a grid."""
 PLACES = 8
-"""How many containers of a kind there are at once; more wait."""
+"""Maximum number of concurrent containers per kind; further requests wait."""
 PROCESSES = 4096
 TOOLS = ("iproute2", "tini")
-"""Debian packages that every image of such a container needs."""
+"""Debian packages that every image for an ephemeral container needs."""
 WAIT_SECONDS = 1.0
 
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """What a throw-away container is for.
+    """A kind of ephemeral container, such as builders.
 
     Attributes:
-        name: How the names of its instances begin.
-        label: Key of an instance's configuration that says whose it is.
-        first_host: Last octet of the address of the first place, on the way out.
-        plural: What they are called where one waits for them.
+        name: Prefix of the instance names.
+        label: Incus configuration key that identifies the container's owner.
+        first_host: Last octet of the first slot's address on the egress bridge.
+        plural: Plural noun for progress messages.
     """
 
     name: str
@@ -53,11 +53,11 @@ class Kind:
     plural: str
 
     def instance(self, place: int) -> str:
-        """Name of the instance of a place."""
+        """Return the instance name for a slot."""
         return f"{self.name}-{place}"
 
     def lock(self, place: int) -> Path:
-        """File whose lock is held as long as the place is used."""
+        """Return the lock file for a slot."""
         return Path("/run") / self.name / f"{place}.lock"
 
 
@@ -73,35 +73,32 @@ def container(
     progress: Progress,
     packages: Sequence[str] = PACKAGES,
 ) -> Iterator[str]:
-    """Name of a running container, which is removed afterwards whatever happens.
+    """Start a container, yield its name, and always remove it on exit.
 
     Args:
-        kind: What it is for.
-        recipe: Of its image, which has :data:`TOOLS`.
-        label: Says whose it is.
-        folders: Folders of this machine that it sees, by the path where it does.
-        with_network: Whether it reaches what this machine reaches.
-        memory_mib: What it may use.
-        progress: Takes a line of progress.
-        packages: Debian packages that this machine needs for it beside those of a grid.
+        recipe: Image recipe; must include :data:`TOOLS`.
+        label: Identifies the container's owner.
+        folders: Host directories to mount, by their path in the container.
+        with_network: Give the container outbound network access.
+        packages: Debian packages to install on the host, in addition to those of a grid.
 
     Raises:
-        GridError: This machine cannot make containers.
+        GridError: This machine cannot create containers.
     """
-    with locked(MACHINE_LOCK, lambda: progress("waiting for another program that prepares this machine")):
+    with locked(MACHINE_LOCK, lambda: progress("waiting for another process to prepare this machine")):
         machine.prepare(progress, packages)
         _remove_left_over(kind)
         if with_network:
             egress.ensure_network()
-    # An image takes a minute: only those who need this one wait for it.
+    # Building an image takes a minute, so each image has its own lock.
     image_lock = MACHINE_LOCK.with_name(f"{recipe.alias}.lock")
-    with locked(image_lock, lambda: progress(f"waiting for another program that builds the image {recipe.name}")):
+    with locked(image_lock, lambda: progress(f"waiting for another process to build the image {recipe.name}")):
         alias = ensure_image(progress, recipe)
-    with ended_by_signals(), _place(kind, progress) as place:
-        name = kind.instance(place)
+    with ended_by_signals(), _place(kind, progress) as slot:
+        name = kind.instance(slot)
         try:
             _make(name, f"{kind.label}={label}", alias, folders, memory_mib)
-            address = egress.address(kind.first_host + place)
+            address = egress.address(kind.first_host + slot)
             if with_network:
                 egress.connect(name, address)
             run(["incus", "start", name], own_session=True)
@@ -122,7 +119,7 @@ def _make(name: str, label: str, image: str, folders: Mapping[str, Path], memory
             *("--config", f"limits.memory={memory_mib}MiB"),
             *("--config", f"limits.processes={PROCESSES}"),
             *("--config", label),
-            # No service, not even a system manager: what is started in it is all that runs.
+            # No init system or services: only explicitly started commands run.
             *("--config", "raw.lxc=lxc.init.cmd = /usr/bin/tini -- /usr/bin/sleep infinity"),
         ],
         own_session=True,
@@ -132,16 +129,14 @@ def _make(name: str, label: str, image: str, folders: Mapping[str, Path], memory
 
 
 def _show(name: str, device: str, folder: Path, path: str) -> None:
-    shown = [f"source={folder}", f"path={path}", "shift=true"]
-    run(["incus", "config", "device", "add", name, device, "disk", *shown], own_session=True)
+    options = [f"source={folder}", f"path={path}", "shift=true"]
+    run(["incus", "config", "device", "add", name, device, "disk", *options], own_session=True)
 
 
 def share_folder(name: str, path: str) -> Path:
-    """Make a folder of this machine, root's alone, that a running container sees, and that ends with it.
+    """Create a root-only host directory, mount it at ``path`` in a running container, and return it.
 
-    Args:
-        name: Of the container.
-        path: Where it sees the folder.
+    The directory is removed with the container.
     """
     folder = _own_folder(name)
     folder.mkdir(parents=True, mode=0o700)
@@ -151,32 +146,32 @@ def share_folder(name: str, path: str) -> Path:
 
 @contextmanager
 def _place(kind: Kind, progress: Progress) -> Iterator[int]:
-    """A number that no other container of the kind has; waits while all are taken."""
-    told = False
+    """Lock and yield a free slot number, waiting if all slots are in use."""
+    reported = False
     while True:
-        for place in range(PLACES):
-            descriptor = taken(kind.lock(place))
+        for slot in range(PLACES):
+            descriptor = taken(kind.lock(slot))
             if descriptor is None:
                 continue
             try:
-                _remove(kind.instance(place))
-                yield place
+                _remove(kind.instance(slot))
+                yield slot
             finally:
                 os.close(descriptor)
             return
-        if not told:
+        if not reported:
             progress(f"waiting: {PLACES} {kind.plural} are running")
-            told = True
+            reported = True
         time.sleep(WAIT_SECONDS)
 
 
 def _remove_left_over(kind: Kind) -> None:
-    listed = run(["incus", "list", f"^{kind.name}-", "--format", "csv", "--columns", "n"]).split()
-    for place in range(PLACES):
-        name = kind.instance(place)
-        if name not in listed and not _own_folder(name).exists():
+    existing = run(["incus", "list", f"^{kind.name}-", "--format", "csv", "--columns", "n"]).split()
+    for slot in range(PLACES):
+        name = kind.instance(slot)
+        if name not in existing and not _own_folder(name).exists():
             continue
-        descriptor = taken(kind.lock(place))
+        descriptor = taken(kind.lock(slot))
         if descriptor is not None:
             try:
                 _remove(name)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The traffic of a bridge passes a firewall of this machine that forwards nothing by default: Docker's, or ufw's.
+"""Allow a bridge's traffic through a host firewall that drops forwarded packets by default, such as Docker's or ufw's.
 
-Docker has bridges call the firewall (br_netfilter), so that even the nodes of one bridge would not hear each other.
+Docker enables br_netfilter, so even traffic between nodes on the same bridge would be dropped.
 Source: https://linuxcontainers.org/incus/docs/main/howto/network_bridge_firewalld/
 """
 
@@ -15,12 +15,12 @@ CLOSED = "-P FORWARD DROP"
 
 
 def let_pass(bridge: str, asking: str = "") -> None:
-    """Have what comes from a bridge forwarded, and the answers to it. Nothing where that is so.
+    """Accept forwarded traffic from a bridge and its replies, if the default policy drops it.
 
     Args:
-        asking: address of another machine that asks what is on the bridge; empty for none.
+        source_address: Another machine that may also open connections to the bridge; empty for none.
     """
-    # Who closes the chain has the program.
+    # A firewall that sets this policy also installs iptables.
     if shutil.which("iptables") is None or CLOSED not in _tables("--list-rules", "FORWARD").splitlines():
         return
     for rule in _rules(bridge, asking):
@@ -29,7 +29,7 @@ def let_pass(bridge: str, asking: str = "") -> None:
 
 
 def forget(bridge: str, asking: str = "") -> None:
-    """Take back what :func:`let_pass` did for a bridge that goes."""
+    """Remove the rules added by :func:`allow_bridge`."""
     if shutil.which("iptables") is None:
         return
     for rule in _rules(bridge, asking):
@@ -38,12 +38,12 @@ def forget(bridge: str, asking: str = "") -> None:
 
 
 def _rules(bridge: str, asking: str) -> tuple[tuple[str, ...], ...]:
-    answers = ("--match", "conntrack", "--ctstate", "RELATED,ESTABLISHED")
-    asked = [("--source", f"{asking}/32", "--out-interface", bridge, "--jump", "ACCEPT")] if asking else []
+    replies = ("--match", "conntrack", "--ctstate", "RELATED,ESTABLISHED")
+    inbound = [("--source", f"{asking}/32", "--out-interface", bridge, "--jump", "ACCEPT")] if asking else []
     return (
         ("--in-interface", bridge, "--jump", "ACCEPT"),
-        ("--out-interface", bridge, *answers, "--jump", "ACCEPT"),
-        *asked,
+        ("--out-interface", bridge, *replies, "--jump", "ACCEPT"),
+        *inbound,
     )
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings the containers of a grid up, and takes them down."""
+"""Create, start and remove the containers of a grid."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ Progress = Callable[[str], None]
 
 
 class Grid:
-    """The containers and the network of a state.
+    """The containers and network described by a grid state.
 
     Args:
-        state: Saved where it changes.
-        files: What every new container gets beside name, address and key: the text by the path.
+        state: Saved whenever it changes.
+        files: Extra files for every new container, as text by path.
     """
 
     def __init__(self, state: GridState, files: Mapping[str, str]) -> None:
@@ -29,49 +29,45 @@ class Grid:
         self._files = files
 
     def ensure_network(self) -> None:
-        """Have the bridge, and the route that keeps its traffic on this machine."""
+        """Create the bridge and the route that keeps its traffic on this machine, if they are missing."""
         network.ensure_network(self._state.bridge, self._state.host_address, self._state.subnet)
 
     def ensure_nodes(self, size: Size, progress: Progress) -> None:
-        """Have every node made and running, and every web node that is whole running.
-
-        Args:
-            size: Of a node that has to be made.
-            progress: Takes a line of progress.
+        """Create missing nodes with ``size``, then start all nodes and all fully created web nodes.
 
         Raises:
-            GridError: When another grid has an instance of a node's name, or Incus fails.
+            GridError: An instance with a node's name belongs to another grid, or Incus fails.
         """
         self._ensure_key()
         alias = image.ensure_image(progress, image.node_image(self._state.release))
         known = instances.listed()
 
         def ensure(node: GridNode) -> None:
-            present = known.get(node.name)
-            self._refuse_stranger(node.name, present)
-            if present is None or not present.made:
-                if present is not None:
-                    # Half-made by a run that was killed.
+            existing = known.get(node.name)
+            self._refuse_stranger(node.name, existing)
+            if existing is None or not existing.made:
+                if existing is not None:
+                    # Left incomplete by a killed run.
                     instances.delete(node.name)
-                progress(f"making {node.name} ({size.cpus} CPU, {size.memory_mib} MiB) at {node.address}")
+                progress(f"creating {node.name} ({size.cpus} CPU, {size.memory_mib} MiB) at {node.address}")
                 instances.create(self._state, node, alias, size, self._files)
             instances.start(node.name)
 
         with ThreadPoolExecutor(max_workers=3) as pool:
             list(pool.map(ensure, self._state.nodes))
-            # A half-made web node is for `scale-out` to finish, which knows its size.
-            whole = [node.name for node in self._state.web if node.name in known and known[node.name].made]
-            list(pool.map(instances.start, whole))
+            # `scale-out` finishes incomplete web nodes, because only it knows their size.
+            complete = [node.name for node in self._state.web if node.name in known and known[node.name].made]
+            list(pool.map(instances.start, complete))
         self._write_known_hosts()
 
     def ensure_grid_machines(self, size: Size, progress: Progress) -> None:
-        """Have the machines beside the nodes, if there are any, and have them running: Git, builds, environments."""
+        """Create and start the grid machines, if any, which host Git, builds and branch environments."""
         for machine in self._state.grid_machines:
-            present = instances.listed().get(machine.name)
-            self._refuse_stranger(machine.name, present)
-            if present is None or not present.made:
+            existing = instances.listed().get(machine.name)
+            self._refuse_stranger(machine.name, existing)
+            if existing is None or not existing.made:
                 instances.delete(machine.name)
-                progress(f"making {machine.name} ({size.cpus} CPU, {size.memory_mib} MiB) at {machine.address}")
+                progress(f"creating {machine.name} ({size.cpus} CPU, {size.memory_mib} MiB) at {machine.address}")
                 alias = image.ensure_image(progress, image.node_image(debian.DEFAULT.name))
                 instances.create(self._state, machine, alias, size, self._files)
                 instances.make_room_for_containers(machine.name)
@@ -81,21 +77,18 @@ class Grid:
         self._write_known_hosts()
 
     def add_machine(self, name: str, size: Size) -> str:
-        """Make the machine of a node, an edge or a new web node, and start it; harmless when it is there.
-
-        Returns:
-            Its address.
+        """Create and start the container of a node, edge or new web node, and return its address. Idempotent.
 
         Raises:
-            GridError: When another grid has an instance of that name.
+            GridError: An instance with this name belongs to another grid.
         """
         check_name(name, "a machine", LONGEST_HOST_NAME)
         known = self._state.nodes + self._state.edges
         node = next((node for node in known if node.name == name), None) or self._state.web_node(name)
-        present = instances.listed().get(name)
-        self._refuse_stranger(name, present)
+        existing = instances.listed().get(name)
+        self._refuse_stranger(name, existing)
         self._state.save()
-        if present is None or not present.made:
+        if existing is None or not existing.made:
             instances.delete(name)
             alias = image.ensure_image(lambda text: None, image.node_image(self._state.release))
             instances.create(self._state, node, alias, size, self._files)
@@ -104,12 +97,12 @@ class Grid:
         return node.address
 
     def remove_machine(self, name: str) -> None:
-        """Remove the machine of a node or of a web node. A node keeps its place and its address.
+        """Remove the container of a node or web node; a node keeps its state entry and address.
 
-        Harmless when there is none, or when the instance is not of this grid.
+        An instance that belongs to another grid is left alone.
         """
-        present = instances.listed().get(name)
-        if present is not None and present.grid == self._state.name:
+        existing = instances.listed().get(name)
+        if existing is not None and existing.grid == self._state.name:
             instances.delete(name)
         self._state.web = [node for node in self._state.web if node.name != name]
         self._state.save()
@@ -125,13 +118,9 @@ class Grid:
         network.remove_network(self._state.bridge, self._state.subnet)
 
     def _refuse_stranger(self, name: str, present: instances.Instance | None) -> None:
-        """Another grid's instance is never touched.
-
-        Raises:
-            GridError: When this is one.
-        """
+        """Raise GridError if the instance belongs to another grid."""
         if present is not None and present.grid != self._state.name:
-            raise GridError(f"an instance {name} exists that belongs to lab {present.grid}")
+            raise GridError(f"instance {name} already exists and belongs to lab {present.grid}")
 
     def _ensure_key(self) -> None:
         key = self._state.ssh_key
@@ -141,7 +130,7 @@ class Grid:
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", f"trivet lab {self._state.name}", "-f", str(key)])
 
     def _write_known_hosts(self) -> None:
-        # A machine that is down cannot be asked: what is known of it stays.
+        # Stopped machines cannot be queried, so keep their known keys.
         file = self._state.known_hosts
         known = file.read_text(encoding="utf-8").splitlines() if file.exists() else []
         keys = dict(line.split(" ", 1) for line in known)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Images of system containers, built by mmdebstrap and imported once. The base image: Debian, systemd, SSH, Python."""
+"""Build container images with mmdebstrap and import them. The base image has Debian, systemd, SSH and Python."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ from trivet.errors import GridError
 from trivet.model.package_sources import PackageSource
 from trivet.node.specs import debian
 
-# As root, mmdebstrap 1.5 makes every mount it sees private, so it sees a namespace of its own: in the machine's, Incus
-# could mount nothing more into containers that run.
+# As root, mmdebstrap 1.5 makes all visible mounts private, so it runs in its own mount namespace. In the host's, this
+# would prevent Incus from adding mounts to running containers.
 MMDEBSTRAP = ("unshare", "--mount", "mmdebstrap")
 PACKAGES = (
     "ca-certificates",
@@ -44,24 +44,24 @@ PACKAGES = (
 
 
 PREFIX = "trivet-"
-"""Of the aliases of images."""
+"""Prefix of image aliases."""
 KEPT = timedelta(days=31)
-"""How old an image may be when something is made of it: then it is built anew, with Debian's updates."""
+"""An older image is rebuilt on its next use, to pick up Debian's updates."""
 
-# A node of a grid is made again, not repaired: its package installations need not survive a power cut half-way.
+# Grid nodes are recreated rather than repaired, so package installations need not survive a power failure.
 DPKG_OPTIONS = ("force-unsafe-io",)
 
 
 @dataclass(frozen=True, slots=True)
 class Recipe:
-    """What goes into an image.
+    """The contents of an image.
 
     Attributes:
-        name: The images of a kind are told apart by it.
+        name: The kind of image; part of its alias.
         packages: Debian packages.
-        commands: Commands on the tree, which is ``$1``, after the packages are in.
-        sources: Lines of apt's sources beside Debian's own.
-        release: Name of the release of Debian.
+        commands: Shell commands to run after the packages are installed; ``$1`` is the image's root directory.
+        sources: Additional apt source lines.
+        release: Debian code name.
         package_sources: Repositories with the same key and apt preferences as on nodes. Their suite is ``release``.
     """
 
@@ -74,7 +74,7 @@ class Recipe:
 
     @property
     def digest(self) -> str:
-        """Twelve hex digits that change when what goes into the image changes."""
+        """A 12-digit hash of the image's contents."""
         parts = [self.release, self.packages, self.commands, self.sources, DPKG_OPTIONS, debian_mirror()]
         for source in self.package_sources:
             parts.append((source.address, source.component, source.fingerprint or str(source.key), source.preferences))
@@ -87,7 +87,7 @@ class Recipe:
 
 
 NODE_COMMANDS = (
-    # Every node makes its own keys and machine id at its first start.
+    # Each node generates its own host keys and machine id on first start.
     "rm -f $1/etc/ssh/ssh_host_*",
     ": > $1/etc/machine-id",
     "chroot $1 systemctl disable systemd-networkd systemd-resolved || true",
@@ -96,18 +96,18 @@ NODE_COMMANDS = (
 
 
 def node_image(release: str) -> Recipe:
-    """The recipe of a node's image, by the name of its release of Debian."""
+    """Return the recipe of the node image for a Debian release."""
     return Recipe(release, PACKAGES, NODE_COMMANDS, release=release)
 
 
 def ensure_image(progress: Callable[[str], None], recipe: Recipe) -> str:
-    """Alias of an image, built and imported when it is missing or old. Other old ones are removed then.
+    """Build and import an image if it is missing or outdated, remove other outdated ones, and return its alias.
 
-    An old one serves on where it cannot be built anew: a deploy at night must not wait for Debian's mirror.
+    If a rebuild fails, the outdated image is used, so that a deploy does not depend on Debian's mirror.
 
     Raises:
-        GridError: There is none, and it cannot be built.
-        InputError: The key of a package source cannot be read, or has another fingerprint.
+        GridError: The image does not exist and cannot be built.
+        InputError: The key of a package source is unreadable or has the wrong fingerprint.
     """
     alias = recipe.alias
     known = {name: image for image in _images() for name in _aliases(image)}
@@ -121,7 +121,7 @@ def ensure_image(progress: Callable[[str], None], recipe: Recipe) -> str:
         except GridError as error:
             if alias not in known:
                 raise
-            progress(f"W: the image {recipe.name} lacks a month of updates and cannot be built anew: {error.message}")
+            progress(f"W: the image {recipe.name} is over a month old and cannot be rebuilt: {error.message}")
             return alias
     _remove_old(known)
     progress(f"importing the image {recipe.name}")
@@ -133,7 +133,7 @@ def ensure_image(progress: Callable[[str], None], recipe: Recipe) -> str:
 
 
 def is_old(made: str) -> bool:
-    """Whether something was made so long ago, by Incus' own word, that it lacks updates of Debian."""
+    """Return whether an ISO timestamp from Incus is older than :data:`MAX_AGE`."""
     return datetime.now(UTC) - datetime.fromisoformat(made) > KEPT
 
 
@@ -142,17 +142,17 @@ def _images() -> list[dict[str, Any]]:
 
 
 def _aliases(image: dict[str, Any]) -> list[str]:
-    """Those that Trivet gave it."""
+    """Return the image's aliases that Trivet created."""
     return [alias["name"] for alias in image["aliases"] if alias["name"].startswith(PREFIX)]
 
 
 def _remove_old(known: Mapping[str, dict[str, Any]]) -> None:
-    """What was made of an image does not need it any more."""
+    """Delete outdated images and their tar files. Existing containers do not depend on them."""
     for alias, image in known.items():
         if is_old(image["uploaded_at"]):
             attempt(["incus", "image", "delete", alias])
     for file in (CACHE_DIRECTORY / "images").glob(f"{PREFIX}*.tar"):
-        # Whoever builds another image renames and removes files here too.
+        # A concurrent build of another image also renames and removes files here.
         with suppress(FileNotFoundError):
             if _is_old_file(file):
                 file.unlink()

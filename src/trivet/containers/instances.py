@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""System containers as nodes: made, started, resized, stopped and removed by name."""
+"""Create, start, resize, stop and remove the Incus instances of nodes."""
 
 from __future__ import annotations
 
@@ -18,21 +18,21 @@ from trivet.model.size import Size
 
 START_SECONDS = 60
 FILE_SYSTEM_SIZE = "30GiB"
-"""At most: the file grows as it is written."""
+"""Maximum size; the backing file is sparse."""
 VOLUME = "data"
 GRID_KEY = "user.trivet.lab"
-"""Where an instance says which grid it belongs to: labs were the first grids."""
+"""Instance configuration key that holds the name of its grid or lab."""
 
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """What Incus says of a node.
+    """The status of a node's Incus instance.
 
     Attributes:
-        state: Incus's word: Running, Stopped …
+        state: Incus status, such as ``Running`` or ``Stopped``.
         grid: Name of the grid that it belongs to.
-        made: Nothing of it is missing.
-        cpu_allowance: Its share of the cores when others want them too, in per cent of the usual one.
+        made: Whether its creation completed.
+        cpu_allowance: Its CPU share under contention, as a percentage of the default.
     """
 
     name: str
@@ -45,11 +45,11 @@ class Instance:
 
 
 def listed() -> dict[str, Instance]:
-    """All instances of grids of this machine, by name."""
+    """Return the instances of all grids on this machine, by name."""
     rows: list[dict[str, Any]] = json.loads(run(["incus", "list", "--format", "json"]))
     instances = {}
     for row in rows:
-        # One that another program makes at this moment has none yet.
+        # An instance that another process is still creating has no config yet.
         config = row.get("config") or {}
         if GRID_KEY not in config:
             continue
@@ -66,37 +66,29 @@ def listed() -> dict[str, Instance]:
 
 
 def _processors(limit: str) -> int:
-    """How many a limit of Incus names, which may have been set by hand: ``2``, or ``0-1,3``."""
+    """Return the number of CPUs in an Incus limit, which a user may have set to ``2`` or ``0-1,3``."""
     if limit.isdecimal():
         return int(limit)
     return sum(int(last or first) - int(first) + 1 for first, last in re.findall(r"(\d+)(?:-(\d+))?", limit))
 
 
 def _mebibytes(limit: str) -> int:
-    """The same for memory, in any unit; 0 for a percentage."""
-    found = re.fullmatch(r"(\d+)(?:([kKMGT])(i?))?B?", limit)
-    if found is None:
+    """Convert an Incus memory limit in any unit to MiB; 0 for a percentage."""
+    match = re.fullmatch(r"(\d+)(?:([kKMGT])(i?))?B?", limit)
+    if match is None:
         return 0
-    return int(int(found[1]) * (1024 if found[3] else 1000) ** " KMGT".index((found[2] or " ").upper()) // 2**20)
+    return int(int(match[1]) * (1024 if match[3] else 1000) ** " KMGT".index((match[2] or " ").upper()) // 2**20)
 
 
 def create(state: GridState, node: GridNode, image: str, size: Size, files: Mapping[str, str]) -> None:
-    """Make a node with its limits, name, address and key, and leave it stopped.
-
-    Args:
-        state: The grid that it belongs to.
-        node: Name and address.
-        image: Alias of the base image.
-        size: Its limits.
-        files: Further files of it: the text by the path.
-    """
+    """Create a stopped node with its limits, host name, address, SSH key and extra ``files`` (text by path)."""
     run(
         [
             "incus", "init", image, node.name, "--storage", POOL, "--network", state.bridge,
             # GlusterFS' FUSE mounts and systemd's own sandboxing need both.
             "--config", "security.privileged=true",
             "--config", "security.nesting=true",
-            # A node that was killed with the machine starts when its grid is brought up, not with the daemon.
+            # After a host crash, nodes start when their grid is brought up, not with the daemon.
             "--config", "boot.autostart=false",
             "--config", f"limits.cpu={size.cpus}",
             "--config", f"limits.memory={size.memory_mib}MiB",
@@ -112,7 +104,7 @@ def create(state: GridState, node: GridNode, image: str, size: Size, files: Mapp
         _push(node.name, path, text)
     public_key = state.ssh_key.with_suffix(".pub").read_text(encoding="utf-8")
     _push(node.name, "/root/.ssh/authorized_keys", public_key, mode="0600")
-    # This machine may remember the one that had the address before, and ask it for seconds in vain.
+    # A stale ARP entry for the address's previous owner would make the node unreachable for seconds.
     run(["ip", "neigh", "flush", "to", node.address, "dev", state.bridge])
     run(["incus", "config", "set", node.name, "user.trivet.made=true"])
 
@@ -125,8 +117,8 @@ def _interfaces(state: GridState, node: GridNode) -> str:
 
 
 def _hosts(state: GridState, itself: GridNode) -> str:
-    named = dict.fromkeys([*state.nodes, itself])
-    lines = ["127.0.0.1 localhost", *(f"{node.address} {node.name}" for node in named)]
+    listed_nodes = dict.fromkeys([*state.nodes, itself])
+    lines = ["127.0.0.1 localhost", *(f"{node.address} {node.name}" for node in listed_nodes)]
     return "\n".join(lines) + "\n"
 
 
@@ -138,18 +130,18 @@ def _push(instance: str, path: str, text: str, mode: str = "0644") -> None:
 
 
 def make_room_for_containers(name: str) -> None:
-    """Have a stopped instance take the files of this machine's lxcfs at its start, for containers within it.
+    """Create /var/lib/lxcfs in a stopped instance, so that nested containers can use the host's lxcfs.
 
-    lxcfs gives them to an instance that has the folder (its ``lxc.mount.hook``), which the package makes too late.
+    The ``lxc.mount.hook`` of lxcfs mounts it at start only if the directory exists; the package creates it too late.
     """
     run(["incus", "file", "create", "--type", "directory", f"{name}/var/lib/lxcfs"])
 
 
 def give_file_system(name: str) -> None:
-    """Have a stopped instance keep its containers in a file system of its own, as another machine does.
+    """Give a stopped instance a separate file system for its containers, like a real second machine.
 
-    Btrfs finds what it was sent before by an identity. Where two instances share one file system, it may find the
-    other's copy, and refuses it.
+    Btrfs finds previously received snapshots by UUID. On a shared file system it may find another instance's copy and
+    reject it.
     """
     take_file_system(name)
     run(["incus", "storage", "create", name, "btrfs", f"size={FILE_SYSTEM_SIZE}"], timeout=300)
@@ -158,21 +150,17 @@ def give_file_system(name: str) -> None:
 
 
 def take_file_system(name: str) -> None:
-    """Remove the file system that an instance had of its own. Harmless when it had none."""
+    """Remove an instance's separate file system, if it has one."""
     if attempt(["incus", "storage", "show", name]).returncode == 0:
         attempt(["incus", "storage", "volume", "delete", name, VOLUME])
         run(["incus", "storage", "delete", name])
 
 
 def start(name: str) -> None:
-    """Start a node and wait until SSH is served in it.
-
-    Raises:
-        GridError: When it does not come up in time.
-    """
+    """Start a node and wait for its SSH server; raise GridError on timeout."""
     if listed()[name].state != "Running":
         run(["incus", "start", name], timeout=120)
-    # The base image has no host keys: the first start makes them.
+    # The base image has no host keys; generate them on first start.
     script = (
         "ls /etc/ssh/ssh_host_ed25519_key >/dev/null 2>&1 || ssh-keygen -A >/dev/null; "
         "systemctl start ssh; systemctl is-active -q ssh"
@@ -182,21 +170,19 @@ def start(name: str) -> None:
         if attempt(["incus", "exec", name, "--", "sh", "-c", script], timeout=30).returncode == 0:
             return
         time.sleep(0.3)
-    raise GridError(
-        f"{name} did not serve SSH within {START_SECONDS} s of its start", f"incus exec {name} -- journalctl -b"
-    )
+    raise GridError(f"SSH on {name} did not start within {START_SECONDS} s", f"incus exec {name} -- journalctl -b")
 
 
 def host_key(name: str) -> str:
-    """A node's public SSH host key, read through Incus, so that nobody can stand in between."""
-    words = run(["incus", "exec", name, "--", "cat", "/etc/ssh/ssh_host_ed25519_key.pub"]).split()
-    return " ".join(words[:2])
+    """Return a node's public SSH host key, read through Incus so that it cannot be intercepted."""
+    fields = run(["incus", "exec", name, "--", "cat", "/etc/ssh/ssh_host_ed25519_key.pub"]).split()
+    return " ".join(fields[:2])
 
 
 def stop(name: str, *, force: bool = False, timeout: int = 180) -> None:
-    """Stop a node; with ``force`` as if its power were cut.
+    """Stop a node; ``force`` acts like a power cut.
 
-    A stop that another process began (a killed runner's goes on in the daemon) is waited for.
+    Waits for a stop that is already in progress, which continues in the daemon even if its caller was killed.
     """
     command = ["incus", "stop", name] + (["--force"] if force else ["--timeout", str(timeout)])
     deadline = time.monotonic() + timeout
@@ -205,7 +191,7 @@ def stop(name: str, *, force: bool = False, timeout: int = 180) -> None:
         if result.returncode == 0:
             return
         if "busy" not in result.stderr or time.monotonic() > deadline:
-            raise GridError(f"{name} was not stopped: {result.stderr.strip()}", f"incus info --show-log {name}")
+            raise GridError(f"cannot stop {name}: {result.stderr.strip()}", f"incus info --show-log {name}")
         time.sleep(1)
 
 
@@ -215,11 +201,11 @@ def resize(name: str, size: Size) -> None:
 
 
 def set_cpu_allowance(name: str, percent: int) -> None:
-    """Set a node's share of the cores when others want them too, in per cent of the usual one; takes effect at once."""
+    """Set a node's CPU share under contention, as a percentage of the default; takes effect immediately."""
     run(["incus", "config", "set", name, f"limits.cpu.allowance={percent}%"])
 
 
 def delete(name: str) -> None:
-    """Remove a node by its name, running or not."""
+    """Remove a node if it exists, even if it is running."""
     if attempt(["incus", "info", name]).returncode == 0:
         run(["incus", "delete", "--force", name], timeout=120)

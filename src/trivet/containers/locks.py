@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Locks that end with the process that holds them, however it ends."""
+"""File locks that are released when the holding process exits, even if it is killed."""
 
 from __future__ import annotations
 
@@ -15,11 +15,9 @@ POLL_SECONDS = 0.2
 
 @contextmanager
 def locked(file: Path, waiting: Callable[[], None] = lambda: None) -> Iterator[None]:
-    """Hold a lock.
+    """Hold an exclusive lock on ``file``, which is created if missing and never removed.
 
-    Args:
-        file: That stands for it; made when missing, and never removed.
-        waiting: Is called once when another process holds it, before it is waited for.
+    If another process holds the lock, call ``on_wait`` once and then block.
     """
     descriptor = _opened(file)
     try:
@@ -34,7 +32,7 @@ def locked(file: Path, waiting: Callable[[], None] = lambda: None) -> Iterator[N
 
 
 def taken(file: Path) -> int | None:
-    """A descriptor that holds the lock until it is closed; None when another holds it."""
+    """Lock a file and return the descriptor that holds the lock; None if it is already locked."""
     descriptor = _opened(file)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -45,11 +43,7 @@ def taken(file: Path) -> int | None:
 
 
 def taken_folder(folder: Path) -> int:
-    """A descriptor that holds the lock of a folder until it is closed.
-
-    Raises:
-        BlockingIOError: Another process holds it.
-    """
+    """Lock a directory and return the descriptor that holds the lock; raise BlockingIOError if it is already locked."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -61,23 +55,22 @@ def taken_folder(folder: Path) -> int:
 
 @contextmanager
 def in_turn(file: Path, waiting: Callable[[], object]) -> Iterator[None]:
-    """Be the only one, in the order in which processes and threads came. No file stays behind.
+    """Hold an exclusive lock that is granted to processes and threads in arrival order. Leaves no files behind.
 
-    Each has a number, whose file is locked as long as it waits or is at it. The lowest number that lives has the turn.
+    Each caller creates a ticket, a locked file named ``<file>.<number>``. The lowest live ticket holds the lock.
 
     Args:
-        file: That stands for what only one may do; the numbers follow its name.
-        waiting: Is called again and again until the turn has come; what it raises ends the waiting.
+        on_wait: Called repeatedly while waiting; may raise to give up.
     """
-    number, own = _number(file)
+    ticket, descriptor = _number(file)
     try:
-        while any(_lives(other) for other in _numbers(file) if other < number):
+        while any(_lives(other) for other in _numbers(file) if other < ticket):
             waiting()
             time.sleep(POLL_SECONDS)
         yield
     finally:
-        number.unlink(missing_ok=True)
-        os.close(own)
+        ticket.unlink(missing_ok=True)
+        os.close(descriptor)
 
 
 def _numbers(file: Path) -> list[Path]:
@@ -85,30 +78,30 @@ def _numbers(file: Path) -> list[Path]:
 
 
 def _number(file: Path) -> tuple[Path, int]:
-    """The file of the next number, and the descriptor that keeps it locked."""
+    """Create the next ticket; return its file and the descriptor that keeps it locked."""
     file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    folder = os.open(file.parent, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    directory = os.open(file.parent, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
-        # Numbers are given one after the other, and nobody sees a file before it is locked.
-        fcntl.flock(folder, fcntl.LOCK_EX)
+        # Issue tickets one at a time, and lock each file before it becomes visible.
+        fcntl.flock(directory, fcntl.LOCK_EX)
         last = 0
-        for known in _numbers(file):
-            if _lives(known):
-                last = int(known.suffix[1:])
+        for existing in _numbers(file):
+            if _lives(existing):
+                last = int(existing.suffix[1:])
             else:
-                known.unlink(missing_ok=True)
-        number = file.with_name(f"{file.name}.{last + 1:09}")
-        staged = file.with_name(f".{number.name}")
-        own = _opened(staged)
-        fcntl.flock(own, fcntl.LOCK_EX)
-        staged.rename(number)
-        return number, own
+                existing.unlink(missing_ok=True)
+        ticket = file.with_name(f"{file.name}.{last + 1:09}")
+        staged = file.with_name(f".{ticket.name}")
+        descriptor = _opened(staged)
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        staged.rename(ticket)
+        return ticket, descriptor
     finally:
-        os.close(folder)
+        os.close(directory)
 
 
 def _lives(number: Path) -> bool:
-    """Whether a process has a number: one that was killed leaves its file, and no lock."""
+    """Return whether a ticket is still locked; a killed process leaves an unlocked file."""
     with suppress(FileNotFoundError):
         descriptor = os.open(number, os.O_RDONLY | os.O_CLOEXEC)
         try:

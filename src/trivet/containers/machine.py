@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prepares this machine for a grid: packages, the Incus daemon with or without systemd, the storage pool."""
+"""Prepare this machine for grids: packages, the Incus daemon (with or without systemd) and the storage pool."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from trivet.node.specs import debian
 Progress = Callable[[str], None]
 
 GRID_PACKAGES = ("btrfs-progs", "iproute2", "mmdebstrap", "openssh-client", "debian-archive-keyring")
-# Incus only recommends dnsmasq, but makes no bridge without it.
+# Incus only recommends dnsmasq, but cannot create a bridge without it.
 INCUS_PACKAGES = ("incus-base", "incus-client", "lxcfs", "dnsmasq-base")
 CACHE_DIRECTORY = Path("/var/cache/trivet")
 RUN_DIRECTORY = Path("/run/trivet-lab")
@@ -34,30 +34,22 @@ LXCFS_SECONDS = 10
 
 
 def under_systemd() -> bool:
-    """Whether systemd is PID 1 (sd_booted(3))."""
+    """Return whether systemd is PID 1 (sd_booted(3))."""
     return Path("/run/systemd/system").is_dir()
 
 
 def debian_release() -> str:
-    """Code name of this machine's Debian.
-
-    Raises:
-        GridError: on anything other than Debian 12 and 13.
-    """
+    """Return this machine's Debian code name; raise GridError unless it is Debian 12 or 13."""
     text = Path("/etc/os-release").read_text(encoding="utf-8")
     match = re.search(r"^VERSION_CODENAME=(\w+)", text, re.MULTILINE)
     release = match.group(1) if match else "unknown"
     if release not in debian.RELEASES:
-        raise GridError(f"system containers are made on Debian 12 and 13; this machine says {release!r}")
+        raise GridError(f"system containers require Debian 12 or 13; this machine runs {release!r}")
     return release
 
 
 def debian_mirror() -> tuple[str, str]:
-    """Mirror and security mirror of this machine's own apt sources.
-
-    Raises:
-        GridError: they name none.
-    """
+    """Return the main and security mirrors from this machine's apt sources; raise GridError if there are none."""
     text = ""
     for path in [APT / "sources.list", *sorted((APT / "sources.list.d").glob("*"))]:
         if path.is_file() and path != BACKPORTS_LIST:
@@ -74,13 +66,13 @@ def debian_mirror() -> tuple[str, str]:
 
 
 def _address_of(source: str) -> str | None:
-    """The mirror that a source of apt means; Debian's cloud images name a file with its address (apt-transport-mirror).
+    """Return the mirror URL of an apt source, following the ``mirror+file:`` form of Debian's cloud images.
 
-    By HTTP, as the grid's package cache speaks it: what comes is signed.
+    The URL uses HTTP, which the grid's package cache requires; the packages are signed.
     """
-    if found := re.fullmatch(r"mirror\+file:(?://)?(/\S+)", source):
+    if match := re.fullmatch(r"mirror\+file:(?://)?(/\S+)", source):
         try:
-            source = Path(found.group(1)).read_text(encoding="utf-8").split()[0]
+            source = Path(match.group(1)).read_text(encoding="utf-8").split()[0]
         except (OSError, IndexError):
             return None
     scheme, separator, rest = source.partition("://")
@@ -88,17 +80,13 @@ def _address_of(source: str) -> str | None:
 
 
 def prepare(progress: Progress, more_packages: Sequence[str] = ()) -> None:
-    """Install, start and configure all that the grids of this machine share. Harmless when it is all there.
-
-    Args:
-        progress: Takes a line of progress.
-        more_packages: Debian packages beside those of every grid.
+    """Install, start and configure everything that the grids on this machine share. Idempotent.
 
     Raises:
-        GridError: When a step fails, or this is not root's process.
+        GridError: A step fails, or the process is not running as root.
     """
     if os.geteuid() != 0:
-        raise GridError("containers and networks are made by root alone", "sudo trivet lab up")
+        raise GridError("only root can create containers and networks", "sudo trivet lab up")
     install_packages(progress, more_packages)
     start_daemon(progress)
     set_kernel_limits()
@@ -106,13 +94,13 @@ def prepare(progress: Progress, more_packages: Sequence[str] = ()) -> None:
 
 
 def _missing(packages: Sequence[str]) -> list[str]:
-    """Those that are not installed. One that dpkg never heard of is told on its standard error alone."""
-    told = attempt(["dpkg-query", "--show", "--showformat", "${Package} ${db:Status-Status}\n", *packages]).stdout
-    return [package for package in packages if f"{package} installed" not in told.splitlines()]
+    """Return the packages that are not installed. dpkg-query reports unknown packages only on stderr."""
+    output = attempt(["dpkg-query", "--show", "--showformat", "${Package} ${db:Status-Status}\n", *packages]).stdout
+    return [package for package in packages if f"{package} installed" not in output.splitlines()]
 
 
 def install_packages(progress: Progress, more_packages: Sequence[str] = ()) -> None:
-    """Install what is missing of the packages; Incus comes from backports on Debian 12."""
+    """Install missing packages; on Debian 12, Incus comes from backports."""
     missing = _missing((*GRID_PACKAGES, *more_packages))
     missing_incus = _missing(INCUS_PACKAGES)
     if not missing and not missing_incus:
@@ -132,7 +120,7 @@ def install_packages(progress: Progress, more_packages: Sequence[str] = ()) -> N
 
 
 def with_services_off(action: Callable[[], object]) -> None:
-    """Run an installation during which no package may start a daemon (nginx would take port 80 of this machine)."""
+    """Run an installation without letting packages start daemons (nginx would take this machine's port 80)."""
     policy = Path("/usr/sbin/policy-rc.d")
     if policy.exists():
         action()
@@ -155,16 +143,11 @@ def _add_backports() -> None:
 
 
 def daemon_answers(timeout: int = 5) -> bool:
-    """Whether the Incus daemon answers."""
     return attempt(["incus", "admin", "waitready", "--timeout", str(timeout)], timeout=timeout + 10).returncode == 0
 
 
 def start_daemon(progress: Progress) -> None:
-    """Start lxcfs and Incus and wait until the daemon answers.
-
-    Raises:
-        GridError: when it does not answer in time; names its log.
-    """
+    """Start lxcfs and Incus and wait until the daemon responds; raise GridError on timeout."""
     _start_lxcfs()
     _mount_controllers()
     if daemon_answers(timeout=2):
@@ -178,15 +161,15 @@ def start_daemon(progress: Progress) -> None:
     while time.monotonic() < deadline:
         if daemon_answers():
             return
-    raise GridError("the Incus daemon does not answer", "tail /var/log/incus/incus.log /run/trivet-lab/incusd.log")
+    raise GridError("the Incus daemon is not responding", "tail /var/log/incus/incus.log /run/trivet-lab/incusd.log")
 
 
 def _start_lxcfs() -> None:
-    """Have lxcfs, without which a node sees the whole machine's memory and CPUs as its own.
+    """Start lxcfs, without which a node sees all of the host's memory and CPUs.
 
     Raises:
-        GridError: when it does not serve its files. From version 6 on (Debian 13) it asks for the personality of
-            processes, which a hardened kernel may refuse; containers would then fail at their start, and not say why.
+        GridError: lxcfs does not serve its files. Since version 6 (Debian 13) it reads process personalities, which a
+            hardened kernel may deny; containers would then fail to start with no explanation.
     """
     if under_systemd():
         run(["systemctl", "start", "lxcfs.service"], timeout=WAIT_SECONDS)
@@ -196,13 +179,13 @@ def _start_lxcfs() -> None:
     while problem := _lxcfs_problem():
         if time.monotonic() > deadline:
             log = "journalctl -u lxcfs -n 20" if under_systemd() else f"tail {RUN_DIRECTORY}/lxcfs.log"
-            raise GridError(f"lxcfs does not serve what containers need: {problem}", log)
+            raise GridError(f"lxcfs is not serving the files that containers need: {problem}", log)
         time.sleep(0.1)
 
 
 def _lxcfs_problem() -> str:
-    """Why lxcfs does not serve; empty when it does."""
-    # One that dies at its start leaves a mount that answers with an error.
+    """Return the error from reading an lxcfs file; empty if lxcfs works."""
+    # If lxcfs crashes at startup, its mount remains but returns errors.
     try:
         (LXCFS_MOUNT / "proc" / "meminfo").read_bytes()
     except OSError as error:
@@ -219,10 +202,10 @@ def _start_lxcfs_without_systemd() -> None:
 
 
 def _mount_controllers() -> None:
-    """Have the controllers ``cpu`` and ``cpuacct`` where LXC looks for them.
+    """Mount the ``cpu`` and ``cpuacct`` controllers where LXC expects them.
 
-    In a container whose host mounts them apart (cgroup version 1) systemd leaves an empty folder ``cpu,cpuacct`` and
-    two links to it, and no container starts in there.
+    In a container whose host mounts them separately (cgroup v1), systemd leaves an empty ``cpu,cpuacct`` directory with
+    two symlinks to it, and nested containers cannot start.
     """
     links = [CGROUPS / name for name in ("cpu", "cpuacct")]
     if not all(link.is_symlink() for link in links) or (CGROUPS / "cpu,cpuacct" / "cgroup.procs").exists():
@@ -243,7 +226,7 @@ def _start_without_systemd() -> None:
 
 
 def _unmount_stale_lxcfs() -> None:
-    # A killed lxcfs leaves a mount that answers "Transport endpoint is not connected".
+    # A killed lxcfs leaves a mount that fails with "Transport endpoint is not connected".
     try:
         LXCFS_MOUNT.stat()
     except FileNotFoundError:
@@ -261,34 +244,31 @@ def _detach(command: list[str], log: str) -> None:
 
 def set_kernel_limits() -> None:
     """Raise the limits that system containers share with this machine."""
-    for key, least in (
+    for key, minimum in (
         ("vm/max_map_count", 262144),
         ("fs/inotify/max_user_instances", 1024),
         ("fs/inotify/max_user_watches", 524288),
         ("net/core/somaxconn", 4096),
     ):
         path = Path("/proc/sys") / key
-        if path.exists() and int(path.read_text()) < least:
-            path.write_text(str(least))
+        if path.exists() and int(path.read_text()) < minimum:
+            path.write_text(str(minimum))
 
 
 def ensure_pool(progress: Progress) -> None:
-    """Have the btrfs storage pool of the grids: its clones are instant."""
+    """Create the grids' storage pool if it is missing. It uses btrfs for instant clones."""
     if attempt(["incus", "storage", "show", POOL]).returncode == 0:
         return
-    progress("making the storage pool")
+    progress("creating the storage pool")
     POOL_FOLDER.parent.mkdir(parents=True, exist_ok=True)
     kind = run(["stat", "--file-system", "--format", "%T", str(POOL_FOLDER.parent)]).strip()
-    # On btrfs no file in a loop device is needed, and a container has none.
+    # On btrfs the pool needs no loop device, which would not be available inside a container.
     source = f"source={POOL_FOLDER}" if kind == "btrfs" else f"size={POOL_SIZE}"
     run(["incus", "storage", "create", POOL, "btrfs", source], timeout=300)
 
 
 def proxy_of_packages() -> dict[str, str]:
-    """The environment variable that names the proxy of this machine's apt; empty when it has none.
-
-    mmdebstrap does not read the configuration of this machine's apt.
-    """
-    words = run(["apt-config", "shell", "PROXY", "Acquire::http::Proxy"]).strip()
-    address = words.removeprefix("PROXY=").strip("'")
+    """Return this machine's apt proxy as an ``http_proxy`` variable, since mmdebstrap ignores apt's configuration."""
+    output = run(["apt-config", "shell", "PROXY", "Acquire::http::Proxy"]).strip()
+    address = output.removeprefix("PROXY=").strip("'")
     return {"http_proxy": address} if address and address != "DIRECT" else {}

@@ -13,7 +13,7 @@ GUARD_METRIC = "4294967290"
 
 
 def ensure_network(bridge: str, host_address: str, subnet: str) -> None:
-    """Have the guard route first, then the bridge, so that nothing for the grid can leave the machine in between."""
+    """Create the guard route and then the bridge, so that traffic for the grid never leaves this machine."""
     if not guard_route_present(subnet):
         run(["ip", "route", "add", "unreachable", subnet, "metric", GUARD_METRIC])
     forwarding.let_pass(bridge)
@@ -26,7 +26,7 @@ def ensure_network(bridge: str, host_address: str, subnet: str) -> None:
             "create",
             bridge,
             f"ipv4.address={host_address}/24",
-            # No way out and no DHCP: addresses are fixed, packages come through the cache on the bridge.
+            # No NAT and no DHCP: addresses are static, and packages come from the cache on the bridge.
             "ipv4.nat=false",
             "ipv4.dhcp=false",
             "ipv4.firewall=false",
@@ -37,7 +37,7 @@ def ensure_network(bridge: str, host_address: str, subnet: str) -> None:
 
 
 def guard_route_present(subnet: str) -> bool:
-    """Whether the unreachable route is there."""
+    """Return whether the subnet's ``unreachable`` route exists."""
     routes = json.loads(run(["ip", "-j", "route", "show", "type", "unreachable"]) or "[]")
     return any(route.get("dst") == subnet for route in routes)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs programs of the machine that carries the grid."""
+"""Run commands on the machine that hosts the grid."""
 
 from __future__ import annotations
 
@@ -22,15 +22,14 @@ def run(
     environment: dict[str, str] | None = None,
     own_session: bool = False,
 ) -> str:
-    """Standard output of a program that must succeed.
+    """Run a command and return its stdout.
 
     Args:
-        stdin: what it reads: a text, or an open file.
-        timeout: seconds.
-        own_session: Ctrl-C reaches this program alone, and not the one that is run.
+        timeout: In seconds.
+        own_session: Start the command in a new session, so that Ctrl-C does not reach it.
 
     Raises:
-        GridError: with the program's last lines of output when it fails or takes too long.
+        GridError: The command failed or timed out; a failure includes its last lines of output.
     """
     completed = attempt(command, stdin=stdin, timeout=timeout, environment=environment, own_session=own_session)
     if completed.returncode != 0:
@@ -47,11 +46,7 @@ def attempt(
     environment: dict[str, str] | None = None,
     own_session: bool = False,
 ) -> subprocess.CompletedProcess[str]:
-    """The result of a program that may fail.
-
-    Raises:
-        GridError: when the program is missing or takes longer than ``timeout`` seconds.
-    """
+    """Run a command without checking its exit code; raise GridError if it is not installed or times out."""
     text = stdin if isinstance(stdin, str) else None
     source = subprocess.DEVNULL if stdin is None else None if isinstance(stdin, str) else stdin
     try:
@@ -69,7 +64,7 @@ def attempt(
     except FileNotFoundError as error:
         raise GridError(f"{command[0]} is not installed on this machine") from error
     except subprocess.TimeoutExpired as error:
-        raise GridError(f"`{shlex.join(command)}` did not end within {timeout:.0f} s") from error
+        raise GridError(f"`{shlex.join(command)}` timed out after {timeout:.0f} s") from error
 
 
 @contextmanager
@@ -80,10 +75,7 @@ def started(
     stdout: int | IO[bytes] = subprocess.PIPE,
     stderr: int | IO[bytes] = subprocess.DEVNULL,
 ) -> Iterator[subprocess.Popen[bytes]]:
-    """A program whose streams are used while it runs. It is killed when the context ends before it does.
-
-    Ctrl-C reaches this program alone, and not the one that is run.
-    """
+    """Start a command and yield the process; kill it on exit if it is still running. Ctrl-C does not reach it."""
     process = subprocess.Popen(command, stdin=stdin, stdout=stdout, stderr=stderr, start_new_session=True)
     try:
         yield process

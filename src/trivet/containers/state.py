@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a grid remembers between commands, as JSON in a folder of its own."""
+"""The persistent state of a grid, stored as JSON in the grid's directory."""
 
 from __future__ import annotations
 
@@ -23,18 +23,18 @@ LAST_WEB_HOST = 240
 GRID_HOST = 251
 FIRST_MEMBER_HOST = 241
 MOST_MEMBERS = 10
-"""Machines of a grid, the first one among them."""
+"""Maximum number of grid machines, including the first."""
 MOST_GRIDS = 200
-# A grid's name is the beginning of its machines' names.
+# A grid's name is the prefix of its machines' names.
 LONGEST_GRID_NAME = 20
 LONGEST_HOST_NAME = 63
 FILE = "lab.json"
-"""The inventory plugin reads it too; labs were the first grids."""
+"""Also read by the inventory plugin."""
 
 
 @dataclass(frozen=True, slots=True)
 class GridNode:
-    """One system container. ``name`` is the instance's and the inventory's name."""
+    """A system container. ``name`` is both the instance name and the inventory host name."""
 
     name: str
     node_id: int
@@ -43,17 +43,17 @@ class GridNode:
 
 @dataclass(slots=True)
 class GridState:
-    """The containers of a grid, and the network that they share.
+    """The containers of a grid and their shared network.
 
     Attributes:
-        index: Third octet of its subnet.
-        size: Of its nodes, a name of the table.
-        gateways: Addresses that move between the nodes.
-        web: Machines made for web nodes. Which of them are in service says ``web-nodes.yml`` of the inventory.
-        builder: The machine beside the nodes that keeps Git and builds releases, if there is one.
-        members: Further machines beside that one, for branch environments.
-        edges: Machines made for edges.
-        release: Name of the Debian release of its nodes and web nodes.
+        index: Third octet of the subnet.
+        size: Name of the node size.
+        gateways: Floating addresses that move between the nodes.
+        web: Containers created for web nodes; the inventory's ``web-nodes.yml`` lists those in service.
+        builder: The grid machine that hosts Git and builds releases, if any.
+        members: Additional grid machines for branch environments.
+        edges: Containers created for edges.
+        release: Debian code name of the nodes and web nodes.
     """
 
     name: str
@@ -69,7 +69,6 @@ class GridState:
 
     @property
     def subnet(self) -> str:
-        """Its network, a /24."""
         return f"{SUBNET_PREFIX}.{self.index}.0/24"
 
     @property
@@ -84,40 +83,34 @@ class GridState:
 
     @property
     def directory(self) -> Path:
-        """Where its files are."""
         return labs_directory() / self.name
 
     @property
     def ssh_key(self) -> Path:
-        """Private key that every node takes."""
+        """The private key that all nodes accept."""
         return self.directory / "ssh" / "id_ed25519"
 
     @property
     def known_hosts(self) -> Path:
-        """Host keys of the nodes, read over Incus and not over the network."""
+        """File with the nodes' host keys, which are read through Incus rather than over the network."""
         return self.directory / "ssh" / "known_hosts"
 
     @property
     def inventory(self) -> Path:
-        """Inventory folder that Ansible and ``trivet`` take."""
+        """The inventory directory for Ansible and ``trivet``."""
         return self.directory / "inventory"
 
     @property
     def machines(self) -> list[GridNode]:
-        """Every system container."""
         return self.nodes + self.web + self.grid_machines + self.edges
 
     @property
     def grid_machines(self) -> list[GridNode]:
-        """Those beside the nodes: the one that keeps Git first."""
+        """The grid machines, starting with the one that hosts Git."""
         return [self.builder, *self.members] if self.builder else []
 
     def web_node(self, name: str) -> GridNode:
-        """The web node of a name; a new one with the first free address when there is none.
-
-        Raises:
-            GridError: When no address is left.
-        """
+        """Return the web node with this name, adding it with the first free address if it is new."""
         taken = {node.address for node in self.web}
         for node in self.web:
             if node.name == name:
@@ -130,34 +123,30 @@ class GridState:
         raise GridError(f"lab {self.name} has no address left for {name}", f"trivet web scale-in {self.name} --web 1")
 
     def address(self, host: int) -> str:
-        """The address with that last octet."""
+        """Return the address in the subnet with this last octet."""
         return f"{SUBNET_PREFIX}.{self.index}.{host}"
 
     def save(self) -> None:
-        """Write it atomically."""
+        """Write the state file atomically."""
         self.directory.mkdir(parents=True, exist_ok=True)
         replace_file(self.directory / FILE, json.dumps(asdict(self), indent=2) + "\n")
 
     @classmethod
     def load(cls, name: str) -> Self:
-        """Read the state of a name.
-
-        Raises:
-            GridError: When there is none, or its file cannot be read.
-        """
+        """Load a grid's state; raise GridError if it is missing or unreadable."""
         path = labs_directory() / name / FILE
         try:
             raw = formats.known_keys(cls, formats.LAB.checked(json.loads(path.read_text(encoding="utf-8"))))
             for kind in raw.keys() & {"nodes", "web", "members", "edges"}:
                 raw[kind] = [_node(node) for node in raw[kind]]
             raw["builder"] = _node(raw["builder"]) if raw.get("builder") else None
-            # Labs had no other Debian before they named theirs.
+            # State files without `release` are from versions that supported only Debian 12.
             raw.setdefault("release", debian.BOOKWORM.name)
             return cls(**raw)
         except formats.LaterFormat as error:
             raise GridError(f"{path} cannot be read: {error}") from error
         except FileNotFoundError as error:
-            raise GridError(f"there is no lab {name!r} ({path} does not exist)", f"trivet lab up {name}") from error
+            raise GridError(f"lab {name!r} not found ({path} does not exist)", f"trivet lab up {name}") from error
         except (ValueError, TypeError, KeyError) as error:
             raise GridError(f"{path} cannot be read: {error}", f"incus list; then rm -r {path.parent}") from error
 
@@ -167,11 +156,7 @@ def _node(data: dict[str, Any]) -> GridNode:
 
 
 def check_name(name: str, what: str = "a lab", longest: int = LONGEST_GRID_NAME) -> None:
-    """Refuse a name that could not be a host name, or the beginning of one.
-
-    Raises:
-        InputError: When it is not 1 to ``longest`` lower-case letters, digits and inner dashes.
-    """
+    """Raise InputError unless ``name`` is valid as a host name or host name prefix."""
     plain = name.replace("-", "")
     if not (
         plain.isascii()
@@ -182,16 +167,12 @@ def check_name(name: str, what: str = "a lab", longest: int = LONGEST_GRID_NAME)
         and name[-1] != "-"
     ):
         raise InputError(
-            f"{name!r} cannot name {what}: use up to {longest} lower-case letters, digits and inner dashes"
+            f"{name!r} is not a valid name for {what}: use up to {longest} lower-case letters, digits and inner dashes"
         )
 
 
 def free_index(taken: set[int]) -> int:
-    """A subnet that no other grid has.
-
-    Raises:
-        GridError: When there is none left.
-    """
+    """Return the lowest unused subnet index; raise GridError if none is left."""
     for index in range(1, MOST_GRIDS):
         if index not in taken:
             return index
@@ -199,7 +180,7 @@ def free_index(taken: set[int]) -> int:
 
 
 def taken_indices() -> dict[str, int]:
-    """The subnets of all grids with a readable state, by the grid's name."""
+    """Return the subnet index of each grid with a readable state, by grid name."""
     taken = {}
     for path in sorted(labs_directory().glob(f"*/{FILE}")):
         try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is forwarded for a bridge where Docker closed the chain. `iptables` is a script here that keeps its rules."""
+"""Forwarding rules for a bridge under a DROP policy, tested with a fake `iptables` script."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ esac
 
 @pytest.fixture
 def closed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str], Path]:
-    """Has the program, with a policy of the chain; gives the file of its rules."""
+    """Return a function that installs the fake with a given policy and returns its rules file."""
 
     def install(policy: str) -> Path:
         program = tmp_path / "iptables"
@@ -38,7 +38,7 @@ def closed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str], P
     return install
 
 
-def test_a_bridge_passes_a_closed_chain_once_and_leaves_nothing(closed: Callable[[str], Path]) -> None:
+def test_adds_rules_once_and_removes_them(closed: Callable[[str], Path]) -> None:
     rules = closed("DROP")
     forwarding.let_pass("lab1")
     forwarding.let_pass("lab1")
@@ -50,7 +50,7 @@ def test_a_bridge_passes_a_closed_chain_once_and_leaves_nothing(closed: Callable
     assert rules.read_text() == "-P FORWARD DROP\n"
 
 
-def test_an_open_chain_is_left_alone(closed: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_adds_no_rules_under_an_accept_policy(closed: Callable[[str], Path], monkeypatch: pytest.MonkeyPatch) -> None:
     rules = closed("ACCEPT")
     forwarding.let_pass("lab1")
     assert rules.read_text() == "-P FORWARD ACCEPT\n"

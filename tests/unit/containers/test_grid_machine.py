@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether lxcfs serves, read from its own file."""
+"""The lxcfs check and Debian mirror detection."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from trivet.containers import machine
 from trivet.errors import GridError
 
 
-def test_lxcfs_serves_when_its_file_can_be_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lxcfs_works_if_its_file_is_readable(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(machine, "LXCFS_MOUNT", tmp_path)
     assert "proc/meminfo" in machine._lxcfs_problem()
     (tmp_path / "proc").mkdir()
@@ -30,7 +30,7 @@ SOURCES = "Types: deb\nURIs: {}\nSuites: bookworm\nComponents: main\n"
         ("mirror+file://{apt}/mirrors/debian.list", "mirror+file:{apt}/mirrors/security.list"),
     ],
 )
-def test_the_mirror_is_found_as_images_write_it(
+def test_finds_the_mirror_in_each_source_format(
     main: str, security: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(machine, "APT", tmp_path)
@@ -43,7 +43,7 @@ def test_the_mirror_is_found_as_images_write_it(
     assert machine.debian_mirror() == ("http://mirror.example/debian", "http://mirror.example/debian-security")
 
 
-def test_a_machine_without_a_mirror_is_told(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reports_a_missing_mirror(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(machine, "APT", tmp_path)
     (tmp_path / "sources.list").write_text("deb mirror+file:/nowhere bookworm main\n")
     with pytest.raises(GridError, match="no Debian mirror"):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a grid computes without touching the machine."""
+"""Grid state: addresses, names and persistence."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_the_first_free_index_is_taken() -> None:
         free_index(set(range(1, 300)))
 
 
-def test_a_grid_keeps_its_index_whatever_else_its_file_says(folder: Path) -> None:
+def test_reads_the_index_from_an_otherwise_invalid_state_file(folder: Path) -> None:
     for name, text in (("a", json.dumps({"name": "a", "index": 4, "more": 1})), ("b", "{"), ("c", "[]")):
         (folder / name).mkdir()
         (folder / name / "lab.json").write_text(text, encoding="utf-8")

@@ -23,7 +23,7 @@ with in_turn(Path(sys.argv[1]), lambda: None):
 """
 
 
-def test_who_comes_first_is_first_and_nothing_stays(tmp_path: Path) -> None:
+def test_grants_the_lock_in_arrival_order_and_leaves_no_files(tmp_path: Path) -> None:
     order: list[int] = []
 
     def come(number: int, waits: threading.Event) -> None:
@@ -43,7 +43,7 @@ def test_who_comes_first_is_first_and_nothing_stays(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
 
 
-def test_one_that_was_killed_is_not_waited_for(tmp_path: Path) -> None:
+def test_skips_a_killed_holder(tmp_path: Path) -> None:
     with subprocess.Popen([sys.executable, "-c", HOLD, str(tmp_path / "it")], stdout=subprocess.PIPE) as held:
         assert held.stdout is not None and held.stdout.readline() == b"in\n"
         waits = threading.Event()
@@ -63,7 +63,7 @@ def test_one_that_was_killed_is_not_waited_for(tmp_path: Path) -> None:
         assert len(list(tmp_path.iterdir())) == 1
 
 
-def test_who_gives_up_is_not_waited_for(tmp_path: Path) -> None:
+def test_skips_a_waiter_that_gave_up(tmp_path: Path) -> None:
     def give_up() -> None:
         raise TimeoutError
 

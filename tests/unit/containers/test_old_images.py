@@ -11,18 +11,16 @@ from trivet.errors import GridError
 
 
 def ago(days: float) -> str:
-    """A moment as Incus writes it."""
+    """Return a timestamp in Incus format."""
     return f"{datetime.now(UTC) - timedelta(days=days):%Y-%m-%dT%H:%M:%S.%f}789Z"
 
 
 @pytest.mark.parametrize(("days", "old"), [(0, False), (30.9, False), (31.1, True)])
-def test_what_is_older_than_a_month_lacks_updates(days: float, old: bool) -> None:
+def test_an_image_is_outdated_after_a_month(days: float, old: bool) -> None:
     assert image.is_old(ago(days)) is old
 
 
-def test_an_old_image_serves_on_where_the_mirror_does_not_answer(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_uses_an_outdated_image_if_the_mirror_is_unreachable(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(_root: Path, _recipe: image.Recipe) -> None:
         raise GridError("no mirror")
 

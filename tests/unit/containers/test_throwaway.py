@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who waits for an image that is being built."""
+"""Locking while an image is being built."""
 
 import threading
 
@@ -13,7 +13,7 @@ KIND = ephemeral.Kind("trivet-test", "user.test", 100, "tests")
 
 
 @pytest.mark.parametrize(("image", "waits"), [("proof", True), ("builder", False)])
-def test_only_who_needs_the_same_image_waits_for_it(tmp_path, monkeypatch, image, waits):
+def test_waits_only_for_a_build_of_the_same_image(tmp_path, monkeypatch, image, waits):
     building, done, said = threading.Event(), threading.Event(), []
 
     def build(progress, recipe):
@@ -37,4 +37,4 @@ def test_only_who_needs_the_same_image_waits_for_it(tmp_path, monkeypatch, image
     make(image, lambda line: (said.append(line), done.set()))
     done.set()
     first.join()
-    assert said == ["waiting for another program that builds the image proof"] * waits
+    assert said == ["waiting for another process to build the image proof"] * waits
