@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Journals and probe reports to make reports of."""
+"""Sample journals and probe reports for the report tests."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def whole_journal(nodes: tuple[str, ...] = NODES, **change: Any) -> Lines:
 
 
 def killed_and_resumed() -> Lines:
-    """Killed within the start of the second node, resumed seven hours later, then undisturbed."""
+    """A run that is killed in the second node's start step, resumed seven hours later, and then finishes."""
     lines = whole_journal()
     cut = next(
         number
@@ -91,7 +91,7 @@ IN_STEPS = ("drain", "leave", "remove", "forget", "verdict")
 
 
 def scaling(kind: str = "scale-out") -> Lines:
-    """Two web nodes that come or go; each step is done for both at once."""
+    """Two web nodes are added or removed; each step runs for both at once."""
     names, (before, after) = list(WEB_NODES), (0, 2) if kind == "scale-out" else (2, 0)
     change = {
         "kind": kind,
@@ -139,7 +139,7 @@ def probe(
     missing: int = 0,
     verified: bool = True,
 ) -> ProbeReport:
-    """A load from 20 s before the plan until after the end."""
+    """A probe run from 20 s before the plan until after the change."""
     failed = {int(failure.at) for failure in failures}
     timeline = tuple(
         Second(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reading a journal, whatever it looks like, and the first line of the report."""
+"""Journal parsing and the report's headline."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from trivet.changes.rollout.change import Change as RollingChange
 from trivet.changes.rollout.change import Kind
 
 
-def test_an_undisturbed_change() -> None:
+def test_parses_a_successful_change() -> None:
     change = read_change(whole_journal())
     assert change.outcome is Outcome.DONE
     assert change.finished_nodes == NODES
@@ -60,7 +60,7 @@ def test_a_resumed_change_keeps_both_attempts_and_owners() -> None:
     assert change.outcome is Outcome.DONE
     assert change.owners == ("operator@desk:1", "colleague@desk:2")
     assert [item.ending for item in change.of("shop-2", "start")] == [Ending.CUT_OFF, Ending.DONE]
-    assert change.seconds is not None and change.seconds > SEVEN_HOURS, "the pause belongs to the time it took"
+    assert change.seconds is not None and change.seconds > SEVEN_HOURS, "the duration includes the pause"
     assert "two runs" in answer(change, None).text
 
 
@@ -79,22 +79,22 @@ def test_a_resumed_change_keeps_both_attempts_and_owners() -> None:
         ([{"kind": "halted", "error": "x"}, {"kind": "resumed"}], Outcome.UNFINISHED, "Not finished"),
     ],
 )
-def test_an_end_other_than_done_is_said_first(last: list[dict[str, Any]], outcome: Outcome, words: str) -> None:
+def test_headline_starts_with_an_unsuccessful_outcome(last: list[dict[str, Any]], outcome: Outcome, words: str) -> None:
     change = read_change([plan(), *steps(BEGAN, ("shop-1",)), *last])
     assert change.outcome is outcome
-    told = answer(change, measure(probe(), change.window))
-    assert words in told.text
-    assert told.tone != "good"
+    result = answer(change, measure(probe(), change.window))
+    assert words in result.text
+    assert result.tone != "good"
 
 
-def test_the_first_line_counts_the_requests_while_the_change_ran() -> None:
+def test_headline_counts_requests_during_the_change() -> None:
     change = read_change(whole_journal())
-    told = answer(change, measure(probe(), change.window))
-    assert told.text == "0 of 7,512 requests failed while three nodes went from size 6 to 12 in 5 min 12 s."
-    assert told.tone == "good"
+    result = answer(change, measure(probe(), change.window))
+    assert result.text == "0 of 7,512 requests failed while three nodes went from size 6 to 12 in 5 min 12 s."
+    assert result.tone == "good"
 
 
-def test_failures_lost_orders_and_doubts_take_the_green_away() -> None:
+def test_failures_and_lost_or_unverified_orders_lower_the_tone() -> None:
     change = read_change(whole_journal())
     failed = answer(change, measure(probe(failures=(failure(50), failure(51))), change.window))
     assert failed.text.startswith("2 of 7,512 requests failed while") and failed.tone == "bad"
@@ -104,43 +104,43 @@ def test_failures_lost_orders_and_doubts_take_the_green_away() -> None:
     assert "not verified" in unsure.text and unsure.tone == "warning"
 
 
-def test_failures_outside_of_the_change_are_told_too() -> None:
+def test_mentions_failures_outside_the_change() -> None:
     change = read_change(whole_journal())
     data = probe(failures=(failure(5),)).to_json()
     data["phases"]["during"]["failures"] = 0
-    told = answer(change, measure(type(probe()).from_json(data), change.window))
-    assert "0 of 7,512 requests failed (1 more before or after it)" in told.text
-    assert told.tone == "bad"
+    result = answer(change, measure(type(probe()).from_json(data), change.window))
+    assert "0 of 7,512 requests failed (1 more before or after it)" in result.text
+    assert result.tone == "bad"
 
 
-def test_a_probe_that_saw_a_part_says_which() -> None:
+def test_reports_partial_probe_coverage() -> None:
     change = read_change(whole_journal())
-    told = answer(change, measure(probe(seconds=120.0), change.window))
-    assert "in the 36 % of the time that the probe saw" in told.text
-    assert told.tone == "warning"
+    result = answer(change, measure(probe(seconds=120.0), change.window))
+    assert "in the 36 % of the time that the probe covered" in result.text
+    assert result.tone == "warning"
     other = answer(change, measure(probe(started=BEGAN - 9000), change.window))
     assert "availability was not measured" in other.text.lower()
     assert other.tone == "warning"
 
 
-def test_an_environment_that_is_ill_afterwards_is_never_good() -> None:
+def test_unhealthy_environment_afterwards_is_bad() -> None:
     lines = whole_journal()
     lines[-2] = snapshot("after", lines[-2]["at"], state="broken")
     change = read_change(lines)
-    told = answer(change, measure(probe(), change.window))
-    assert told.text.endswith("but production was broken afterwards.") and told.tone == "bad"
+    result = answer(change, measure(probe(), change.window))
+    assert result.text.endswith("but production was broken afterwards.") and result.tone == "bad"
 
 
 @pytest.mark.parametrize(
     ("change", "words"),
     [
         ({"kind": "restart"}, "Three nodes were restarted in"),
-        ({"kind": "patch", "size_before": None, "size_after": None}, "Three nodes got their packages updated in"),
-        ({"kind": "rollback", "size_before": "12", "size_after": "6"}, "were taken back from size 12 to 6 in"),
+        ({"kind": "patch", "size_before": None, "size_after": None}, "Three nodes had their packages updated in"),
+        ({"kind": "rollback", "size_before": "12", "size_after": "6"}, "were rolled back from size 12 to 6 in"),
         ({"kind": "something new", "summary": "a new thing"}, "went through a new thing in"),
     ],
 )
-def test_other_kinds_of_change_have_their_words(change: dict[str, Any], words: str) -> None:
+def test_describes_other_kinds_of_change(change: dict[str, Any], words: str) -> None:
     if change["kind"] == "restart":
         change = {**change, "size_before": None, "size_after": None}
     assert words in answer(read_change(whole_journal(**change)), None).text
@@ -161,7 +161,7 @@ keys = ("at", "node", "step", "seconds", "plan", "nodes", "findings", "when", "e
 
 
 @given(st.lists(st.fixed_dictionaries({"kind": kinds | anything}, optional=dict.fromkeys(keys, anything)), max_size=6))
-def test_no_journal_is_too_broken_to_be_read(lines: list[dict[str, Any]]) -> None:
+def test_never_raises_on_a_malformed_journal(lines: list[dict[str, Any]]) -> None:
     change = read_change(lines)
     assert answer(change, None).text.endswith(".")
 
@@ -174,7 +174,7 @@ def test_a_journal_may_end_anywhere(end: int) -> None:
     assert (answer(change, None).tone == "bad") is False
 
 
-def test_a_resize_tells_its_sizes_as_the_engine_writes_them() -> None:
+def test_reads_resize_sizes_from_the_plan() -> None:
     written = RollingChange(Kind.RESIZE, NODES, size="12", size_before="6").to_dict()
     lines = whole_journal()
     lines[0]["plan"]["change"] = written
@@ -197,7 +197,7 @@ def test_a_restart_has_no_size() -> None:
     ("kind", "words"),
     [
         ("scale-out", "two web nodes were added (0 before, 2 after) in 1 min 2 s"),
-        ("scale-in", "two web nodes were taken away (2 before, 0 after) in 1 min 2 s"),
+        ("scale-in", "two web nodes were removed (2 before, 0 after) in 1 min 2 s"),
     ],
 )
 def test_a_change_of_web_nodes_counts_them(kind: str, words: str) -> None:
@@ -216,10 +216,10 @@ def test_a_step_that_failed_for_all_web_nodes_names_them_all() -> None:
     failed = {**lines[-1], "at": lines[-1]["at"] + 3, "kind": "failed", "error": "no real page"}
     halted = {"at": failed["at"], "kind": "halted", "error": "gate: no real page", "remaining": list(WEB_NODES)}
     text = answer(read_change([*lines, failed, halted]), None).text
-    assert "at shop-web-1, shop-web-2, step gate: no real page; none of two web nodes was done." in text
+    assert "at shop-web-1, shop-web-2, step readiness check: no real page; none of two web nodes was done." in text
 
 
-def test_web_nodes_that_came_or_went_are_told_apart_from_those_that_stay() -> None:
+def test_distinguishes_added_and_removed_web_nodes() -> None:
     names, rows = differences(read_change(scaling("scale-in")))
     member = dict(zip(names, next(row for row in rows if row.name == "member").cells, strict=True))
     assert {name: cell.text for name, cell in member.items()} == {

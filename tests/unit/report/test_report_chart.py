@@ -22,9 +22,7 @@ spans = st.lists(st.tuples(st.floats(1e9, 1e9 + 1e5), st.floats(0, 5000)), max_s
 
 
 @given(spans, st.lists(st.floats(1e9 - 100, 1e9 + 2e5), max_size=10))
-def test_later_is_never_further_left_and_nothing_is_outside(
-    active: list[tuple[float, float]], times: list[float]
-) -> None:
+def test_time_scale_is_monotonic_and_bounded(active: list[tuple[float, float]], times: list[float]) -> None:
     scale = time_scale(active, LEFT, RIGHT)
     places = [scale.x(at) for at in sorted([*times, *(at for span in active for at in span)])]
     assert all(LEFT - 1e-6 <= place <= RIGHT + 1e-6 for place in places)
@@ -37,7 +35,7 @@ def test_ticks_keep_their_distance(active: list[tuple[float, float]]) -> None:
     assert all(other - one >= 70 for one, other in pairwise(places))
 
 
-def test_a_long_pause_is_folded_and_a_short_one_is_not() -> None:
+def test_collapses_only_long_pauses() -> None:
     scale = time_scale([(0, 300), (30_000, 30_300)], 0, 626)
     assert len(scale.folds) == 1
     assert scale.x(300) == pytest.approx(300) and scale.x(30_000) == pytest.approx(326)
@@ -62,7 +60,7 @@ def test_labels_get_rows_of_their_own() -> None:
     assert place_labels([(0, 50), (40, 90), (55, 80), (60, 99)], 3) == (0, 1, 0, 2)
 
 
-def test_the_steps_of_a_node_do_not_cover_each_other() -> None:
+def test_steps_of_a_node_do_not_overlap() -> None:
     chart = draw(read_change(whole_journal()), None)
     assert [lane.name for lane in chart.lanes] == list(NODES)
     for lane in chart.lanes:
@@ -73,14 +71,14 @@ def test_the_steps_of_a_node_do_not_cover_each_other() -> None:
     assert chart.curves is None
 
 
-def test_killed_and_resumed_is_on_the_timeline() -> None:
+def test_shows_an_interrupted_and_resumed_run() -> None:
     chart = draw(read_change(killed_and_resumed()), None)
     assert [flag.label for flag in chart.flags] == ["resumed"]
     assert [fold.label for fold in chart.folds] == ["6 h 59 min"]
-    endings = [block.ending for block in chart.lanes[1].blocks if "start" in block.title]
+    endings = [block.ending for block in chart.lanes[1].blocks if ": start," in block.title]
     assert endings == ["cut-off", "done"]
     cut = next(block for block in chart.lanes[1].blocks if block.ending == "cut-off")
-    assert "its end is not in the journal" in cut.title
+    assert "the journal records no end" in cut.title
     assert all(flag.y < chart.lanes_top for flag in chart.flags)
 
 
@@ -89,7 +87,7 @@ def test_a_node_without_a_step_has_a_lane_too() -> None:
     assert [len(lane.blocks) for lane in chart.lanes] == [9, 0, 0]
 
 
-def test_failed_seconds_are_marked_where_they_were() -> None:
+def test_marks_the_seconds_with_failures() -> None:
     change = read_change(whole_journal())
     curves = draw(change, measure(probe(failures=(failure(50.2), failure(50.9))), change.window)).curves
     assert curves is not None
@@ -100,7 +98,7 @@ def test_failed_seconds_are_marked_where_they_were() -> None:
     assert curves.marks[0].x == pytest.approx(LEFT + (RIGHT - LEFT) * (BEGAN + 30 - start) / (end - start), abs=0.5)
 
 
-def test_a_loss_that_shows_only_afterwards_is_marked() -> None:
+def test_marks_losses_detected_afterwards() -> None:
     found = probe(failures=(failure(50.2),))
     quiet = dataclasses.replace(found, timeline=probe().timeline)
     change = read_change(whole_journal())
@@ -108,13 +106,13 @@ def test_a_loss_that_shows_only_afterwards_is_marked() -> None:
     assert curves is not None and len(curves.marks) == 1 and not curves.no_failure
 
 
-def test_the_rest_of_the_last_second_is_no_outage() -> None:
+def test_partial_last_second_is_not_an_outage() -> None:
     last = points(measure(probe(seconds=320.5), None))[-1]
     assert last.answered == pytest.approx(24)
     assert points(measure(probe(seconds=320.2), None))[-1].answered is None
 
 
-def test_a_second_without_an_answer_has_no_latency() -> None:
+def test_a_second_without_responses_has_no_latency() -> None:
     found = probe(failures=(failure(50.0),), rate=1)
     point = points(measure(found, None))[50]
     assert (point.p50_ms, point.p99_ms, point.answered, point.failed) == (None, None, 0, 1)
@@ -127,7 +125,7 @@ def test_a_long_run_is_drawn_with_few_points_and_loses_no_failure() -> None:
     assert sum(point.requests for point in found) == sum(second.requests for second in probe(seconds=7200.0).timeline)
 
 
-def test_where_no_probe_ran_is_shown() -> None:
+def test_shows_where_no_probe_ran() -> None:
     change = read_change(killed_and_resumed())
     curves = draw(change, measure(probe(), change.window)).curves
     assert curves is not None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The figures of a change that are kept as a result; a report with a probe leaves them, one without does not."""
+"""The statistics of a change, which are stored as a result only if a probe ran."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from trivet.changes.report.summary import figures_of
 from trivet.results import FOLDER_VARIABLE
 
 
-def test_figures_of_a_resize_with_a_failed_request() -> None:
+def test_summarizes_a_resize_with_a_failed_request() -> None:
     figures = figures_of(read_change(whole_journal()), probe(failures=(failure(60.0),)))
     assert (figures["change"], figures["from"], figures["to"], figures["outcome"]) == ("resize", "6", "12", "done")
     assert figures["failed"] == 1 and figures["failed_by_kind"] == {"status-5xx": 1}
@@ -26,13 +26,13 @@ def test_figures_of_a_resize_with_a_failed_request() -> None:
     assert figures["node_seconds"][NODES[0]] == pytest.approx(SECONDS_PER_STEP * len(STEPS))
 
 
-def test_a_step_that_was_cut_off_counts_what_its_repetition_took() -> None:
+def test_interrupted_step_counts_only_its_retry() -> None:
     figures = figures_of(read_change(killed_and_resumed()), probe())
     assert set(figures["step_seconds"]) == set(NODES)
     assert all(seconds > 0 for steps in figures["step_seconds"].values() for seconds in steps.values())
 
 
-def test_a_report_leaves_its_figures_only_with_a_probe(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_stores_statistics_only_with_a_probe(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     folder = tmp_path / "results"
     monkeypatch.setenv(FOLDER_VARIABLE, str(folder))
     write_report(whole_journal(), tmp_path, probe=None)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The files: self-contained, escaped, and the same data as JSON."""
+"""The report files: self-contained, escaped, and consistent between HTML and JSON."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ JOURNALS = {
 
 @pytest.mark.parametrize("name", JOURNALS)
 @pytest.mark.parametrize("measured", [True, False])
-def test_the_page_loads_nothing(tmp_path: Path, name: str, measured: bool) -> None:
+def test_page_loads_no_external_resources(tmp_path: Path, name: str, measured: bool) -> None:
     text, _ = written(JOURNALS[name], tmp_path, probe(failures=(failure(40),)) if measured else None)
     for tag, attributes in Page(text).tags:
         assert tag not in ("link", "img", "iframe", "object", "embed", "base", "use", "image"), tag
@@ -76,7 +76,7 @@ def test_the_page_loads_nothing(tmp_path: Path, name: str, measured: bool) -> No
     assert not re.search(r"fetch\(|XMLHttpRequest|import\(|WebSocket", text)
 
 
-def test_hostile_names_and_reasons_stay_text(tmp_path: Path) -> None:
+def test_escapes_names_and_reasons(tmp_path: Path) -> None:
     nodes = (HOSTILE, "shop-2", "shop-3")
     lines = whole_journal(nodes, kind="resize", summary=HOSTILE, size_before=HOSTILE)
     lines.insert(5, {"at": BEGAN + 5, "kind": "note", "node": HOSTILE, "text": HOSTILE})
@@ -91,7 +91,7 @@ def test_hostile_names_and_reasons_stay_text(tmp_path: Path) -> None:
     assert document["change"]["nodes"][0]["name"] == HOSTILE
 
 
-def test_the_file_name_cannot_lead_out_of_the_folder(tmp_path: Path) -> None:
+def test_file_name_cannot_escape_the_directory(tmp_path: Path) -> None:
     lines = whole_journal(kind="../../etc/passwd")
     lines[0]["plan"]["environment"] = "/../../x"
     files = write_report(lines, tmp_path / "reports", probe=None)
@@ -99,7 +99,7 @@ def test_the_file_name_cannot_lead_out_of_the_folder(tmp_path: Path) -> None:
     assert sorted(path.name for path in (tmp_path / "reports").iterdir()) == [files.html.name, files.json.name]
 
 
-def test_failed_requests_are_all_there(tmp_path: Path) -> None:
+def test_lists_all_failed_requests(tmp_path: Path) -> None:
     failures = tuple(failure(40 + number, f"detail {number}") for number in range(50))
     found = probe(failures=failures)
     text, document = written(whole_journal(), tmp_path, found)
@@ -109,36 +109,36 @@ def test_failed_requests_are_all_there(tmp_path: Path) -> None:
     assert document["answer"]["tone"] == "bad" and document["ok"] is False
 
 
-def test_kept_failures_are_not_passed_off_as_all(tmp_path: Path) -> None:
+def test_says_when_the_failure_list_is_truncated(tmp_path: Path) -> None:
     data = probe(failures=(failure(40),)).to_json()
     data["total"]["failures"] = 1234
     text, _ = written(whole_journal(), tmp_path, ProbeReport.from_json(data))
     assert "The first 1 of 1,234 failures" in Page(text).text
 
 
-def test_a_contract_that_reads_only_has_no_orders_and_says_so(tmp_path: Path) -> None:
+def test_notes_a_read_only_workload(tmp_path: Path) -> None:
     found = replace(probe(), contract=Described("pages", "pages by GET alone", (), None), orders=None)
     text, document = written(whole_journal(), tmp_path, found)
     shown = Page(text).text
-    assert "pages by GET alone (contract pages)" in shown
+    assert "pages by GET alone (workload pages)" in shown
     assert "Orders" not in shown and "orders were looked up" not in shown
-    assert "reads only" in shown
+    assert "is read-only" in shown
     assert document["probe"]["ok"]
     assert ProbeReport.from_json(document["probe"]) == found
 
 
-def test_without_a_probe_nothing_is_claimed(tmp_path: Path) -> None:
+def test_makes_no_availability_claim_without_a_probe(tmp_path: Path) -> None:
     text, document = written(whole_journal(), tmp_path, None)
     page = Page(text)
     assert "availability was not measured" in page.text
-    assert "No probe ran beside this change" in page.text
-    for claim in ("requests failed", "p99", "Orders", "Longest gap", "answered per second"):
+    assert "No probe ran during this change" in page.text
+    for claim in ("requests failed", "p99", "Orders", "Longest gap", "successful requests per second"):
         assert claim not in page.text
     assert document["probe"] is None and document["measured"] is None
     assert all(name in page.text for name in NODES)
 
 
-def test_the_json_is_the_same_data_and_reads_back(tmp_path: Path) -> None:
+def test_json_matches_the_page_and_round_trips(tmp_path: Path) -> None:
     found = probe(failures=(failure(40),))
     text, document = written(killed_and_resumed(), tmp_path, found)
     assert ProbeReport.from_json(document["probe"]) == found
@@ -151,7 +151,7 @@ def test_the_json_is_the_same_data_and_reads_back(tmp_path: Path) -> None:
     assert 0 < document["measured"]["share"] < 1
 
 
-def test_written_again_it_replaces_itself(tmp_path: Path) -> None:
+def test_rewriting_replaces_the_report(tmp_path: Path) -> None:
     lines = killed_and_resumed()
     write_report(lines[:30], tmp_path, probe=None)
     files = write_report(lines, tmp_path, probe=None)
@@ -161,22 +161,24 @@ def test_written_again_it_replaces_itself(tmp_path: Path) -> None:
     assert len(list(tmp_path.iterdir())) == 2
 
 
-def test_what_changed_is_highlighted_and_what_did_not_is_not(tmp_path: Path) -> None:
+def test_highlights_only_changed_values(tmp_path: Path) -> None:
     text, _ = written(whole_journal(), tmp_path, None)
     assert len(re.findall(r"<del>2</del> → <ins>4</ins>", text)) == 3
     assert "<del>10.11.6</del>" not in text and "10.11.6" in text
 
 
-def test_a_green_report_is_ok(tmp_path: Path) -> None:
+def test_successful_change_is_ok(tmp_path: Path) -> None:
     _, document = written(whole_journal(), tmp_path, probe())
     assert document["ok"] is True and document["answer"]["tone"] == "good"
-    _, without_verdict = written([line for line in whole_journal() if line["kind"] != "snapshot"], tmp_path, probe())
-    assert without_verdict["ok"] is False
+    _, without_health_report = written(
+        [line for line in whole_journal() if line["kind"] != "snapshot"], tmp_path, probe()
+    )
+    assert without_health_report["ok"] is False
 
 
-def test_a_folder_that_cannot_be_written_is_said(tmp_path: Path) -> None:
+def test_reports_an_unwritable_directory(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
-    with pytest.raises(TrivetError, match="cannot be written"):
+    with pytest.raises(TrivetError, match="cannot write the change report"):
         write_report(whole_journal(), tmp_path / "file", probe=None)
 
 
@@ -184,10 +186,10 @@ def test_a_folder_that_cannot_be_written_is_said(tmp_path: Path) -> None:
 def test_a_journal_that_ends_anywhere_makes_a_report(tmp_path: Path, end: int) -> None:
     text, document = written(killed_and_resumed()[:end], tmp_path, probe())
     assert Page(text).text
-    assert document["ok"] is False, "the probe saw a part of it only, or it is not done"
+    assert document["ok"] is False, "the probe covered only part of the change, or it is unfinished"
 
 
-def test_surrogates_and_nonsense_do_not_stop_it(tmp_path: Path) -> None:
+def test_tolerates_surrogates_and_invalid_values(tmp_path: Path) -> None:
     lines = [plan(), {"at": BEGAN, "kind": "note", "text": "broken \udcff bytes"}, {"kind": None}, {"at": float("nan")}]
     text, _ = written(lines, tmp_path, None)
     assert "broken" in text

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The report of a change: one HTML file that needs no network, and the same as JSON."""
+"""Write the report of a change as a self-contained HTML page and as JSON."""
 
 from __future__ import annotations
 

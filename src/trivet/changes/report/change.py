@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A change as its journal tells it. Pure, and tolerant: the journal of a killed runner ends anywhere."""
+"""Reconstruct a change from its journal, which may end at any point if the run was killed."""
 
 from __future__ import annotations
 
@@ -8,11 +8,12 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
+from trivet.model.labels import label
 from trivet.node.health.findings import State
 
 Line = Mapping[str, Any]
 
-# What a reader must see beside the steps, and how it is called.
+# Display names of the journal entries that are shown as events.
 EVENTS: Mapping[str, str] = {
     "failed": "failed",
     "halted": "halted",
@@ -23,14 +24,14 @@ EVENTS: Mapping[str, str] = {
     "rolled back": "rolled back",
     "note": "note",
 }
-# Above every time and size that a journal can hold; NaN is not below it either.
+# Larger than any valid time or size in a journal. Comparing with it also rejects NaN.
 _BEYOND_ALL_NUMBERS = 1e15
-# Lines that are told otherwise: as steps, verdicts or the head of the report.
+# Entry kinds that are shown as steps, health reports or the header, not as events.
 _TOLD_ELSEWHERE = frozenset({"plan", "snapshot", "begin", "end", "done"})
 
 
 class Outcome(StrEnum):
-    """How a change ended, as far as its journal says."""
+    """How a change ended, according to its journal."""
 
     DONE = "done"
     HALTED = "halted"
@@ -38,7 +39,7 @@ class Outcome(StrEnum):
     ABORTED = "aborted"
     ROLLED_BACK = "rolled back"
     UNFINISHED = "unfinished"
-    """The journal ends in the middle: the runner was killed, or is still at work."""
+    """The journal has no final entry: the run was killed or is still in progress."""
 
 
 class Ending(StrEnum):
@@ -47,12 +48,12 @@ class Ending(StrEnum):
     DONE = "done"
     FAILED = "failed"
     CUT_OFF = "cut off"
-    """Begun and neither ended nor failed: nobody was there to say."""
+    """The journal records a start, but neither an end nor a failure."""
 
 
 @dataclass(frozen=True, slots=True)
 class Attempt:
-    """A step of a node, once. Times are epoch seconds; `seconds` is None where the journal knows no end."""
+    """One attempt at a step on a node. Times are epoch seconds; `seconds` is None if no end was recorded."""
 
     node: str
     step: str
@@ -65,7 +66,7 @@ class Attempt:
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """Something out of the ordinary (a halt, a resumption, a note), at epoch seconds."""
+    """A notable journal entry, such as a halt, a resume or a note. `at` is in epoch seconds."""
 
     at: float
     kind: str
@@ -75,7 +76,7 @@ class Event:
 
 @dataclass(frozen=True, slots=True)
 class PlannedNode:
-    """A node in the order of the plan; seconds as learnt from earlier changes, None when unknown."""
+    """A node in the plan. `expected_seconds` is estimated from earlier changes; None if unknown."""
 
     name: str
     reason: str
@@ -84,7 +85,7 @@ class PlannedNode:
 
 @dataclass(frozen=True, slots=True)
 class PlannedStep:
-    """A step of every node, what happens in it, and how long it is expected to take in seconds."""
+    """A step in the plan, with its description and expected duration."""
 
     step: str
     what: str
@@ -93,7 +94,7 @@ class PlannedStep:
 
 @dataclass(frozen=True, slots=True)
 class FoundState:
-    """A finding of a verdict, as it was written down."""
+    """A health finding as recorded in the journal."""
 
     service: str
     node: str | None
@@ -103,7 +104,7 @@ class FoundState:
 
 @dataclass(frozen=True, slots=True)
 class NodeFacts:
-    """What a node was: memory in MiB; None where it was not written down."""
+    """A node's size, address and versions; None for values that were not recorded."""
 
     vcpus: float | None
     memory_mib: float | None
@@ -113,7 +114,7 @@ class NodeFacts:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The verdict and the nodes at a moment (epoch seconds)."""
+    """The health status and node facts at one point in time (epoch seconds)."""
 
     at: float
     state: str
@@ -122,17 +123,16 @@ class Snapshot:
 
     @property
     def healthy(self) -> bool:
-        """Whether the verdict said so; a verdict without a state did not."""
+        """Whether the recorded state is healthy; False if there is none."""
         return self.state == State.HEALTHY
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """All that a journal says. Times are epoch seconds, None when the journal has no line.
+    """Everything that a journal records about a change. Times are epoch seconds; None for an empty journal.
 
-    `owners` are those who ran it, in order: more than one after a resumption. `seconds` is the whole time; pauses
-    between two runners count. `web_nodes_before` and `web_nodes_after` are how many web nodes customers have: None for
-    a change that adds none and takes none away.
+    `owners` lists the users who ran or resumed it, in order. `seconds` includes pauses between runs. `web_nodes_before`
+    and `web_nodes_after` count the web nodes in service, and are None unless the change adds or removes some.
     """
 
     environment: str
@@ -156,22 +156,22 @@ class Change:
 
     @property
     def runs(self) -> int:
-        """How many runners it took: one more than there were resumptions."""
+        """The number of runs: the first plus one for each resume."""
         return 1 + sum(event.kind == "resumed" for event in self.events)
 
     @property
     def node_names(self) -> tuple[str, ...]:
-        """The nodes of the plan in its order, then those that only the steps name."""
+        """The planned nodes in order, followed by any others that appear in the attempts."""
         return tuple(dict.fromkeys((*(node.name for node in self.nodes), *(item.node for item in self.attempts))))
 
     @property
     def step_names(self) -> tuple[str, ...]:
-        """The steps of the plan in its order, then those that only the journal names."""
+        """The planned steps in order, followed by any others that appear in the attempts."""
         return tuple(dict.fromkeys((*(step.step for step in self.steps), *(item.step for item in self.attempts))))
 
     @property
     def finished_nodes(self) -> tuple[str, ...]:
-        """The nodes that went through every step of the plan."""
+        """The nodes that completed every planned step."""
         if self.outcome is Outcome.DONE:
             return self.node_names
         ended = {(item.node, item.step) for item in self.attempts if item.ending is Ending.DONE}
@@ -180,18 +180,18 @@ class Change:
 
     @property
     def window(self) -> tuple[float, float] | None:
-        """From the first step to the end of the last (epoch seconds): when customers could have noticed."""
+        """The period in which clients could be affected: from the first step's start to the last step's end."""
         if not self.attempts:
             return None
         return self.attempts[0].began, max(item.ended or item.began for item in self.attempts)
 
     def of(self, node: str, step: str | None = None) -> tuple[Attempt, ...]:
-        """The attempts of a node, at one step or (without `step`) at all."""
+        """Return a node's attempts, optionally only those for one step."""
         return tuple(item for item in self.attempts if item.node == node and step in (None, item.step))
 
 
 def read_change(lines: Sequence[Line]) -> Change:
-    """Read a journal's lines, in their order. Unknown kinds become events, missing keys stay unknown; never raises."""
+    """Parse journal entries. Never raises: unknown kinds become events, and missing values stay empty."""
     timed = list(_timed(lines))
     plan = _latest_plan(lines)
     change = _mapping(plan.get("change"))
@@ -225,12 +225,12 @@ def read_change(lines: Sequence[Line]) -> Change:
 
 
 def _timed(lines: Sequence[Line]) -> Iterator[tuple[float, Line]]:
-    """Each line with its time; one without a time happened when the line before it did."""
-    known = next((at for line in lines if (at := _number(line.get("at"))) is not None), 0.0)
+    """Yield each entry with its timestamp; an entry without one inherits that of the previous entry."""
+    timestamp = next((at for line in lines if (at := _number(line.get("at"))) is not None), 0.0)
     for line in lines:
         at = _number(line.get("at"))
-        known = known if at is None else at
-        yield known, line
+        timestamp = timestamp if at is None else at
+        yield timestamp, line
 
 
 def _latest_plan(lines: Sequence[Line]) -> Line:
@@ -239,42 +239,42 @@ def _latest_plan(lines: Sequence[Line]) -> Line:
 
 
 def _attempts(timed: Sequence[tuple[float, Line]]) -> tuple[Attempt, ...]:
-    found: list[Attempt] = []
+    attempts: list[Attempt] = []
     open_steps: dict[tuple[str, str], int] = {}
     for at, line in timed:
         for key in _subjects(line):
             match line.get("kind"):
                 case "begin":
-                    open_steps[key] = len(found)
-                    found.append(Attempt(*key, began=at, ended=None, seconds=None, ending=Ending.CUT_OFF))
+                    open_steps[key] = len(attempts)
+                    attempts.append(Attempt(*key, began=at, ended=None, seconds=None, ending=Ending.CUT_OFF))
                 case "end" | "failed" if key[1]:
                     position = open_steps.pop(key, None)
-                    # An end without its beginning: what is left when the journal's head is lost.
-                    began = None if position is None else found[position].began
-                    attempt = _ended(key, at, line, began)
+                    # The start entry is missing if the head of the journal was lost.
+                    started = None if position is None else attempts[position].began
+                    attempt = _ended(key, at, line, started)
                     if position is None:
-                        found.append(attempt)
+                        attempts.append(attempt)
                     else:
-                        found[position] = attempt
-    return tuple(found)
+                        attempts[position] = attempt
+    return tuple(attempts)
 
 
 def _subjects(line: Line) -> list[tuple[str, str]]:
-    """Node and step of a line; of a step that was done for several nodes at once, each node with it."""
+    """Return (node, step) for each node that an entry refers to."""
     names = [_text(name) for name in _list(line.get("nodes"))] or [_text(line.get("node"))]
     return [(name, _text(line.get("step"))) for name in names]
 
 
 def _ended(key: tuple[str, str], at: float, line: Line, began: float | None) -> Attempt:
-    """The attempt that a line ends; without its beginning, that is told by how long it took."""
+    """Build a finished attempt. If its start entry is missing, derive the start time from its duration."""
     seconds = _number(line.get("seconds"))
-    since = at - (seconds or 0.0) if began is None else began
+    start = at - (seconds or 0.0) if began is None else began
     failed = line.get("kind") == "failed"
     return Attempt(
         *key,
-        began=since,
+        began=start,
         ended=at,
-        seconds=at - since if seconds is None else seconds,
+        seconds=at - start if seconds is None else seconds,
         ending=Ending.FAILED if failed else Ending.DONE,
         error=_optional_text(line.get("error")) if failed else None,
     )
@@ -285,19 +285,17 @@ def _events(timed: Sequence[tuple[float, Line]]) -> Iterator[Event]:
         kind = _text(line.get("kind"))
         if kind in _TOLD_ELSEWHERE:
             continue
-        yield Event(
-            at, EVENTS.get(kind, kind or "line without a kind"), _optional_text(line.get("node")), _event_text(line)
-        )
+        yield Event(at, EVENTS.get(kind, kind or "unknown entry"), _optional_text(line.get("node")), _event_text(line))
 
 
 def _event_text(line: Line) -> str:
-    """What an event says, in one line of text; of an unknown kind every plain value."""
+    """Describe an event in one line. For an unknown kind, list all scalar values."""
     remaining = ", ".join(_text(name) for name in _list(line.get("remaining")))
     match line.get("kind"):
         case "failed":
-            return f"{_text(line.get('step'))}: {_text(line.get('error')) or 'no reason was written'}"
+            return f"{label(_text(line.get('step')))}: {_text(line.get('error')) or 'no reason recorded'}"
         case "halted":
-            return _text(line.get("error")) + (f" (left to do: {remaining})" if remaining else "")
+            return _text(line.get("error")) + (f" (remaining: {remaining})" if remaining else "")
         case "resumed":
             return f"by {_text(line['owner'])}" if line.get("owner") else ""
         case "stop requested" | "aborted":
@@ -306,8 +304,8 @@ def _event_text(line: Line) -> str:
             return _text(line.get("reason"))
         case "note":
             return _text(line.get("text"))
-    told = {name: value for name, value in line.items() if name not in ("seq", "at", "kind", "node")}
-    return ", ".join(f"{name}: {value}" for name, value in told.items() if isinstance(value, str | int | float))
+    details = {name: value for name, value in line.items() if name not in ("seq", "at", "kind", "node")}
+    return ", ".join(f"{name}: {value}" for name, value in details.items() if isinstance(value, str | int | float))
 
 
 def _snapshots(timed: Sequence[tuple[float, Line]], when: str) -> Iterator[Snapshot]:
@@ -333,31 +331,31 @@ def _node(facts: Line) -> NodeFacts:
 
 
 def _outcome(lines: Sequence[Line]) -> Outcome:
-    """What the last line that decides says: a resumption takes back every end before it."""
-    decided = Outcome.UNFINISHED
+    """Return the outcome from the last decisive entry; a resume cancels any earlier outcome."""
+    outcome = Outcome.UNFINISHED
     for line in lines:
         match line.get("kind"):
             case "resumed":
-                decided = Outcome.UNFINISHED
+                outcome = Outcome.UNFINISHED
             case "rolled back":
-                decided = Outcome.ROLLED_BACK
+                outcome = Outcome.ROLLED_BACK
             case "aborted":
-                decided = Outcome.ABORTED
-            case _ if decided in (Outcome.ABORTED, Outcome.ROLLED_BACK):
+                outcome = Outcome.ABORTED
+            case _ if outcome in (Outcome.ABORTED, Outcome.ROLLED_BACK):
                 continue
             case "stop requested":
-                decided = Outcome.STOPPED
-            case "halted" if decided is not Outcome.STOPPED:  # a stop that was asked for ends in a halt too
-                decided = Outcome.HALTED
+                outcome = Outcome.STOPPED
+            case "halted" if outcome is not Outcome.STOPPED:  # a requested stop is also followed by a halt
+                outcome = Outcome.HALTED
             case "failed":
-                decided = Outcome.HALTED
+                outcome = Outcome.HALTED
             case "done":
-                decided = Outcome.DONE
-    return decided
+                outcome = Outcome.DONE
+    return outcome
 
 
 def _seconds(timed: Sequence[tuple[float, Line]]) -> float | None:
-    """The engine's own measure where one runner did it all; else from the first line to the last."""
+    """Return the recorded duration of a single run, or else the time from the first entry to the last."""
     if not timed:
         return None
     resumed = any(line.get("kind") == "resumed" for _, line in timed)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The geometry of the chart: what is drawn where. Pure; the template turns it into SVG."""
+"""Compute the layout of the report's chart; the template renders it as SVG."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from trivet.changes.report.scales import (
     place_labels,
     time_scale,
 )
+from trivet.model import labels
 
 WIDTH = 1000.0
 LEFT = 104.0
@@ -31,11 +32,11 @@ _THROUGHPUT_HEIGHT = 84.0
 _LATENCY_HEIGHT = 128.0
 _FAILURES_HEIGHT = 22.0
 _CHARACTER = 6.6
-"""Width of a character of the chart's text: a generous estimate, since no browser is asked."""
+"""A generous estimate of one character's width, since the text is not measured."""
 _LEAST_WIDTH = 1.5
 _CUT_OFF_WIDTH = 16.0
 
-# What a step means for the node, which its colour tells: it loses its work, is out of use, comes back.
+# The color group of each step: the node is being drained, is out of service, or is returning to service.
 FAMILIES: Mapping[str, str] = {
     "hand over": "leave",
     "drain": "leave",
@@ -49,7 +50,7 @@ FAMILIES: Mapping[str, str] = {
     "gate": "back",
     "undrain": "back",
     "soak": "back",
-    # Of web nodes: from the first step of a scale-out until a HAProxy has them nobody uses them.
+    # Web nodes are out of service from the first scale-out step until HAProxy uses them.
     "create": "out",
     "admit": "out",
     "configure": "out",
@@ -71,7 +72,7 @@ _TONES: Mapping[str, str] = {
 
 @dataclass(frozen=True, slots=True)
 class Block:
-    """An attempt at a step. `shade` (1 to 4) tells it from its neighbours of the same family."""
+    """The bar for one attempt at a step. `shade` (1 to 4) distinguishes steps in the same color group."""
 
     x: float
     y: float
@@ -95,7 +96,7 @@ class Lane:
 
 @dataclass(frozen=True, slots=True)
 class Flag:
-    """An event: a line through the chart with a label above it."""
+    """An event marker: a vertical line with a label above it."""
 
     x: float
     y: float
@@ -119,7 +120,7 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class Panel:
-    """A curve's frame with the ticks of its values."""
+    """The frame and value axis of a curve."""
 
     title: str
     top: float
@@ -129,7 +130,7 @@ class Panel:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A second (or a few) in which requests failed."""
+    """An interval in which requests failed."""
 
     x: float
     width: float
@@ -138,7 +139,7 @@ class Mark:
 
 @dataclass(frozen=True, slots=True)
 class Readout:
-    """What was measured at a place, for the pointer."""
+    """The tooltip text for one x position."""
 
     x: float
     text: str
@@ -146,7 +147,7 @@ class Readout:
 
 @dataclass(frozen=True, slots=True)
 class Blank:
-    """A time of which nothing is drawn: a pause that is folded up, or what no probe saw."""
+    """An interval without data: a collapsed pause, or a time when the probe was not running."""
 
     x: float
     width: float
@@ -156,12 +157,12 @@ class Blank:
 
 @dataclass(frozen=True, slots=True)
 class Curves:
-    """What the probe measured, below the lanes; paths are SVG path data."""
+    """The probe's measurements, drawn below the lanes. Curves are SVG path data."""
 
     phases: tuple[Phase, ...]
     phases_top: float
     unmeasured: tuple[Blank, ...]
-    """Where the journal goes on without the probe."""
+    """Intervals of the change during which the probe was not running."""
     throughput: Panel
     answered: str
     failed: str
@@ -179,7 +180,7 @@ class Curves:
 
 @dataclass(frozen=True, slots=True)
 class Chart:
-    """Everything that is drawn, in a box of `WIDTH` by `height`."""
+    """The complete chart, in a box of `WIDTH` by `height`."""
 
     height: float
     lanes_top: float
@@ -194,7 +195,7 @@ class Chart:
 
 
 def draw(change: Change, measured: Measured | None) -> Chart:
-    """Lay out the chart of a change, with the probe's curves where there was a probe."""
+    """Lay out the chart of a change, including the probe's curves if a probe ran."""
     scale = time_scale(_active(change, measured), LEFT, RIGHT)
     flags, lanes_top = _flags(change, scale)
     shades = _shades(change.step_names)
@@ -231,13 +232,13 @@ def _active(change: Change, measured: Measured | None) -> Iterable[tuple[float, 
 
 
 def _shades(steps: Sequence[str]) -> dict[str, tuple[str, int]]:
-    """Family and shade of each step: neighbours of a family get different shades."""
-    seen: dict[str, int] = {}
+    """Return the color group and shade of each step; adjacent steps in a group get different shades."""
+    counts: dict[str, int] = {}
     shades = {}
     for step in steps:
         family = FAMILIES.get(step, "other")
-        seen[family] = seen.get(family, 0) + 1
-        shades[step] = (family, (seen[family] - 1) % 4 + 1)
+        counts[family] = counts.get(family, 0) + 1
+        shades[step] = (family, (counts[family] - 1) % 4 + 1)
     return shades
 
 
@@ -254,27 +255,28 @@ def _lane(change: Change, name: str, y: float, scale: TimeScale, shades: Mapping
 
 def _block(item: Attempt, room: float | None, y: float, scale: TimeScale, shade: tuple[str, int]) -> Block:
     left = scale.x(item.began)
+    step = labels.label(item.step)
     if item.ended is None:
-        # Nobody knows when it ended: the block shows that it was begun, and never covers what came after it.
+        # The end time is unknown, so draw a short bar that does not overlap the next one.
         width = min(_CUT_OFF_WIDTH, (RIGHT if room is None else room) - left)
-        title = f"{item.node}: {item.step}, begun {clock(item.began)} UTC, cut off: its end is not in the journal"
+        title = f"{item.node}: {step}, started {clock(item.began)} UTC, interrupted: the journal records no end"
     else:
         width = scale.x(item.ended) - left
-        title = f"{item.node}: {item.step}, {duration(item.seconds)}, {clock(item.began)}–{clock(item.ended)} UTC"
+        title = f"{item.node}: {step}, {duration(item.seconds)}, {clock(item.began)}–{clock(item.ended)} UTC"
     if item.ending is Ending.FAILED:
-        title += f", failed: {item.error or 'no reason was written'}"
+        title += f", failed: {item.error or 'no reason recorded'}"
     width = max(_LEAST_WIDTH, width)
-    label = item.step if len(item.step) * _CHARACTER + 8 <= width else ""
-    longer = f"{item.step} {duration(item.seconds)}"
+    label = step if len(step) * _CHARACTER + 8 <= width else ""
+    longer = f"{step} {duration(item.seconds)}"
     if item.seconds is not None and len(longer) * _CHARACTER + 8 <= width:
         label = longer
     return Block(left, y, width, *shade, ending=item.ending.value.replace(" ", "-"), label=label, title=title)
 
 
 def _flags(change: Change, scale: TimeScale) -> tuple[tuple[Flag, ...], float]:
-    """The events that belong on the chart, and where the lanes begin below them."""
+    """Return the event markers, and the y position at which the lanes start below them."""
     shown = sorted((event for event in change.events if event.kind in _TONES), key=lambda event: event.at)
-    # A failed step and the halt that follows it are one thing to the eye.
+    # Show a failed step and the halt that follows it as one marker.
     halts = [event.at for event in shown if event.kind == "halted"]
     shown = [event for event in shown if event.kind != "failed" or not any(0 <= at - event.at < 5 for at in halts)]
     spans = []
@@ -297,42 +299,42 @@ def _flags(change: Change, scale: TimeScale) -> tuple[tuple[Flag, ...], float]:
 
 
 def _curves(measured: Measured, scale: TimeScale, top: float) -> Curves:
-    seen = points(measured)
-    per_point = max(1, round(seen[0].seconds)) if seen else 1
+    samples = points(measured)
+    per_point = max(1, round(samples[0].seconds)) if samples else 1
     throughput_top = top + 40
     latency_top = throughput_top + _THROUGHPUT_HEIGHT + 34
     failures_top = latency_top + _LATENCY_HEIGHT + 16
-    rates = [(point.answered or 0) + (point.failed or 0) for point in seen]
+    rates = [(point.answered or 0) + (point.failed or 0) for point in samples]
     answered = linear_scale(max([*rates, 1.0]), throughput_top + _THROUGHPUT_HEIGHT, throughput_top)
-    known = [value for point in seen for value in (point.p50_ms, point.p99_ms) if value is not None]
-    latencies = log_scale(known, latency_top + _LATENCY_HEIGHT, latency_top)
-    marks = _marks(measured, seen, scale)
+    latency_values = [value for point in samples for value in (point.p50_ms, point.p99_ms) if value is not None]
+    latencies = log_scale(latency_values, latency_top + _LATENCY_HEIGHT, latency_top)
+    marks = _marks(measured, samples, scale)
     return Curves(
         phases=_phases(measured, scale),
         phases_top=top,
         unmeasured=_unmeasured(scale.x(measured.began), scale.x(measured.ended)),
-        throughput=Panel("requests answered per second", throughput_top, answered.bottom, answered.ticks()),
-        answered=_area(seen, scale, answered, lambda point: (0.0, point.answered)),
-        failed=_area(seen, scale, answered, _stacked),
+        throughput=Panel("successful requests per second", throughput_top, answered.bottom, answered.ticks()),
+        answered=_area(samples, scale, answered, lambda point: (0.0, point.answered)),
+        failed=_area(samples, scale, answered, _stacked),
         latency=Panel("latency (logarithmic)", latency_top, latencies.bottom, latencies.ticks()),
-        p50=_line(seen, scale, latencies, lambda point: point.p50_ms),
-        p99=_line(seen, scale, latencies, lambda point: point.p99_ms),
+        p50=_line(samples, scale, latencies, lambda point: point.p50_ms),
+        p99=_line(samples, scale, latencies, lambda point: point.p99_ms),
         failures_top=failures_top,
         failures_bottom=failures_top + _FAILURES_HEIGHT,
         marks=marks,
         no_failure=not marks and not measured.report.total.failures and bool(measured.report.total.requests),
         none_x=(scale.x(measured.began) + scale.x(measured.ended)) / 2,
-        readouts=tuple(Readout(round(scale.x(_middle(point)), 1), _point_text(point)) for point in seen),
+        readouts=tuple(Readout(round(scale.x(_middle(point)), 1), _point_text(point)) for point in samples),
         seconds_per_point=per_point,
     )
 
 
 def _unmeasured(began: float, ended: float) -> tuple[Blank, ...]:
     spans = ((LEFT, began), (ended, RIGHT))
-    words = "not measured"
+    text = "not measured"
     title = "the probe did not run here: availability was not measured"
     return tuple(
-        Blank(left, right - left, title, words if len(words) * _CHARACTER < right - left else "")
+        Blank(left, right - left, title, text if len(text) * _CHARACTER < right - left else "")
         for left, right in spans
         if right - left > _LEAST_WIDTH
     )
@@ -350,7 +352,7 @@ def _area(
     values: LinearScale,
     of: Callable[[Point], tuple[float, float | None]],
 ) -> str:
-    """A column for each point, from a lower value to an upper one; nothing where the upper one is None."""
+    """Return a path with one column per point between a lower and an upper value; skip points with no upper value."""
     path = []
     for point in seen:
         low, high = of(point)
@@ -361,7 +363,7 @@ def _area(
 
 
 def _line(seen: Sequence[Point], scale: TimeScale, values: LogScale, of: Callable[[Point], float | None]) -> str:
-    """A line through the middle of the points; it is broken where there is no value or no point."""
+    """Return a path through the centers of the points, with gaps where data is missing."""
     path = []
     last: Point | None = None
     for point in seen:
@@ -370,9 +372,9 @@ def _line(seen: Sequence[Point], scale: TimeScale, values: LogScale, of: Callabl
             last = None
             continue
         joined = last is not None and point.at - (last.at + last.seconds) < 0.5
-        place = f"{scale.x(_middle(point)):.1f} {values.y(value):.1f}"
-        # A lone point must be seen too: a line of no length is not drawn.
-        path.append(f"L{place}" if joined else f"M{place}h.1")
+        position = f"{scale.x(_middle(point)):.1f} {values.y(value):.1f}"
+        # `h.1` makes an isolated point visible; a zero-length line is not drawn.
+        path.append(f"L{position}" if joined else f"M{position}h.1")
         last = point
     return "".join(path)
 
@@ -382,12 +384,12 @@ def _middle(point: Point) -> float:
 
 
 def _marks(measured: Measured, seen: Sequence[Point], scale: TimeScale) -> tuple[Mark, ...]:
-    """Where requests failed: by the timeline, and the orders whose loss showed only afterwards."""
+    """Mark the failed requests in the timeline, and the lost orders that were detected afterwards."""
     marks = [_mark(scale, point.at, point.at + point.seconds, point.failures) for point in seen if point.failures]
-    told = {second.second for second in measured.report.timeline if second.failures}
+    failed_seconds = {second.second for second in measured.report.timeline if second.failures}
     late: dict[int, int] = {}
     for failure in measured.report.failures:
-        if int(failure.at) not in told:
+        if int(failure.at) not in failed_seconds:
             late[int(failure.at)] = late.get(int(failure.at), 0) + 1
     marks += [_mark(scale, measured.began + at, measured.began + at + 1, failed) for at, failed in late.items()]
     return tuple(sorted(marks, key=lambda mark: mark.x))
@@ -401,28 +403,28 @@ def _mark(scale: TimeScale, since: float, until: float, failed: int) -> Mark:
 def _phases(measured: Measured, scale: TimeScale) -> tuple[Phase, ...]:
     marks = measured.report.marks
     ends = [*(mark.at for mark in marks[1:]), measured.report.seconds]
-    found = []
+    phases = []
     for number, (mark, end) in enumerate(zip(marks, ends, strict=True)):
         left, right = scale.x(measured.began + mark.at), scale.x(measured.began + end)
         first, last = number == 0, number == len(marks) - 1
         fits = len(mark.phase) * _CHARACTER <= right - left
         anchor = "middle" if fits else "start" if first else "end" if last else "none"
         label_x = {"middle": (left + right) / 2, "start": left, "end": right, "none": left}[anchor]
-        found.append(Phase(left, max(0.0, right - left), mark.phase, label_x, anchor, number % 2 == 1))
-    return tuple(found)
+        phases.append(Phase(left, max(0.0, right - left), mark.phase, label_x, anchor, number % 2 == 1))
+    return tuple(phases)
 
 
 def _point_text(point: Point) -> str:
-    answered = "" if point.answered is None else f" · {point.answered:.0f} answered/s"
+    answered = "" if point.answered is None else f" · {point.answered:.0f} succeeded/s"
     lost = f" · {count(point.failures)} FAILED" if point.failures else " · 0 failed"
     return f"{clock(point.at)} UTC{answered}{lost} · p50 {latency(point.p50_ms)} · p99 {latency(point.p99_ms)}"
 
 
 def _fold(left: float, right: float, seconds: float) -> Blank:
-    return Blank(left, right - left, f"{duration(seconds)} without a line in the journal or a probe", duration(seconds))
+    return Blank(left, right - left, f"{duration(seconds)} without journal entries or probe data", duration(seconds))
 
 
 def shortened(text: str, width: float) -> str:
-    """The text, cut where it would be wider than `width`."""
-    room = max(1, int(width / _CHARACTER))
-    return text if len(text) <= room else text[: room - 1] + "…"
+    """Truncate a text with an ellipsis to fit into `width`."""
+    max_length = max(1, int(width / _CHARACTER))
+    return text if len(text) <= max_length else text[: max_length - 1] + "…"

@@ -1,20 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The report as JSON. Pure.
+"""The JSON form of the report.
 
-Keys of the document; all times are epoch seconds unless they say otherwise, and what is not known is null:
+Times are epoch seconds unless stated otherwise, and unknown values are null. The keys are:
 
-- ``format``: 1. A later number means that a key went or changed its meaning; new keys alone do not change it.
-- ``trivet``: the version that wrote it.
-- ``answer``: ``text``, the first line of the report; ``tone``: good, warning, bad.
-- ``ok``: true when the change is done, the verdict after it is healthy and, where there was a probe, it saw all of the
-  change and nothing failed.
+- ``format``: 1. Incremented when a key is removed or changes its meaning, but not for new keys.
+- ``trivet``: the Trivet version that wrote the report.
+- ``answer``: the headline, as ``text`` and ``tone`` (good, warning or bad).
+- ``ok``: true if the change finished, the environment is healthy afterwards, and the probe (if any) covered the whole
+  change without failures.
 - ``change``: ``environment``, ``kind``, ``size_before``, ``size_after``, ``summary``, ``owners``, ``nodes``, ``steps``,
-  ``attempts`` (a step of a node, once: ``began``, ``ended``, ``seconds``, ``ending`` done, failed or "cut off",
-  ``error``), ``events``, ``before`` and ``after`` (verdict and nodes), ``outcome`` (done, halted, stopped, aborted,
+  ``attempts`` (per node and step: ``began``, ``ended``, ``seconds``, ``ending`` done, failed or "cut off", ``error``),
+  ``events``, ``before`` and ``after`` (health status and nodes), ``outcome`` (done, halted, stopped, aborted,
   "rolled back", unfinished), ``began``, ``ended``, ``seconds``, ``finished_nodes``, ``web_nodes_before`` and
-  ``web_nodes_after`` (numbers; null for a change that is not about web nodes).
-- ``probe``: what ``trivet.probe.ProbeReport.from_json`` reads; null when availability was not measured.
-- ``measured``: ``began``, ``ended`` of the probe, ``share`` of the change that it saw (0 to 1); null without a probe.
+  ``web_nodes_after`` (counts; null unless the change adds or removes web nodes).
+- ``probe``: the input of ``trivet.probe.ProbeReport.from_json``; null without a probe.
+- ``measured``: the probe's ``began`` and ``ended``, and the ``share`` of the change that it covered (0 to 1); null
+  without a probe.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ FORMAT = 1
 
 
 def document(change: Change, measured: Measured | None) -> dict[str, Any]:
-    """The whole report as JSON-able values."""
+    """Return the report as JSON-serializable data."""
     return {
         "format": FORMAT,
         "trivet": trivet_version(),

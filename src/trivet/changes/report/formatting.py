@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Numbers, times and the answer of a report, in words. Pure."""
+"""Format the numbers, times and headline of a report."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 
 from trivet.changes.report.change import Attempt, Change, Ending, Outcome
 from trivet.changes.report.measured import Measured
+from trivet.model.labels import label
 from trivet.probe.report import Orders
 
 UNKNOWN = "–"
@@ -18,16 +19,16 @@ _NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight"
 
 GOOD, WARNING, BAD = "good", "warning", "bad"
 
-# What happened to the nodes, by kind of change; a kind that is not here is told by its summary.
+# Singular and plural verb phrase by kind of change. Other kinds are described by their summary.
 _DEEDS: Mapping[str, tuple[str, str]] = {
     "resize": ("went", "went"),
     "restart": ("was restarted", "were restarted"),
-    "patch": ("got its packages updated", "got their packages updated"),
-    "upgrade": ("got its next Debian", "got their next Debian"),
+    "patch": ("had its packages updated", "had their packages updated"),
+    "upgrade": ("was upgraded to the next Debian release", "were upgraded to the next Debian release"),
     "replace": ("was replaced by a new machine", "were replaced by new machines"),
-    "rollback": ("was taken back", "were taken back"),
+    "rollback": ("was rolled back", "were rolled back"),
     "scale-out": ("was added", "were added"),
-    "scale-in": ("was taken away", "were taken away"),
+    "scale-in": ("was removed", "were removed"),
 }
 
 
@@ -40,12 +41,12 @@ class Answer:
 
 
 def count(number: float) -> str:
-    """A whole number with separators."""
+    """Format a whole number with thousands separators."""
     return f"{number:,.0f}"
 
 
 def duration(seconds: float | None) -> str:
-    """Seconds as one reads them: "8.4 s", "5 min 12 s", "1 h 3 min"."""
+    """Format a duration: "8.4 s", "5 min 12 s", "1 h 3 min"."""
     if seconds is None:
         return UNKNOWN
     if seconds < 9.95:
@@ -61,17 +62,17 @@ def duration(seconds: float | None) -> str:
 
 
 def in_seconds(value: float | None) -> str:
-    """Seconds without another unit, to compare them: "1.6 s", "241 s"."""
+    """Format a duration in seconds only, for easy comparison: "1.6 s", "241 s"."""
     return UNKNOWN if value is None else f"{value:.1f} s" if value < 99.95 else f"{value:,.0f} s"
 
 
 def percent(share: float) -> str:
-    """A share from 0 to 1, never rounded up to all nor down to nothing: "71 %", "below 1 %"."""
+    """Format a fraction without rounding it to 100 % or 0 %: "71 %", "below 1 %"."""
     return "below 1 %" if 0 < share < 0.01 else f"{math.floor(share * 100)} %"
 
 
 def latency(milliseconds: float | None) -> str:
-    """Milliseconds as one reads them: "8.4 ms", "412 ms", "1.3 s"."""
+    """Format a latency: "8.4 ms", "412 ms", "1.3 s"."""
     if milliseconds is None:
         return UNKNOWN
     if milliseconds >= 999.5:
@@ -80,38 +81,37 @@ def latency(milliseconds: float | None) -> str:
 
 
 def clock(at: float | None) -> str:
-    """The time of day in UTC of epoch seconds."""
+    """Format epoch seconds as a UTC time of day."""
     return UNKNOWN if at is None else f"{datetime.fromtimestamp(at, UTC):%H:%M:%S}"
 
 
 def date_and_time(at: float | None) -> str:
-    """Day and time in UTC of epoch seconds."""
+    """Format epoch seconds as a UTC date and time."""
     return UNKNOWN if at is None else f"{datetime.fromtimestamp(at, UTC):%Y-%m-%d %H:%M:%S} UTC"
 
 
 def nodes(number: int, kind: str = "") -> str:
-    """So many nodes: "one node", "three nodes", "12 web nodes".
-
-    Args:
-        kind: what nodes they are, before the word.
-    """
+    """Format a node count, with an optional kind: "one node", "three nodes", "12 web nodes"."""
     return f"{_in_words(number)} {kind}{' ' if kind else ''}{'node' if number == 1 else 'nodes'}"
 
 
 def answer(change: Change, measured: Measured | None) -> Answer:
-    """What the reader wants to know, in one line."""
-    broken = _not_healthy_after(change)
+    """Summarize the result of a change in one line."""
+    unhealthy_state = _not_healthy_after(change)
     if change.outcome is Outcome.DONE:
         text, tone = _done_answer(change, measured)
-        if broken:
-            text, tone = f"{text[:-1]}, but {change.environment or 'the environment'} was {broken} afterwards.", BAD
+        if unhealthy_state:
+            text, tone = (
+                f"{text[:-1]}, but {change.environment or 'the environment'} was {unhealthy_state} afterwards.",
+                BAD,
+            )
         return Answer(text, tone)
     text = f"{_unfinished_text(change)} {_capital(_availability(measured))}."
     return Answer(text, BAD if change.outcome is Outcome.HALTED else _worse(WARNING, _tone(measured)))
 
 
 def deed(change: Change, number: int) -> str:
-    """What happened to so many nodes: "three nodes went from size 6 to 12"."""
+    """Describe what happened to ``number`` nodes: "three nodes went from size 6 to 12"."""
     if change.kind not in _DEEDS:
         return f"{nodes(number)} went through {change.summary or change.kind or 'a change'}"
     verb = _DEEDS[change.kind][number != 1]
@@ -119,25 +119,25 @@ def deed(change: Change, number: int) -> str:
 
 
 def orders(found: Orders) -> tuple[str, str]:
-    """Acknowledged orders, or what the contract calls so, against those found: a tone and a sentence."""
+    """Return a tone and a phrase that compare the workload's acknowledged orders with those found afterwards."""
     if not found.acknowledged:
         return WARNING, "none was acknowledged"
     if found.missing or found.duplicates:
-        return BAD, f"{count(found.missing)} missing, {count(found.duplicates)} made more than once"
+        return BAD, f"{count(found.missing)} missing, {count(found.duplicates)} duplicated"
     if not found.verified:
         return WARNING, "not verified on every node"
     return GOOD, "acknowledged and found once on every node"
 
 
 def coverage(measured: Measured) -> str | None:
-    """Which part of the change the probe saw, when it was not all of it."""
+    """Return a warning if the probe covered only part of the change, otherwise None."""
     if measured.whole or measured.share is None:
         return None
     if not measured.share:
-        return "The probe did not run during the change: its figures say nothing about it."
+        return "The probe did not run during the change, so its results do not apply to it."
     return (
-        f"The probe saw {percent(measured.share)} of the change, "
-        f"from {clock(measured.began)} to {clock(measured.ended)} UTC: availability in the rest was not measured."
+        f"The probe covered {percent(measured.share)} of the change, "
+        f"from {clock(measured.began)} to {clock(measured.ended)} UTC: availability was not measured for the rest."
     )
 
 
@@ -156,7 +156,7 @@ def _unfinished_text(change: Change) -> str:
     of_all = f"{_in_words(finished) if finished else 'none'} of {nodes(total, _what(change))}"
     done = f"{of_all} {'was' if finished < 2 else 'were'} done."
     if not total:
-        done = "no node was touched."
+        done = "no node was changed."
     match change.outcome:
         case Outcome.HALTED:
             return f"Halted{after}{_reason(change)}; {done}"
@@ -165,17 +165,17 @@ def _unfinished_text(change: Change) -> str:
         case Outcome.ABORTED:
             return f"Aborted{after}; {done}"
         case Outcome.ROLLED_BACK:
-            return f"Rolled back{after}: the change was taken back."
+            return f"Rolled back{after}: the change was reverted."
     if not change.events and not change.attempts and change.began is None:
-        return "Nothing is known of this change: its journal is empty."
-    where = next((item for item in reversed(change.attempts) if item.ending is Ending.CUT_OFF), None)
-    return f"Not finished: the journal ends{_at(change, where)}{after}; {done}"
+        return "No information about this change: its journal is empty."
+    interrupted = next((item for item in reversed(change.attempts) if item.ending is Ending.CUT_OFF), None)
+    return f"Not finished: the journal ends{_at(change, interrupted)}{after}; {done}"
 
 
 def _reason(change: Change) -> str:
     failed = next((item for item in reversed(change.attempts) if item.ending is Ending.FAILED), None)
     if failed is not None:
-        return f"{_at(change, failed)}: {_first_line(failed.error or 'no reason was written')}"
+        return f"{_at(change, failed)}: {_first_line(failed.error or 'no reason recorded')}"
     halts = [event.text for event in change.events if event.kind == "halted" and event.text]
     return f": {_first_line(halts[-1])}" if halts else ""
 
@@ -184,28 +184,28 @@ def _at(change: Change, attempt: Attempt | None) -> str:
     if attempt is None:
         return " between two steps"
     together = [item.node for item in change.attempts if (item.step, item.began) == (attempt.step, attempt.began)]
-    return f" at {', '.join(together)}, step {attempt.step}"
+    return f" at {', '.join(together)}, step {label(attempt.step)}"
 
 
 def _availability(measured: Measured | None) -> str:
     if measured is None:
         return "availability was not measured"
-    during, found = measured.during, measured.report.orders
+    during, order_result = measured.during, measured.report.orders
     if not measured.share and measured.share is not None:
         return "availability was not measured (the probe ran at another time)"
-    told = [f"{count(during.failures)} of {count(during.requests)} requests failed"]
+    parts = [f"{count(during.failures)} of {count(during.requests)} requests failed"]
     if not during.requests:
-        told = ["no request was made"]
+        parts = ["no request was sent"]
     if measured.failed_outside:
-        told.append(f"{count(measured.failed_outside)} more before or after it")
+        parts.append(f"{count(measured.failed_outside)} more before or after it")
     if measured.report.unfinished:
-        told.append(f"{count(measured.report.unfinished)} were cut short")
-    if found and found.acknowledged and orders(found)[0] != GOOD:
-        told.append(f"{measured.report.contract.orders}: {orders(found)[1]}")
-    text = told[0] + (f" ({', '.join(told[1:])})" if told[1:] else "")
+        parts.append(f"{count(measured.report.unfinished)} were interrupted")
+    if order_result and order_result.acknowledged and orders(order_result)[0] != GOOD:
+        parts.append(f"{measured.report.contract.orders}: {orders(order_result)[1]}")
+    text = parts[0] + (f" ({', '.join(parts[1:])})" if parts[1:] else "")
     if measured.whole or measured.share is None:
         return text
-    return f"{text} in the {percent(measured.share)} of the time that the probe saw"
+    return f"{text} in the {percent(measured.share)} of the time that the probe covered"
 
 
 def _tone(measured: Measured | None) -> str:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A probe's report on the clock of the journal, and how much of the change it saw. Pure."""
+"""Align a probe report with the journal's clock, and compute how much of the change it covered."""
 
 from __future__ import annotations
 
@@ -12,18 +12,18 @@ from trivet.probe.report import Figures, ProbeReport, Second
 
 # The phases that `trivet.api` marks.
 BEFORE, DURING = "before", "during"
-# The probe and the journal round their times, and the phase begins a moment before the first step.
+# The probe and the journal round their times, and the phase starts slightly before the first step.
 _CLOCK_TOLERANCE_SECONDS = 2.0
-# Less of a second than this holds too few requests to tell a rate from.
+# A shorter interval has too few requests to compute a rate.
 _LEAST_PART_OF_A_SECOND = 0.5
 
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """What was measured from `at` (epoch seconds) on, for `seconds`.
+    """The measurements for the interval of `seconds` that starts at `at` (epoch seconds).
 
-    `answered` and `failed` are per second. Latencies in milliseconds are None where no request was answered;
-    a point of several seconds has the median of their p50 and the worst of their p99.
+    `answered` and `failed` are rates per second. Latencies are None if no request succeeded. An interval of several
+    seconds has the median of their p50 values and the maximum of their p99 values.
     """
 
     at: float
@@ -38,9 +38,9 @@ class Point:
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """A probe's report with its beginning and end in epoch seconds.
+    """A probe report with its start and end in epoch seconds.
 
-    `share` is the part of the change that it saw (0 to 1), None when the change has no step.
+    `share` is the fraction of the change that it covered; None if the change has no steps.
     """
 
     report: ProbeReport
@@ -50,34 +50,32 @@ class Measured:
 
     @property
     def during(self) -> Figures:
-        """The requests that were due while the change ran; all, where no such phase was marked."""
+        """Statistics for the requests scheduled during the change; for all requests if that phase is not marked."""
         return self.report.phases.get(DURING, self.report.total)
 
     @property
     def before(self) -> Figures | None:
-        """The requests before the change, to compare with."""
+        """Statistics for the requests before the change, as a baseline."""
         return self.report.phases.get(BEFORE)
 
     @property
     def failed_outside(self) -> int:
-        """Failed requests that were due before or after the change."""
+        """The number of failed requests before or after the change."""
         return self.report.total.failures - self.during.failures
 
     @property
     def whole(self) -> bool:
-        """Whether the probe saw the change from its first step to its last."""
+        """Whether the probe covered the change from its first step to its last."""
         return self.share is None or self.share >= 1
 
 
 def measure(report: ProbeReport, window: tuple[float, float] | None) -> Measured:
-    """Put a probe's report on the journal's clock.
-
-    Args:
-        window: from the first step to the end of the last, in epoch seconds.
-    """
+    """Align a probe report with ``window``, the start and end of the change's steps in epoch seconds."""
     started = datetime.fromisoformat(report.started)
-    began = (started if started.tzinfo else started.replace(tzinfo=UTC)).timestamp()
-    return Measured(report, began, began + report.seconds, _share(began, began + report.seconds, window))
+    start_time = (started if started.tzinfo else started.replace(tzinfo=UTC)).timestamp()
+    return Measured(
+        report, start_time, start_time + report.seconds, _share(start_time, start_time + report.seconds, window)
+    )
 
 
 def _share(began: float, ended: float, window: tuple[float, float] | None) -> float | None:
@@ -91,12 +89,12 @@ def _share(began: float, ended: float, window: tuple[float, float] | None) -> fl
 
 
 def answered(figures: Figures) -> int:
-    """How many requests have a latency. Losses that show only afterwards count as failures and as answers."""
+    """Return the number of successful requests. A loss that is detected afterwards counts as a failure."""
     return max(0, figures.requests - figures.failures)
 
 
 def points(measured: Measured, most: int = 900) -> tuple[Point, ...]:
-    """The timeline as at most about `most` points, each of the same whole number of seconds."""
+    """Group the timeline into at most about `max_points` intervals of equal, whole seconds."""
     width = max(1, math.ceil(measured.report.seconds / most))
     bins: dict[int, list[Second]] = {}
     for second in measured.report.timeline:
@@ -107,18 +105,18 @@ def points(measured: Measured, most: int = 900) -> tuple[Point, ...]:
 def _point(measured: Measured, since: int, width: int, seconds: Sequence[Second]) -> Point:
     requests = sum(second.requests for second in seconds)
     failures = sum(second.failures for second in seconds)
-    heard = [second for second in seconds if second.requests > second.failures]
-    medians = sorted(second.p50_ms for second in heard)
-    lasted = min(float(width), measured.report.seconds - since)
-    # The load may end in the middle of a second; what was due in the rest of it would look like an outage.
-    told = lasted >= _LEAST_PART_OF_A_SECOND
+    with_responses = [second for second in seconds if second.requests > second.failures]
+    medians = sorted(second.p50_ms for second in with_responses)
+    length = min(float(width), measured.report.seconds - since)
+    # The load may end partway through a second; a rate for that fraction could look like an outage.
+    has_rate = length >= _LEAST_PART_OF_A_SECOND
     return Point(
         at=measured.began + since,
-        seconds=max(lasted, 0.0),
+        seconds=max(length, 0.0),
         requests=requests,
         failures=failures,
-        answered=(requests - failures) / lasted if told else None,
-        failed=failures / lasted if told else None,
+        answered=(requests - failures) / length if has_rate else None,
+        failed=failures / length if has_rate else None,
         p50_ms=medians[len(medians) // 2] if medians else None,
-        p99_ms=max((second.p99_ms for second in heard), default=None),
+        p99_ms=max((second.p99_ms for second in with_responses), default=None),
     )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The report as one HTML page that loads nothing."""
+"""Render the report as a self-contained HTML page."""
 
 from __future__ import annotations
 
@@ -12,19 +12,20 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from trivet.changes.report import chart, formatting, tables
 from trivet.changes.report.change import Change, Ending
 from trivet.changes.report.measured import Measured
+from trivet.model.labels import label
 from trivet.version import trivet_version
 
 
 def render(change: Change, measured: Measured | None) -> str:
-    """The page. All that comes from a journal or a probe is escaped."""
+    """Return the HTML page. All text from the journal or the probe is escaped."""
     return _templates().get_template("page.html.j2").render(_values(change, measured))
 
 
 def render_chart(change: Change, now: float | None = None) -> str:
-    """The page's chart of steps with its legend, for another page that has :func:`styles`.
+    """Return the step chart and its legend, for embedding in a page that includes :func:`styles`.
 
     Args:
-        now: of a change that runs: the steps that began last are drawn up to this moment, and not as cut off.
+        now: For a running change, draw the latest steps up to this time instead of as interrupted.
     """
     if now is not None:
         last = max(item.began for item in change.attempts)
@@ -41,7 +42,7 @@ def render_chart(change: Change, now: float | None = None) -> str:
 
 
 def styles() -> str:
-    """The page's style sheet."""
+    """Return the report's style sheet."""
     return _templates().get_template("style.css").render()
 
 
@@ -56,7 +57,8 @@ def _templates() -> Environment:
         keep_trailing_newline=True,
     )
     functions = (
-        formatting.clock, formatting.count, formatting.date_and_time, formatting.duration, formatting.latency, tables.duration_of_gap
+        formatting.clock, formatting.count, formatting.date_and_time, formatting.duration, formatting.latency,
+        tables.duration_of_gap, label,
     )  # fmt: skip
     environment.filters.update({function.__name__: function for function in functions})
     return environment
@@ -64,7 +66,7 @@ def _templates() -> Environment:
 
 def _values(change: Change, measured: Measured | None) -> dict[str, Any]:
     names, rows = tables.differences(change)
-    drawn = chart.draw(change, measured)
+    drawing = chart.draw(change, measured)
     return {
         "change": change,
         "measured": measured,
@@ -72,16 +74,16 @@ def _values(change: Change, measured: Measured | None) -> dict[str, Any]:
         "answer": formatting.answer(change, measured),
         "coverage": formatting.coverage(measured) if measured else None,
         "tiles": tables.tiles(change, measured),
-        "chart": drawn,
-        "readouts": [[readout.x, readout.text] for readout in drawn.curves.readouts] if drawn.curves else [],
+        "chart": drawing,
+        "readouts": [[readout.x, readout.text] for readout in drawing.curves.readouts] if drawing.curves else [],
         "layout": chart,
         "step_rows": tables.step_rows(change) if change.attempts else (),
-        "verdicts": {"Before": tables.verdict_table(change.before), "After": tables.verdict_table(change.after)},
+        "health_tables": {"Before": tables.verdict_table(change.before), "After": tables.verdict_table(change.after)},
         "difference_names": names,
         "difference_rows": rows,
         "kinds": tables.figures_rows(dict(sorted(measured.report.kinds.items()))) if measured else (),
         "phases": tables.figures_rows(measured.report.phases) if measured else (),
         "total": tables.figures_rows({"all": measured.report.total}) if measured else (),
-        "reservations": tables.reservations(change, measured),
+        "limitations": tables.reservations(change, measured),
         "version": trivet_version(),
     }

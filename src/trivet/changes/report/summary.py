@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The figures of a change that are kept as a result: few, flat, with their unit in the key. Pure."""
+"""Summarize a change as a few flat statistics for the stored results. Keys include their unit."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from trivet.probe.report import ProbeReport
 
 
 def figures_of(change: Change, probe: ProbeReport) -> dict[str, Any]:
-    """The figures of a change with the probe beside it."""
+    """Return the statistics of a change and of the probe that ran during it."""
     seconds = {node: _seconds(change, node) for node in change.node_names}
     return {
         "change": change.kind,
@@ -25,8 +25,8 @@ def figures_of(change: Change, probe: ProbeReport) -> dict[str, Any]:
 
 
 def customers(probe: ProbeReport) -> dict[str, Any]:
-    """What customers saw."""
-    figures: dict[str, Any] = {
+    """Return the statistics that the probe's clients observed."""
+    stats: dict[str, Any] = {
         "rate_per_second": probe.rate,
         "requests": probe.total.requests,
         "failed": probe.total.failures,
@@ -34,15 +34,15 @@ def customers(probe: ProbeReport) -> dict[str, Any]:
         "longest_gap_seconds": probe.longest_gap.seconds,
     }
     if probe.orders is not None:
-        figures["orders_acknowledged"] = probe.orders.acknowledged
-        figures["orders_found"] = probe.orders.found
-        figures["orders_verified"] = probe.orders.verified
-    for phase, found in probe.phases.items():
-        if found.requests:
-            figures[f"p50_{phase}_ms"] = round(found.latency_ms.p50, 1)
-            figures[f"p99_{phase}_ms"] = round(found.latency_ms.p99, 1)
+        stats["orders_acknowledged"] = probe.orders.acknowledged
+        stats["orders_found"] = probe.orders.found
+        stats["orders_verified"] = probe.orders.verified
+    for phase, phase_stats in probe.phases.items():
+        if phase_stats.requests:
+            stats[f"p50_{phase}_ms"] = round(phase_stats.latency_ms.p50, 1)
+            stats[f"p99_{phase}_ms"] = round(phase_stats.latency_ms.p99, 1)
     during = probe.phases.get("during", probe.total)
-    return {**figures, "longest_ms": round(during.latency_ms.maximum, 1)}
+    return {**stats, "longest_ms": round(during.latency_ms.maximum, 1)}
 
 
 def _seconds(change: Change, node: str) -> dict[str, float]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The tables and tiles of a report, as rows of text. Pure."""
+"""Build the tables and tiles of a report."""
 
 from __future__ import annotations
 
@@ -21,11 +21,12 @@ from trivet.changes.report.formatting import (
     orders,
 )
 from trivet.changes.report.measured import Measured, answered
+from trivet.model.labels import label
 from trivet.node.health.findings import State
 from trivet.node.specs.registry import SERVICES
 from trivet.probe.report import Figures
 
-# A step is marked as slow when it took this much longer than expected, and so many seconds at least.
+# A step is slow if it exceeds its expected time by both this factor and this many seconds.
 _SLOW_FACTOR = 1.5
 _SLOW_SECONDS = 5.0
 _SLOWER_P99 = 3.0
@@ -33,7 +34,7 @@ _SLOWER_P99 = 3.0
 
 @dataclass(frozen=True, slots=True)
 class Tile:
-    """A key figure; `tone` is empty when it is neither good nor bad."""
+    """A key statistic, with `told` as its caption; `tone` is empty if it is neither good nor bad."""
 
     label: str
     value: str
@@ -43,7 +44,7 @@ class Tile:
 
 @dataclass(frozen=True, slots=True)
 class Cell:
-    """Text of a table, with a tone and a second line."""
+    """A table cell, with `told` as an optional second line."""
 
     text: str
     tone: str = ""
@@ -52,7 +53,7 @@ class Cell:
 
 @dataclass(frozen=True, slots=True)
 class StepRow:
-    """A step: expected seconds, then a cell for each node."""
+    """A step with its expected duration and one cell per node."""
 
     step: str
     what: str
@@ -62,7 +63,7 @@ class StepRow:
 
 @dataclass(frozen=True, slots=True)
 class Difference:
-    """Something of a node before and after."""
+    """A node property before and after the change."""
 
     before: str
     after: str
@@ -74,7 +75,7 @@ class Difference:
 
     @property
     def text(self) -> str:
-        """The one that is known, where only one is; both when they differ."""
+        """Both values if they differ, otherwise the known one."""
         if self.changed:
             return f"{self.before} → {self.after}"
         return self.after if self.before == UNKNOWN else self.before
@@ -82,39 +83,41 @@ class Difference:
 
 @dataclass(frozen=True, slots=True)
 class DifferenceRow:
-    """One property of every node."""
+    """One property, for all nodes."""
 
     name: str
     cells: tuple[Difference, ...]
 
 
 def tiles(change: Change, measured: Measured | None) -> tuple[Tile, ...]:
-    """The key figures, those of the probe only where there was one."""
-    counted = (*_web_nodes(change), *_times(change))
+    """Return the key statistics, including the probe's if one ran."""
+    change_tiles = (*_web_nodes(change), *_times(change))
     if measured is None:
-        return (Tile("Availability", "not measured", "no probe ran beside this change", WARNING), *counted)
-    return (*_probe_tiles(measured), *counted)
+        return (Tile("Availability", "not measured", "no probe ran during this change", WARNING), *change_tiles)
+    return (*_probe_tiles(measured), *change_tiles)
 
 
 def _web_nodes(change: Change) -> tuple[Tile, ...]:
     if change.web_nodes_before is None or change.web_nodes_after is None:
         return ()
-    told = "before → after" if change.outcome is Outcome.DONE else "before → planned"
-    return (Tile("Web nodes", f"{change.web_nodes_before} → {change.web_nodes_after}", told),)
+    caption = "before → after" if change.outcome is Outcome.DONE else "before → planned"
+    return (Tile("Web nodes", f"{change.web_nodes_before} → {change.web_nodes_after}", caption),)
 
 
 def _probe_tiles(measured: Measured) -> tuple[Tile, ...]:
     report, during = measured.report, measured.during
     gap = report.longest_gap
     failures = report.total.failures
-    failed_told = f"of {count(report.total.requests)} requests" if failures else "none of all requests"
+    failed_caption = f"of {count(report.total.requests)} requests" if failures else "no request failed"
     return (
-        Tile("Requests", count(report.total.requests), f"{count(during.requests)} of them while the change ran"),
-        Tile("Failed", count(failures), failed_told, BAD if failures else GOOD if report.total.requests else WARNING),
+        Tile("Requests", count(report.total.requests), f"{count(during.requests)} of them during the change"),
+        Tile(
+            "Failed", count(failures), failed_caption, BAD if failures else GOOD if report.total.requests else WARNING
+        ),
         Tile(
             "Longest gap",
             duration_of_gap(gap.seconds),
-            f"without an answer, at {clock(measured.began + gap.since)} UTC",
+            f"without a response, at {clock(measured.began + gap.since)} UTC",
         ),
         *_latency_tiles(measured),
         *_order_tiles(measured),
@@ -122,13 +125,15 @@ def _probe_tiles(measured: Measured) -> tuple[Tile, ...]:
 
 
 def _order_tiles(measured: Measured) -> tuple[Tile, ...]:
-    """Nothing where the contract has nothing that is looked up afterwards."""
-    found, name = measured.report.orders, measured.report.contract.orders
-    if found is None or name is None:
+    """Return the tile for verified orders, if the workload creates any."""
+    order_result, name = measured.report.orders, measured.report.contract.orders
+    if order_result is None or name is None:
         return ()
-    tone, told = orders(found)
-    value = f"{count(found.found)} of {count(found.acknowledged)}" if found.acknowledged else UNKNOWN
-    return (Tile(f"{name.capitalize()} found", value, told, tone),)
+    tone, caption = orders(order_result)
+    value = (
+        f"{count(order_result.found)} of {count(order_result.acknowledged)}" if order_result.acknowledged else UNKNOWN
+    )
+    return (Tile(f"{name.capitalize()} found", value, caption, tone),)
 
 
 def _latency_tiles(measured: Measured) -> tuple[Tile, ...]:
@@ -136,14 +141,14 @@ def _latency_tiles(measured: Measured) -> tuple[Tile, ...]:
     if before is None or before is during or not answered(before):
         values = [_percentile(during, name) for name in ("p50", "p99")]
         return tuple(Tile(name, latency(value), "") for name, value in zip(("p50", "p99"), values, strict=True))
-    found = []
+    latency_tiles = []
     for name in ("p50", "p99"):
         earlier, later = _percentile(before, name), _percentile(during, name)
         factor = later / earlier if earlier and later else None
         slower = name == "p99" and factor is not None and factor > _SLOWER_P99
-        told = "before → during" + (f", {factor:.1f} times" if factor is not None else "")
-        found.append(Tile(name, f"{latency(earlier)} → {latency(later)}", told, WARNING if slower else ""))
-    return tuple(found)
+        caption = "before → during" + (f", {factor:.1f} times" if factor is not None else "")
+        latency_tiles.append(Tile(name, f"{latency(earlier)} → {latency(later)}", caption, WARNING if slower else ""))
+    return tuple(latency_tiles)
 
 
 def _percentile(figures: Figures, name: str) -> float | None:
@@ -152,56 +157,56 @@ def _percentile(figures: Figures, name: str) -> float | None:
 
 def _times(change: Change) -> tuple[Tile, ...]:
     seconds = {name: total for name in change.node_names if (total := node_seconds(change, name)) is not None}
-    told = " · ".join(f"{name} {in_seconds(total)}" for name, total in seconds.items())
-    # Web nodes go through each step together: none has a time of its own.
+    caption = " · ".join(f"{name} {in_seconds(total)}" for name, total in seconds.items())
+    # Web nodes go through each step together, so there are no per-node times.
     if not seconds or change.web_nodes_after is not None:
-        return (Tile("In all", duration(change.seconds), ""),)
+        return (Tile("Total time", duration(change.seconds), ""),)
     low, high = min(seconds.values()), max(seconds.values())
     spread = in_seconds(high) if in_seconds(low) == in_seconds(high) else f"{in_seconds(low)[:-2]} – {in_seconds(high)}"
-    return Tile("In all", duration(change.seconds), "from plan to end"), Tile("Each node", spread, told)
+    return Tile("Total time", duration(change.seconds), "from plan to end"), Tile("Per node", spread, caption)
 
 
 def duration_of_gap(seconds: float) -> str:
-    """Seconds of a gap: most are far below one."""
+    """Format the length of a gap, in milliseconds if it is below one second."""
     return f"{seconds * 1000:.0f} ms" if seconds < 0.9995 else duration(seconds)
 
 
 def node_seconds(change: Change, node: str, step: str | None = None) -> float | None:
-    """Seconds that a node's attempts took, at one step or in all; None when none has an end."""
-    taken = [item.seconds for item in change.of(node, step) if item.seconds is not None]
-    return sum(taken) if taken else None
+    """Return the total time of a node's attempts, optionally for one step; None if none has ended."""
+    durations = [item.seconds for item in change.of(node, step) if item.seconds is not None]
+    return sum(durations) if durations else None
 
 
 def step_rows(change: Change) -> tuple[StepRow, ...]:
-    """Seconds of each step on each node, and their sums in the last row."""
+    """Return a row of per-node times for each step, followed by a row of totals."""
     planned = {step.step: step for step in change.steps}
     rows = []
     for step in change.step_names:
         expected = planned[step].expected_seconds if step in planned else None
         cells = tuple(_step_cell(change.of(name, step), expected) for name in change.node_names)
-        what = planned[step].what if step in planned else ""
-        rows.append(StepRow(step, what, "" if expected is None else in_seconds(expected), cells))
+        description = planned[step].what if step in planned else ""
+        rows.append(StepRow(label(step), description, "" if expected is None else in_seconds(expected), cells))
     expected_nodes = {node.name: node.expected_seconds for node in change.nodes}
     sums = []
     for name in change.node_names:
         total, expected = node_seconds(change, name), expected_nodes.get(name)
-        told = "" if expected is None else f"expected {in_seconds(expected)}"
-        sums.append(Cell(in_seconds(total), WARNING if _slow(total, expected) else "", told))
+        caption = "" if expected is None else f"expected {in_seconds(expected)}"
+        sums.append(Cell(in_seconds(total), WARNING if _slow(total, expected) else "", caption))
     return (*rows, StepRow("node", "", "", tuple(sums)))
 
 
 def _step_cell(attempts: tuple[Attempt, ...], expected: float | None) -> Cell:
     if not attempts:
         return Cell(UNKNOWN)
-    taken = [item.seconds for item in attempts if item.seconds is not None]
-    text = in_seconds(sum(taken)) if taken else ""
-    told = [f"{len(attempts)} attempts"] if len(attempts) > 1 else []
-    told += [item.ending.value for item in attempts if item.ending is not Ending.DONE]
+    durations = [item.seconds for item in attempts if item.seconds is not None]
+    text = in_seconds(sum(durations)) if durations else ""
+    details = [f"{len(attempts)} attempts"] if len(attempts) > 1 else []
+    details += [label(item.ending.value) for item in attempts if item.ending is not Ending.DONE]
     last = attempts[-1].ending
     tone = BAD if last is Ending.FAILED else WARNING if last is Ending.CUT_OFF else ""
-    if not tone and (len(told) > 1 or _slow(sum(taken) if taken else None, expected)):
+    if not tone and (len(details) > 1 or _slow(sum(durations) if durations else None, expected)):
         tone = WARNING
-    return Cell(text, tone, ", ".join(told))
+    return Cell(text, tone, ", ".join(details))
 
 
 def _slow(seconds: float | None, expected: float | None) -> bool:
@@ -211,7 +216,7 @@ def _slow(seconds: float | None, expected: float | None) -> bool:
 
 
 def differences(change: Change) -> tuple[tuple[str, ...], tuple[DifferenceRow, ...]]:
-    """The names of the nodes, and every property of them before and after; no rows without a snapshot."""
+    """Return the node names and one before/after row per property; no rows without a snapshot."""
     before = change.before.nodes if change.before else {}
     after = change.after.nodes if change.after else {}
     names = tuple(dict.fromkeys((*before, *after)))
@@ -223,8 +228,8 @@ def differences(change: Change) -> tuple[tuple[str, ...], tuple[DifferenceRow, .
         **{name: _version(name) for name in versions},
     }
     rows = tuple(
-        DifferenceRow(title, tuple(_difference(before.get(name), after.get(name), of) for name in names))
-        for title, of in properties.items()
+        DifferenceRow(title, tuple(_difference(before.get(name), after.get(name), value_of) for name in names))
+        for title, value_of in properties.items()
     )
     if change.before and change.after and change.web_nodes_after is not None:
         rows = (DifferenceRow("member", tuple(_member(name in before, name in after) for name in names)), *rows)
@@ -232,7 +237,7 @@ def differences(change: Change) -> tuple[tuple[str, ...], tuple[DifferenceRow, .
 
 
 def _member(before: bool, after: bool) -> Difference:
-    """Whether a node was there: web nodes come and go, and what is known of one that went must not look present."""
+    """Return whether a node was a member before and after, so that a removed web node does not appear present."""
     return Difference("yes" if before else "no", "yes" if after else "no")
 
 
@@ -247,7 +252,7 @@ def _difference(before: NodeFacts | None, after: NodeFacts | None, of: Callable[
 
 @dataclass(frozen=True, slots=True)
 class VerdictTable:
-    """A verdict: its state, a row of states for each service (by column), and what was found wrong."""
+    """A health report: overall state, one row of per-node states for each service, and the findings."""
 
     state: str
     at: str
@@ -258,14 +263,14 @@ class VerdictTable:
 
 
 def verdict_table(snapshot: Snapshot | None) -> VerdictTable | None:
-    """The verdict of a snapshot as a grid of services by nodes."""
+    """Arrange a snapshot's findings as a table of services by nodes."""
     if snapshot is None:
         return None
     findings = snapshot.findings
-    found = {item.service for item in findings}
-    services = [*(name for name in SERVICES if name in found), *sorted(found - set(SERVICES))]
-    named = dict.fromkeys(item.node for item in findings if item.node is not None)
-    nodes = tuple(dict.fromkeys((*snapshot.nodes, *named)))
+    reported = {item.service for item in findings}
+    services = [*(name for name in SERVICES if name in reported), *sorted(reported - set(SERVICES))]
+    finding_nodes = dict.fromkeys(item.node for item in findings if item.node is not None)
+    nodes = tuple(dict.fromkeys((*snapshot.nodes, *finding_nodes)))
     cluster = any(item.node is None for item in findings)
     columns: tuple[str | None, ...] = (*nodes, None) if cluster else nodes
     rows = tuple((service, tuple(_state_of(findings, service, node) for node in columns)) for service in services)
@@ -280,7 +285,7 @@ def verdict_table(snapshot: Snapshot | None) -> VerdictTable | None:
 
 
 def _state_of(findings: tuple[FoundState, ...], service: str, node: str | None) -> str:
-    """The worst state that was found; nothing where nothing was written down."""
+    """Return the worst recorded state of a service on a node; empty if there is none."""
     states = [item.state for item in findings if item.service == service and item.node == node]
     return max(states, key=_severity, default="")
 
@@ -291,50 +296,51 @@ def _severity(state: str) -> int:
 
 
 def figures_rows(groups: Mapping[str, Figures]) -> tuple[tuple[str, ...], ...]:
-    """Requests, failures and latencies by group."""
+    """Return a row of request, failure and latency statistics for each group."""
     rows = []
-    for name, figures in groups.items():
-        times = figures.latency_ms
+    for name, stats in groups.items():
+        times = stats.latency_ms
         values = (times.p50, times.p90, times.p99, times.maximum)
-        shown = [latency(value if answered(figures) else None) for value in values]
-        rows.append((name, count(figures.requests), count(figures.failures), *shown))
+        shown = [latency(value if answered(stats) else None) for value in values]
+        rows.append((name, count(stats.requests), count(stats.failures), *shown))
     return tuple(rows)
 
 
 def reservations(change: Change, measured: Measured | None) -> tuple[str, ...]:
-    """What the reader must not conclude, most important first."""
+    """Return the limitations of the measurement, most important first."""
     if measured is None:
         return (
-            "No probe ran beside this change. Nothing here says whether customers saw errors or waited: "
-            "the verdicts tell how the services stood before and after, not in between.",
+            "No probe ran during this change, so it is unknown whether clients saw errors or delays. "
+            "The health reports show the services only before and after the change.",
         )
     report = measured.report
-    told = [coverage(measured)]
+    notes = [coverage(measured)]
     if report.unfinished:
-        told.append(f"The run was interrupted: {count(report.unfinished)} requests were in flight and are not counted.")
-    found, name = report.orders, report.contract.orders
-    if found and found.acknowledged and not found.verified:
-        told.append(f"Not every node could be asked for the acknowledged {name}.")
-    if found and found.unacknowledged:
-        told.append(
-            f"{count(found.unacknowledged)} {name} were sent and never acknowledged: "
+        notes.append(
+            f"The run was interrupted: {count(report.unfinished)} requests were in flight and are not counted."
+        )
+    order_result, name = report.orders, report.contract.orders
+    if order_result and order_result.acknowledged and not order_result.verified:
+        notes.append(f"The acknowledged {name} could not be verified on every node.")
+    if order_result and order_result.unacknowledged:
+        notes.append(
+            f"{count(order_result.unacknowledged)} {name} were sent but never acknowledged: "
             "the application may or may not have them."
         )
     if not report.contract.writes:
-        told.append(
-            f"The contract {report.contract.name} reads only: whether anything could be written, or was lost, "
-            "was not tried."
+        notes.append(
+            f"The workload {report.contract.name} is read-only, so it does not show whether writes failed or were lost."
         )
-    told.append(
-        f"The probe itself began a request up to {latency(report.own_lag_ms)} late: "
-        "latencies below that say more about its own machine than about the application."
+    notes.append(
+        f"The probe started requests up to {latency(report.own_lag_ms)} late, "
+        "so lower latencies reflect the probe's machine more than the application."
     )
-    told.append(
+    notes.append(
         f"At {report.rate:g} requests per second an interruption shorter than {latency(1000 / report.rate)} can fall "
         "between two requests."
     )
-    told.append(
-        "The probe asked from one place in the network, with its own mix of requests; paths through other networks, "
-        "other pages and other software of the application were not tried."
+    notes.append(
+        "The probe ran from one network location with a fixed mix of requests. Other network paths, "
+        "pages and parts of the application were not tested."
     )
-    return tuple(item for item in told if item)
+    return tuple(item for item in notes if item)

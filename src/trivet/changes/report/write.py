@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the two files of a report."""
+"""Write the HTML and JSON files of a report."""
 
 from __future__ import annotations
 
@@ -24,25 +24,25 @@ from trivet.results import ResultKind, leave
 
 @dataclass(frozen=True, slots=True)
 class ReportFiles:
-    """Where the report of a change is."""
+    """The paths of a change's report."""
 
     html: Path
     json: Path
 
 
 def write_report(lines: Sequence[Mapping[str, Any]], folder: Path, *, probe: ProbeReport | None) -> ReportFiles:
-    """Write the report of a change as HTML and JSON, both named after environment, time and kind of the change.
+    """Write the report of a change as HTML and JSON, named after its environment, start time and kind.
 
-    Written again for the same journal, as after a resumption, it replaces the earlier one. With a probe beside it, the
-    change's figures are left as a result, too.
+    A later report for the same journal, such as after a resume, replaces the earlier one. If a probe ran, the change's
+    statistics are also stored as a result.
 
     Args:
-        lines: the journal, in its order; it may end anywhere.
-        folder: made when it is not there.
-        probe: what the load beside the change found; None when availability was not measured.
+        lines: The journal entries in order; may be incomplete.
+        folder: Output directory; created if missing.
+        probe: None if availability was not measured.
 
     Raises:
-        TrivetError: when the files cannot be written.
+        TrivetError: The files cannot be written.
     """
     change = read_change(lines)
     measured = measure(probe, change.window) if probe else None
@@ -57,18 +57,18 @@ def write_report(lines: Sequence[Mapping[str, Any]], folder: Path, *, probe: Pro
         if probe:
             leave(ResultKind.CHANGE, figures_of(change, probe))
     except OSError as error:
-        raise TrivetError(f"the report of the change cannot be written: {error}", f"ls -ld {folder}") from error
+        raise TrivetError(f"cannot write the change report: {error}", f"ls -ld {folder}") from error
     return files
 
 
 def _name(change: Change) -> str:
-    began = datetime.fromtimestamp(change.began or 0.0, UTC)
-    parts = (change.environment or "environment", f"{began:%Y%m%d-%H%M%S}", change.kind or "change")
-    # The names come from a file: they must not lead out of the folder.
+    started = datetime.fromtimestamp(change.began or 0.0, UTC)
+    parts = (change.environment or "environment", f"{started:%Y%m%d-%H%M%S}", change.kind or "change")
+    # The parts come from the journal, so strip anything that could escape the directory.
     return re.sub(r"[^A-Za-z0-9_-]+", "-", "-".join(parts)).strip("-")[:120]
 
 
 def _replace(path: Path, text: str) -> None:
-    """Whole or not at all: nobody is to send half a report."""
-    # What a service or a request said may hold surrogates, which UTF-8 cannot.
+    """Write a file atomically."""
+    # Service and request output may contain surrogates, which UTF-8 cannot encode.
     replace_file(path, text.encode(errors="backslashreplace"))

@@ -1,4 +1,4 @@
-// Shows what was measured where the pointer is. The page is whole without it.
+// Show the measurements under the pointer. The page also works without this script.
 (function () {
   var chart = document.getElementById("chart");
   var pointer = document.getElementById("pointer");
