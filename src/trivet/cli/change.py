@@ -43,6 +43,8 @@ def upscale(
     The size may also be smaller. A failed readiness check halts the rollout: see `trivet rollout`. Press Ctrl-C once to
     stop at the next safe point, or twice to stop after the current step.
 
+    `trivet upscale` and `trivet node resize` are the same command.
+
     Example: trivet upscale production --size 12 --plan
     """
     environment = Environment.load(env)

@@ -88,7 +88,7 @@ def show_cleaned(output: Output, cleaned: Cleaned) -> None:
     for outcome, flags in (
         ("removed", cleaned.removed),
         ("ends automatically", cleaned.ending),
-        ("not removed", cleaned.left),
+        ("still set", cleaned.left),
     ):
         for flag in flags:
             until = f" at {_moment(flag.expires)} UTC" if flag.ending else ""

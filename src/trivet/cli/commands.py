@@ -8,6 +8,7 @@ import importlib
 import inspect
 import re
 from collections.abc import Callable, Mapping
+from functools import cache
 from pathlib import Path
 from types import MappingProxyType
 from typing import Any, NamedTuple
@@ -16,7 +17,6 @@ import typer
 from typer.core import TyperCommand
 
 from trivet.cli.parsing import PlainCommand, PlainGroup
-from trivet.model.deprecated_commands import DEPRECATED_COMMANDS
 
 SETUP = "Setup"
 DEPLOYMENT = "Deployment"
@@ -131,13 +131,20 @@ def _alias(deprecated: str, current: str) -> tuple[str, Command]:
     return name, Command(None, subcommands={subcommand: target}) if subcommand else Command(None, target)
 
 
-# A deprecated subcommand of a group that still exists is registered in the group's module.
-COMMANDS |= dict(_alias(old, new) for old, new in DEPRECATED_COMMANDS.items() if old.split()[0] not in COMMANDS)
+@cache
+def all_commands() -> dict[str, Command]:
+    """Return the commands, including the hidden aliases for deprecated spellings."""
+    # Imported here because the top-level help does not need the model package, which is slow to load.
+    from trivet.model.deprecated_commands import DEPRECATED_COMMANDS
+
+    # A deprecated subcommand of a group that still exists is registered in the group's module.
+    aliases = (_alias(old, new) for old, new in DEPRECATED_COMMANDS.items() if old.split()[0] not in COMMANDS)
+    return COMMANDS | dict(aliases)
 
 
 def add(app: typer.Typer, name: str, subcommand: str | None = None) -> None:
     """Import a command and register it. If ``subcommand`` is in the table, its siblings are not imported."""
-    command = COMMANDS[name]
+    command = all_commands()[name]
     target = _load(command.target) if command.target else typer.Typer(help=command.summary, no_args_is_help=True)
     for listed, function in command.subcommands.items():
         requested = subcommand == listed or subcommand not in command.subcommands
@@ -179,7 +186,7 @@ def _load(target: str) -> Any:
 
 
 def _register(app: typer.Typer, name: str, target: typer.Typer | Callable[..., object]) -> None:
-    panel = COMMANDS[name].panel
+    panel = COMMANDS[name].panel if name in COMMANDS else None
     if isinstance(target, typer.Typer):
         app.add_typer(_with_plain_help(target), name=name, cls=PlainGroup, hidden=not panel, rich_help_panel=panel)
     else:

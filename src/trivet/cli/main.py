@@ -15,7 +15,7 @@ from typing import Annotated
 
 import typer
 
-from trivet.cli.commands import COMMANDS, add, add_summary
+from trivet.cli.commands import COMMANDS, add, add_summary, all_commands
 from trivet.cli.output import Terminal
 from trivet.cli.parsing import PlainGroup
 from trivet.errors import TrivetError
@@ -59,12 +59,14 @@ def application(words: Sequence[str] | None = None) -> typer.Typer:
         context_settings={"help_option_names": ["-h", "--help"]},
         help=HELP,
     )
-    if words and words[0] in COMMANDS:
+    if words is not None and set(words) <= {"-h", "--help", "--version"}:
+        for name in COMMANDS:
+            add_summary(app, name)
+    elif words and words[0] in all_commands():
         add(app, *words[:2])
-        return app
-    summaries_only = words is not None and set(words) <= {"-h", "--help", "--version"}
-    for name in COMMANDS:
-        (add_summary if summaries_only else add)(app, name)
+    else:
+        for name in all_commands():
+            add(app, name)
     return app
 
 
