@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a person types for the environment of a branch, on the grid machine and on the controller."""
+"""Resolving branch names on the grid machine and on the controller."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from trivet.push.settings import read_settings
 
 @pytest.fixture
 def grid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Integration:
-    """A grid machine with a project that goes to ``production``."""
+    """Return a grid machine with a project that deploys to ``production``."""
     file = tmp_path / "projects.json"
     shop = {"branches": {"production": "production"}, "pushers": ["anna"], "integration": True}
     file.write_text(json.dumps({"queue_seconds": 1, "projects": {"shop": shop}}))
@@ -28,7 +28,7 @@ def grid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Integration:
     return Integration(tmp_path / "environments")
 
 
-def test_a_branch_is_named_by_project_environment_or_host(grid: Integration) -> None:
+def test_resolves_a_branch_by_project_environment_or_id(grid: Integration) -> None:
     made = grid.registry.new("shop", "feature/x", "shops.example", None)
     for name in ("feature/x", "shop:feature/x", "production:feature/x", made.id, f"shop:{made.id}"):
         assert api.named(grid, name) == ("shop", "feature/x")
@@ -36,13 +36,13 @@ def test_a_branch_is_named_by_project_environment_or_host(grid: Integration) -> 
     assert api.is_branch(grid, made.id) and api.is_branch(grid, "shop:new") and not api.is_branch(grid, "production")
 
 
-def test_one_project_of_several_has_to_be_named(grid: Integration) -> None:
+def test_requires_a_project_if_there_are_several(grid: Integration) -> None:
     grid.registry.new("outlet", "main", "shops.example", None)
-    with pytest.raises(InputError, match="name the project; there is outlet, shop"):
+    with pytest.raises(InputError, match="specify a project; available: outlet, shop"):
         api.named(grid, "main")
 
 
-def test_the_controller_asks_the_grid_machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_controller_forwards_to_the_grid_machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     given = replace(environment(), grid=Node("grid", 0, "192.0.2.50"))
     monkeypatch.setattr(api, "FILE", tmp_path / "none")
     monkeypatch.setattr(api, "environments_directory", lambda: tmp_path)
@@ -59,5 +59,5 @@ def test_the_controller_asks_the_grid_machine(tmp_path: Path, monkeypatch: pytes
     command = api.passed_on("inventories/live:feature/x", "", words, terminal=False)
     assert command is not None and " TRIVET_PUSHER=administrator:ben@" in f" {command.words[-1]}"
     assert api.passed_on("feature/x", "", words, terminal=False) is None
-    # A project that is to be made here by a first push.
+    # A new project, which its first push will create on this machine.
     assert api.passed_on("main", "new", words, terminal=False) is None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who gives a build its variables: the environment that it is for, or the first one of the project."""
+"""A build gets the variables of its environment, or of the project's first environment."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ GIVEN = {
 }
 
 
-def test_a_build_gets_the_variables_of_builds_alone() -> None:
+def test_build_gets_only_build_variables() -> None:
     settings = build_settings(replace(environment(), variables=GIVEN), "shop")
     assert (settings.project, settings.variables, settings.secrets) == (
         "shop",
@@ -29,9 +29,7 @@ def test_a_build_gets_the_variables_of_builds_alone() -> None:
     )
 
 
-def test_a_branch_is_built_with_those_of_the_first_environment_that_is_there(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
+def test_branch_uses_the_first_available_environment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     def load(name: str) -> Environment:
         return replace(environment(), name=name, variables=GIVEN)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `trivet cache` refuses before it asks a node."""
+"""`trivet cache` validates its input before it contacts a node."""
 
 from __future__ import annotations
 
@@ -31,12 +31,12 @@ def no_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
         *({"urls": [url]} for url in NO_URLS),
     ],
 )
-def test_a_purge_must_be_clear(given: dict[str, Any]) -> None:
+def test_rejects_an_invalid_purge(given: dict[str, Any]) -> None:
     with pytest.raises(InputError) as raised:
         cache.purge_cache(replace(environment(), terms=terms_of({"cache_enabled": True})), **given)
     assert raised.value.next_command
 
 
-def test_without_a_cache_it_says_how_to_get_one() -> None:
+def test_fails_if_the_cache_is_disabled() -> None:
     with pytest.raises(InputError, match="no page cache"):
         cache.explain_page(environment(), "/")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet lock clean`` against made-up nodes: what is shown, refused, removed, and told of nodes that do not answer."""
+"""``trivet lock clean`` against fake nodes."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ LIMIT = flag("allocation", "primaries", scope="cluster")
 
 @dataclass
 class World:
-    """The flags of every node; a flag of the cluster is in ``cluster`` and seen on all of them."""
+    """The flags of every node. Those in ``cluster`` are visible on all nodes."""
 
     nodes: dict[str, list[dict[str, Any]]] = field(default_factory=dict)
     cluster: list[dict[str, Any]] = field(default_factory=list)
@@ -111,14 +111,14 @@ def world(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> World:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     made = World()
     monkeypatch.setattr(FakeNodes, "world", made, raising=False)
-    # The package has the function of that name in the module's place.
+    # In the package, the function of the same name shadows the module.
     monkeypatch.setattr(importlib.import_module("trivet.operations.clean"), "Nodes", FakeNodes)
     monkeypatch.setattr("trivet.api.load_environment", lambda _env: ENVIRONMENT)
     return made
 
 
 def run(*words: str, answer: str | None = None) -> tuple[int, str]:
-    """Exit code as the shell sees it, and the output."""
+    """Run the command, and return its exit code and output."""
     result = CliRunner().invoke(app, ["clean", "test", *words], input=answer)
     if isinstance(result.exception, TrivetError):
         return result.exception.exit_code, result.output + result.exception.message
@@ -130,14 +130,14 @@ def cleared(world: World) -> list[str]:
     return [entry[0] for entry in world.done if entry[1:] == ("flags", "clear")]
 
 
-def test_nothing_left_behind_is_exit_code_0(world: World) -> None:
+def test_exits_with_0_without_flags(world: World) -> None:
     for words in ((), ("--plan",), ("--yes",)):
         code, output = run(*words)
-        assert code == 0 and "nothing is left behind" in output
+        assert code == 0 and "no stale flags" in output
     assert world.done == []
 
 
-def test_a_plan_shows_and_touches_nothing(world: World) -> None:
+def test_plan_lists_flags_and_changes_nothing(world: World) -> None:
     world.nodes["node-2"] = [flag()]
     code, output = run("--plan")
     assert code == 1
@@ -145,7 +145,7 @@ def test_a_plan_shows_and_touches_nothing(world: World) -> None:
     assert world.done == []
 
 
-def test_flags_are_removed_under_the_lease_and_looked_at_again(world: World) -> None:
+def test_removes_flags_under_the_lease_and_lists_them_again(world: World) -> None:
     world.nodes = {"node-1": [flag()], "node-3": [flag("unit", "mariadb", "two")]}
     world.cluster = [dict(LIMIT)]
     code, output = run("--yes")
@@ -159,7 +159,7 @@ def test_flags_are_removed_under_the_lease_and_looked_at_again(world: World) -> 
     assert run("--yes")[0] == 0
 
 
-def test_a_no_touches_nothing(world: World) -> None:
+def test_declining_the_prompt_changes_nothing(world: World) -> None:
     world.nodes["node-1"] = [flag()]
     assert run(answer="n\n")[0] == 1
     assert world.done == []
@@ -167,7 +167,7 @@ def test_a_no_touches_nothing(world: World) -> None:
     assert world.nodes["node-1"] == []
 
 
-def test_owner_and_expiry_select(world: World) -> None:
+def test_filters_by_owner_and_expiry(world: World) -> None:
     world.nodes["node-1"] = [
         flag(owner="one"),
         flag("unit", "mariadb", owner="two"),
@@ -179,20 +179,22 @@ def test_owner_and_expiry_select(world: World) -> None:
     assert [item["subject"] for item in world.nodes["node-1"]] == ["web"]
 
 
-@pytest.mark.parametrize(("owner", "words"), [("runner", "1 of the flags are its own"), ("else", "none of these")])
-def test_a_live_lease_refuses_with_who_since_when_and_what_for(world: World, owner: str, words: str) -> None:
+@pytest.mark.parametrize(
+    ("owner", "words"), [("runner", "it owns 1 of the flags"), ("else", "it owns none of the flags")]
+)
+def test_refuses_while_the_lease_is_held(world: World, owner: str, words: str) -> None:
     world.nodes["node-1"] = [flag(owner=owner)]
     world.lease = {"owner": "runner", "since_text": "noon", "purpose": "upscale to 12", "expires": 4e9}
     code, output = run("--yes")
     assert code == 2
-    for word in ("runner holds the lease since noon for: upscale to 12", words, "nothing was removed"):
+    for word in ("runner has held the lease since noon for: upscale to 12", words, "nothing was removed"):
         assert word in output
     assert world.done == [] and len(world.nodes["node-1"]) == 1
     world.nodes.clear()
     assert run("--yes")[0] == 0, "with nothing to remove there is nothing to refuse"
 
 
-def test_a_live_lease_names_the_next_command(world: World) -> None:
+def test_lease_error_has_a_next_command(world: World) -> None:
     world.nodes["node-1"] = [flag(owner="runner")]
     world.lease = {"owner": "runner", "since_text": "noon", "purpose": "upscale to 12", "expires": 4e9}
     result = CliRunner().invoke(app, ["clean", "test", "--yes"])
@@ -201,7 +203,7 @@ def test_a_live_lease_names_the_next_command(world: World) -> None:
 
 
 @pytest.mark.parametrize("state", ["running", "halted"])
-def test_an_interrupted_rotation_keeps_its_flags_unless_forced(world: World, state: str) -> None:
+def test_keeps_flags_of_an_interrupted_rollout_unless_forced(world: World, state: str) -> None:
     world.nodes["node-1"] = [flag(), flag("drain", "redis", "two")]
     world.journals = [{"id": "42", "owner": "one", "state": state, "change": {"kind": "resize"}}]
     result = CliRunner().invoke(app, ["clean", "test", "--yes"])
@@ -216,25 +218,25 @@ def test_an_interrupted_rotation_keeps_its_flags_unless_forced(world: World, sta
 
 
 @pytest.mark.parametrize("state", ["done", "aborted", "rolled back"])
-def test_a_rotation_that_has_ended_needs_nothing(world: World, state: str) -> None:
+def test_removes_flags_of_a_finished_rollout(world: World, state: str) -> None:
     world.nodes["node-1"] = [flag()]
     world.journals = [{"id": "42", "owner": "one", "state": state, "change": {"kind": "resize"}}]
     assert run("--yes")[0] == 0
 
 
-def test_a_node_that_does_not_answer_is_named_and_never_exit_code_0(world: World) -> None:
+def test_fails_and_names_an_unreachable_node(world: World) -> None:
     world.unreachable = {"node-3"}
     for words in ((), ("--plan",), ("--yes",)):
         code, output = run(*words)
-        assert code == 2 and "node-3: not reached: no route" in output
-        assert "nothing is left behind" not in output
+        assert code == 2 and "node-3: unreachable: no route" in output
+        assert "no stale flags" not in output
     world.nodes["node-1"] = [flag()]
     code, output = run("--yes")
     assert code == 2 and "removed: node-1" in output and "node-3" in output
     assert world.nodes["node-1"] == []
 
 
-def test_an_older_agent_and_an_unknown_kind_are_told(world: World) -> None:
+def test_reports_an_old_agent_and_an_unreadable_kind(world: World) -> None:
     world.old_agents = {"node-2"}
     world.unknown = {"allocation": "no search node answers"}
     code, output = run("--plan")
@@ -243,28 +245,28 @@ def test_an_older_agent_and_an_unknown_kind_are_told(world: World) -> None:
     assert "node-1 (allocation): no search node answers" in output
 
 
-def test_what_could_not_be_removed_is_still_there_and_an_error(world: World) -> None:
+def test_fails_if_a_flag_cannot_be_removed(world: World) -> None:
     world.nodes = {"node-1": [flag()], "node-2": [flag()]}
     world.failing = {"node-2"}
     code, output = run("--yes")
     assert code == 2
-    assert "removed: node-1" in output and "still there: node-2" in output and "node-2: cannot" in output
+    assert "removed: node-1" in output and "still set: node-2" in output and "node-2: cannot" in output
 
 
-def test_a_limit_of_the_cluster_is_removed_by_whichever_node_can(world: World) -> None:
+def test_removes_a_cluster_limit_through_any_node(world: World) -> None:
     world.cluster = [dict(LIMIT)]
     world.failing = {"node-1"}
     assert run("--yes")[0] == 0
     assert world.cluster == []
 
 
-def test_a_forward_that_must_not_cut_anybody_off_ends_by_itself(world: World) -> None:
+def test_lets_a_forward_with_connections_expire(world: World) -> None:
     world.nodes["node-1"] = [flag("forward", "192.0.2.21")]
     code, output = run("--yes")
-    assert code == 0 and "ends by itself at" in output and "removed" not in output
+    assert code == 0 and "ends automatically at" in output and "removed" not in output
 
 
-def test_json_shows_and_tells_and_asks_nobody(world: World) -> None:
+def test_json_prints_events_and_requires_yes(world: World) -> None:
     world.nodes["node-1"] = [flag()]
     code, output = run("--json")
     assert code == 2 and "--yes" in output

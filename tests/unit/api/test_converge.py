@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What converge refuses before it touches anything: nodes of another environment, secrets that are not here."""
+"""The checks that converge runs before it changes anything."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from trivet.machines.remote import RemoteResult
 from trivet.model import Environment, Node
 from trivet.node.specs.registry import terms_of
 
-# The package's name "converge" is the function.
+# In the package, the function `converge` shadows the module.
 converge_module = sys.modules["trivet.operations.converge"]
 
 NAMES = ("shop-1", "shop-2", "shop-3")
@@ -31,7 +31,7 @@ OURS: dict[str, Any] = {"environment": "shop", "search_engine": "opensearch"}
 
 
 class World:
-    """Nodes with what they know of themselves, and what was done."""
+    """Fake nodes with their identity files, and a record of the operations."""
 
     def __init__(self, folder: Path) -> None:
         self.environment = Environment(
@@ -61,7 +61,7 @@ class World:
         self.limits.append(limit)
         return PlaybookResult(changed=3)
 
-    # As Nodes:
+    # The interface of Nodes:
     def __enter__(self) -> World:
         return self
 
@@ -106,22 +106,22 @@ def with_secrets(world: World) -> None:
     path.write_text("---\n", encoding="utf-8")
 
 
-def test_bare_nodes_get_secrets_and_are_set_up(world: World) -> None:
+def test_generates_secrets_and_sets_up_bare_nodes(world: World) -> None:
     converge(world.environment)
     assert world.done == ["secrets", "playbook"]
     assert world.purposes == [("converge", "converge", False)]
     assert world.results == [{"changed": 3}]
 
 
-def test_what_is_known_to_go_wrong_is_told_before_anything_is_touched(world: World) -> None:
+def test_preflight_problem_stops_before_any_change(world: World) -> None:
     world.problems = (Problem("shop-2", "its clock is wrong", "timedatectl"),)
-    with pytest.raises(InputError, match="shop-2: its clock is wrong; nothing was touched"):
+    with pytest.raises(InputError, match="shop-2: its clock is wrong; nothing was changed"):
         converge(world.environment)
     assert world.done == []
 
 
-def test_a_part_of_the_nodes_can_be_converged_once_all_are_set_up(world: World) -> None:
-    with pytest.raises(InputError, match="first converge needs every node"):
+def test_limit_requires_a_previous_converge(world: World) -> None:
+    with pytest.raises(InputError, match="first converge must include every node"):
         converge(world.environment, limit=["shop-2"])
     with pytest.raises(InputError, match="no node 'shop-9'"):
         converge(world.environment, limit=["shop-9"])
@@ -131,8 +131,8 @@ def test_a_part_of_the_nodes_can_be_converged_once_all_are_set_up(world: World) 
     assert world.done == ["secrets", "playbook"] and world.limits == [("shop-2",)]
 
 
-def test_a_role_can_be_converged_alone_once_all_is_set_up(world: World) -> None:
-    with pytest.raises(InputError, match="first converge needs every node and role"):
+def test_tags_require_a_previous_converge(world: World) -> None:
+    with pytest.raises(InputError, match="first converge must include every node and role"):
         converge(world.environment, tags=["haproxy"])
     world.agents = 3
     converge(world.environment, tags=["haproxy", "nginx"])
@@ -143,21 +143,23 @@ def test_a_role_can_be_converged_alone_once_all_is_set_up(world: World) -> None:
 
 
 @pytest.mark.parametrize("tag", ["HAProxy", "php-fpm", "", "always", "nginx --check", "nginx,haproxy"])
-def test_a_tag_that_would_run_nothing_is_refused(world: World, tag: str) -> None:
+def test_rejects_an_unknown_tag(world: World, tag: str) -> None:
     world.agents = 3
-    with pytest.raises(InputError, match=f"no tag '{tag}'; there are acme, agent, .* edge, .* grid, .* php_fpm, "):
+    with pytest.raises(
+        InputError, match=f"unknown tag '{tag}'; valid tags: acme, agent, .* edge, .* grid, .* php_fpm, "
+    ):
         converge(world.environment, tags=["nginx", tag])
     assert world.done == []
 
 
 @pytest.mark.parametrize(("agents", "leased"), [(1, False), (2, True), (3, True)])
-def test_the_lease_is_held_as_soon_as_a_majority_has_an_agent(world: World, agents: int, *, leased: bool) -> None:
+def test_takes_the_lease_once_a_majority_has_an_agent(world: World, agents: int, *, leased: bool) -> None:
     world.agents = agents
     converge(world.environment)
     assert world.purposes == [("converge", "converge", leased)]
 
 
-def test_nodes_that_are_its_own_are_set_up_again(world: World) -> None:
+def test_converges_existing_nodes_again(world: World) -> None:
     with_secrets(world)
     world.set_up()
     converge(world.environment)
@@ -165,7 +167,7 @@ def test_nodes_that_are_its_own_are_set_up_again(world: World) -> None:
 
 
 @pytest.mark.parametrize("check", [False, True])
-def test_nodes_that_are_set_up_get_no_new_secrets_where_the_file_is_missing(check: bool, world: World) -> None:
+def test_refuses_existing_nodes_without_the_secrets_file(check: bool, world: World) -> None:
     world.set_up()
     with pytest.raises(InputError, match=r"secrets\.yml is missing") as raised:
         converge(world.environment, check=check)
@@ -186,7 +188,7 @@ def test_nodes_that_are_set_up_get_no_new_secrets_where_the_file_is_missing(chec
         ),
     ],
 )
-def test_a_node_that_was_set_up_as_another_is_refused(changed: dict[str, Any], words: str, world: World) -> None:
+def test_refuses_a_changed_node_identity(changed: dict[str, Any], words: str, world: World) -> None:
     with_secrets(world)
     world.set_up(**changed)
     with pytest.raises(InputError, match=words):
@@ -194,7 +196,7 @@ def test_a_node_that_was_set_up_as_another_is_refused(changed: dict[str, Any], w
     assert world.done == []
 
 
-def test_nodes_of_an_earlier_main_are_not_put_behind_a_balancer(world: World) -> None:
+def test_refuses_a_balancer_for_nodes_without_a_recorded_mode(world: World) -> None:
     with_secrets(world)
     world.set_up()
     nodes = tuple(replace(node, variables={"trivet_gateway_mode": "balancer"}) for node in world.environment.nodes)
@@ -204,14 +206,14 @@ def test_nodes_of_an_earlier_main_are_not_put_behind_a_balancer(world: World) ->
     assert world.done == []
 
 
-def test_another_version_is_no_other_node(world: World) -> None:
+def test_accepts_a_changed_version(world: World) -> None:
     with_secrets(world)
     world.set_up(settings={"php_fpm_version": "8.4", "search_version": "2.18.0", "of_a_later_release": 1})
     converge(world.environment)
     assert world.done == ["secrets", "playbook"]
 
 
-def test_a_file_that_is_torn_or_older_refuses_nobody(world: World) -> None:
+def test_ignores_a_truncated_or_older_identity_file(world: World) -> None:
     with_secrets(world)
     world.identities = {"shop-1": "{", "shop-2": "[]", "shop-3": json.dumps({"environment": "shop"})}
     converge(world.environment)
@@ -230,9 +232,7 @@ def test_a_file_that_is_torn_or_older_refuses_nobody(world: World) -> None:
         ("mesh_secret", "mesh_enabled", True, False),
     ],
 )
-def test_a_lost_secret_that_the_nodes_use_is_not_replaced_silently(
-    world, monkeypatch, lost, enabled, is_deployed, is_refused
-):
+def test_does_not_regenerate_a_secret_in_use(world, monkeypatch, lost, enabled, is_deployed, is_refused):
     everything = dict.fromkeys(("backup_enabled", "metrics_enabled", "rabbitmq_enabled", "mesh_enabled"), True)
     world.environment = replace(world.environment, terms=terms_of(everything))
     vault = {"trivet_secrets": {name: "old" for name in secrets.secret_names(world.environment) if name != lost}}
@@ -247,7 +247,7 @@ def test_a_lost_secret_that_the_nodes_use_is_not_replaced_silently(
             converge(world.environment)
         assert f"--regenerate-secret {lost}" in raised.value.next_command
         assert lost not in vault["trivet_secrets"] and world.done == []
-    with pytest.raises(InputError, match=f"it lacks {lost}"):
+    with pytest.raises(InputError, match=f"lacks; missing: {lost}"):
         converge(world.environment, regenerate_secrets=["redis_password"])
     converge(world.environment, regenerate_secrets=[lost] * is_refused, on_generated_secrets=generated.extend)
     assert generated == [name for name, value in vault["trivet_secrets"].items() if value != "old"] == [lost]

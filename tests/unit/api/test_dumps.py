@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Dumps on their way into a database: unpacked, counted, and without the accounts of where they come from."""
+"""Reading dumps: decompression, byte counts, and removal of definers."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def by_zstd(text: bytes) -> bytes:
 
 
 @pytest.mark.parametrize("pack", [bytes, gzip.compress, by_zstd])
-def test_a_dump_is_read_however_it_is_compressed(pack: Callable[[bytes], bytes]) -> None:
+def test_reads_every_compression_format(pack: Callable[[bytes], bytes]) -> None:
     told: list[int] = []
     packed = pack(TEXT)
     with plain(io.BytesIO(packed), told.append) as stream:
@@ -36,9 +36,9 @@ def test_a_dump_is_read_however_it_is_compressed(pack: Callable[[bytes], bytes])
 
 
 @pytest.mark.parametrize("pack", [gzip.compress, by_zstd])
-def test_half_a_dump_is_told(pack: Callable[[bytes], bytes]) -> None:
+def test_rejects_a_truncated_archive(pack: Callable[[bytes], bytes]) -> None:
     packed = pack(os.urandom(500_000))
-    with pytest.raises(InputError, match="the dump is damaged"), plain(io.BytesIO(packed[:-9]), str) as stream:
+    with pytest.raises(InputError, match="the dump is corrupt"), plain(io.BytesIO(packed[:-9]), str) as stream:
         stream.read()
 
 
@@ -55,17 +55,17 @@ def test_half_a_dump_is_told(pack: Callable[[bytes], bytes]) -> None:
         (b"INSERT INTO a VALUES ('CREATE DEFINER=`a`@`%` VIEW');\n",) * 2,
     ],
 )
-def test_what_a_dump_defines_belongs_to_who_loads_it(line: bytes, left: bytes) -> None:
+def test_removes_definers(line: bytes, left: bytes) -> None:
     assert list(without_definers([line])) == [left]
 
 
 @given(st.lists(st.binary().filter(lambda line: b"DEFINER" not in line)))
-def test_no_other_line_is_changed(lines: list[bytes]) -> None:
+def test_leaves_other_lines_unchanged(lines: list[bytes]) -> None:
     assert list(without_definers(lines)) == lines
 
 
 @given(st.lists(st.sampled_from([b"CREATE DEF", b"INER=`a`@`%` ", b"VIEW v", b"\n", b"x"])))
-def test_a_dump_in_pieces_is_passed_on_as_a_whole(pieces: list[bytes]) -> None:
+def test_result_does_not_depend_on_chunking(pieces: list[bytes]) -> None:
     taken = io.BytesIO()
     sink = DefinersRemoved(taken)
     for piece in pieces:
@@ -74,7 +74,7 @@ def test_a_dump_in_pieces_is_passed_on_as_a_whole(pieces: list[bytes]) -> None:
     assert taken.getvalue() == b"".join(without_definers(b"".join(pieces).splitlines(keepends=True)))
 
 
-def test_tables_are_chosen_by_patterns(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_selects_tables_by_pattern(monkeypatch: pytest.MonkeyPatch) -> None:
     inside = ApplicationClient(environment(), environment().nodes[0], "shop-0-0", {}, {"database": {"path": "shop"}})
     monkeypatch.setattr(ApplicationClient, "tables", lambda *_: ("sales_order", "sales_bestsellers", "report_event"))
     assert DumpChoice().words(inside, "database") == ([], [])
@@ -89,6 +89,6 @@ def test_tables_are_chosen_by_patterns(monkeypatch: pytest.MonkeyPatch) -> None:
         DumpChoice(("report_event",), ("report_*",)).words(inside, "database")
 
 
-def test_production_is_known_by_its_name() -> None:
+def test_detects_production_by_name() -> None:
     assert is_production(replace(environment(), name="production")) and not is_production(environment())
     assert is_production(replace(environment(), variables={"trivet_branch": "production"}))

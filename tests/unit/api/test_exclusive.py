@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An operator's program under the lease."""
+"""Running an external program under the lease."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from trivet.signals import ended_by_signals
 
 
 class World:
-    """The lease of an environment, as nodes that answer would keep it."""
+    """A fake lease of an environment whose nodes are reachable."""
 
     def __init__(self) -> None:
         self.holder = ""
@@ -75,23 +75,21 @@ def python(code: str) -> list[str]:
     return [sys.executable, "-c", code]
 
 
-def test_the_programs_exit_code_is_the_answer_and_the_lease_is_given_back(world: World) -> None:
+def test_returns_the_exit_code_and_releases_the_lease(world: World) -> None:
     assert run_exclusively(ENVIRONMENT, python("raise SystemExit(7)"), "backup") == 7
     assert (world.purpose, world.released) == ("backup", 2)
     result = {"program": sys.executable, "exit_code": 7}
-    assert world.recorded_runs == [("exclusive", result, f"{sys.executable} ended with exit code 7")]
+    assert world.recorded_runs == [("exclusive", result, f"{sys.executable} exited with code 7")]
 
 
 @pytest.mark.parametrize(("hands_off", "mode"), [(False, LeaseMode.NO_CHANGE), (True, LeaseMode.HANDS_OFF)])
-def test_agents_go_on_repairing_beside_it_unless_hands_are_kept_off(
-    world: World, mode: LeaseMode, *, hands_off: bool
-) -> None:
+def test_repairs_continue_unless_paused(world: World, mode: LeaseMode, *, hands_off: bool) -> None:
     assert run_exclusively(ENVIRONMENT, python(""), "backup", hands_off=hands_off) == 0
     assert world.mode is mode
     assert world.recorded_runs[0][2] == ""
 
 
-def test_nothing_is_run_while_another_run_has_the_environment(world: World, tmp_path: Any) -> None:
+def test_runs_nothing_while_another_run_holds_the_lease(world: World, tmp_path: Any) -> None:
     world.holder = "ops@laptop:42"
     mark = tmp_path / "ran"
     with pytest.raises(LeaseHeld, match="ops@laptop:42"):
@@ -99,8 +97,8 @@ def test_nothing_is_run_while_another_run_has_the_environment(world: World, tmp_
     assert not mark.exists()
 
 
-def test_a_program_that_there_is_not_is_bad_input(world: World) -> None:
-    with pytest.raises(InputError, match="/nowhere/backup cannot be run"):
+def test_rejects_a_missing_program(world: World) -> None:
+    with pytest.raises(InputError, match="cannot run /nowhere/backup"):
         run_exclusively(ENVIRONMENT, ["/nowhere/backup"], "backup")
     assert world.released == 0, "nothing was touched"
 
@@ -108,19 +106,21 @@ def test_a_program_that_there_is_not_is_bad_input(world: World) -> None:
 @pytest.mark.parametrize(
     "code", ["import time; time.sleep(60)", "import signal, time; signal.signal(15, 1); time.sleep(60)"]
 )
-def test_a_program_is_ended_when_the_lease_is_lost(world: World, code: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_terminates_the_program_when_the_lease_is_lost(
+    world: World, code: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(exclusive, "END_SECONDS", 0.5)
     world.lost = True
-    told: list[str] = []
+    messages: list[str] = []
     began = time.monotonic()
     with pytest.raises(LeaseHeld, match="could not be renewed"):
-        run_exclusively(ENVIRONMENT, python(code), "backup", tell=told.append)
+        run_exclusively(ENVIRONMENT, python(code), "backup", tell=messages.append)
     assert time.monotonic() - began < 30
-    assert told and "ending" in told[0]
+    assert messages and "terminating" in messages[0]
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
-def test_a_signal_ends_the_program_before_the_lease_is_given_back(number: signal.Signals, world: World) -> None:
+def test_signal_terminates_the_program_before_releasing_the_lease(number: signal.Signals, world: World) -> None:
     threading.Timer(0.5, os.kill, (os.getpid(), number)).start()
     before = signal.getsignal(number)
     began = time.monotonic()
@@ -142,7 +142,7 @@ exclusive.run_exclusively(None, [sys.executable, "-c", code], "backup")
 """
 
 
-def test_a_runner_that_is_killed_takes_its_program_with_it() -> None:
+def test_program_exits_when_its_parent_is_killed() -> None:
     runner = subprocess.Popen([sys.executable, "-c", KILLED], stdout=subprocess.PIPE, text=True)
     assert runner.stdout is not None
     program = int(runner.stdout.readline())

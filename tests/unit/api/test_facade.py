@@ -80,7 +80,7 @@ def test_run_captures_both_streams(monkeypatch):
 
 
 class RemoteGrid:
-    """Stands for the SSH connection: records the arguments and the input, and runs a script."""
+    """A fake SSH connection: records the arguments and the input, and runs a script."""
 
     def __init__(self, folder):
         self.script, self.argv, self.input = "", [], folder / "input"

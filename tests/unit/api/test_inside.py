@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files and dumps that come from a node: whole or with the words of what failed. The node is this machine."""
+"""Transferring files and dumps to and from a node, which this machine simulates."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from trivet.operations.upload import Uploaded, upload
 
 
 def on_a_node(words: list[str]) -> NodeCommand:
-    """A command as SSH takes it, whose login has a banner; all that it says comes at once."""
+    """Wrap a command like an SSH login with a banner. All output arrives at once."""
     return NodeCommand(("bash", "-c", 'exec > >(sleep 0.05; cat); echo Welcome; eval "$0"', shlex.join(words)))
 
 
 @pytest.fixture
 def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ApplicationClient:
-    """An application whose mount ``media`` is a folder of this machine, reached without SSH."""
+    """Return an application whose mount ``media`` is a local directory, accessed without SSH."""
     (tmp_path / "node" / "media" / "sub").mkdir(parents=True)
     (tmp_path / "node" / "media" / "sub" / "a b.txt").write_text("from there")
     monkeypatch.setattr(inside, "HOME", str(tmp_path / "node"))
@@ -44,7 +44,7 @@ def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ApplicationClient:
     )
 
 
-def test_a_mount_comes_here_and_goes_there(here: ApplicationClient, tmp_path: Path) -> None:
+def test_downloads_and_uploads_a_mount(here: ApplicationClient, tmp_path: Path) -> None:
     names: list[str] = []
     assert here.download("media", tmp_path / "down", (), names.append) == 1
     assert (tmp_path / "down" / "sub" / "a b.txt").read_text() == "from there"
@@ -55,7 +55,7 @@ def test_a_mount_comes_here_and_goes_there(here: ApplicationClient, tmp_path: Pa
     assert here.download("media", tmp_path / "less", ("sub",), names.append) == 1
 
 
-def test_a_mount_is_copied_without_what_must_stay(here: ApplicationClient, tmp_path: Path) -> None:
+def test_skips_excluded_files(here: ApplicationClient, tmp_path: Path) -> None:
     source, target = tmp_path / "node" / "media", tmp_path / "other"
     target.mkdir()
     for name in ("customer/id.jpg", "sub/customer/kept", "jo@shop.de.txt", "logo@2x.png"):
@@ -70,15 +70,15 @@ def test_a_mount_is_copied_without_what_must_stay(here: ApplicationClient, tmp_p
         here.copy_mount("media", other, [], lambda _name: True)
 
 
-def test_a_command_that_fails_is_told_with_what_it_said(here: ApplicationClient) -> None:
+def test_failed_command_reports_its_output(here: ApplicationClient) -> None:
     said: list[str] = []
     here.run("echo done", said.append)
-    with pytest.raises(RemoteError, match=r"`false` on node-1: it gave no reason \(exit code 1\)"):
+    with pytest.raises(RemoteError, match=r"`false` on node-1: failed without output \(exit code 1\)"):
         here.run("false", said.append)
     assert said == ["done"]
 
 
-def test_sql_is_run_to_the_first_statement_that_is_refused(
+def test_sql_stops_at_the_first_failed_statement(
     here: ApplicationClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     client = NodeCommand(("sh", "-c", f"head -c 3 >{tmp_path}/taken; echo ERROR 1064 at line 1 >&2; exit 1"))
@@ -89,13 +89,13 @@ def test_sql_is_run_to_the_first_statement_that_is_refused(
 
 
 @pytest.mark.parametrize("name", ["app/etc", "/app/app/etc", "app/etc/", "/app/etc"])
-def test_a_mount_is_named_below_the_root_or_whole(name: str) -> None:
+def test_accepts_relative_and_absolute_mount_paths(name: str) -> None:
     given = environment()
     found = ApplicationClient(given, given.nodes[0], "shop-0-0", {"app/etc": True, "etc": True}, {})
     assert found.need_mount(name) == ("/app/etc" if name == "/app/etc" else "/app/app/etc")
 
 
-def test_what_does_not_come_is_told_in_the_words_of_the_node(
+def test_failed_transfer_reports_the_nodes_error(
     here: ApplicationClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     failing = on_a_node(["sh", "-c", "echo Connection refused >&2; exit 255"])
@@ -108,16 +108,16 @@ def test_what_does_not_come_is_told_in_the_words_of_the_node(
         here.dump("database", io.BytesIO(), lambda _count: None)
 
 
-def test_what_is_not_there_is_named_before_anything_is_done(here: ApplicationClient, tmp_path: Path) -> None:
+def test_rejects_a_missing_path_before_the_transfer(here: ApplicationClient, tmp_path: Path) -> None:
     with pytest.raises(InputError, match="no mount src; it has media"):
         here.download("src", tmp_path, (), str)
-    with pytest.raises(InputError, match="is no folder"):
+    with pytest.raises(InputError, match="is not a directory"):
         here.upload("media", tmp_path / "none", str)
     with pytest.raises(InputError, match="no database redis; it has database, database-slave"):
         here.client("redis", terminal=False)
 
 
-def test_a_dump_is_read_where_nothing_is_written(here: ApplicationClient, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_dump_does_not_read_from_the_writer(here: ApplicationClient, monkeypatch: pytest.MonkeyPatch) -> None:
     asked: list[list[str]] = []
 
     def command(_node: object, words: list[str], **_options: object) -> NodeCommand:
@@ -130,12 +130,12 @@ def test_a_dump_is_read_where_nothing_is_written(here: ApplicationClient, monkey
     assert target.getvalue() == b"dumped\n" and asked[0][2:5] == ["database", "dump", "database-slave"]
 
 
-def test_without_rsync_all_files_are_sent(
+def test_sends_all_files_without_rsync(
     here: ApplicationClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("trivet.operations.upload.SERVER", "no-such-rsync")
     (tmp_path / "up").mkdir()
     (tmp_path / "up" / "a").touch()
     assert upload(here, "media", tmp_path / "up", (), str) == Uploaded(1, 1)
-    with pytest.raises(InputError, match="--exclude needs rsync"):
+    with pytest.raises(InputError, match="--exclude requires rsync"):
         upload(here, "media", tmp_path / "up", ["a"], str)

@@ -25,11 +25,11 @@ def test_each_change_sees_the_changes_before_it(tmp_path):
 
 @pytest.mark.slow
 def test_a_sensitive_variable_can_be_set_before_the_first_converge(tmp_path):
-    """The order of the README: init, variable set, converge."""
+    """Follows the order in the README: init, variable set, converge."""
     inventory = str(lab_inventory(tmp_path / "shop", {}).inventory)
     variables_for(inventory).set(BUILD_AUTH, "{}", sensitive=True)
     environment = load_environment(inventory)
-    # So a converge still refuses nodes that were set up with a vault that is lost.
+    # A converge must still refuse nodes whose original vault is lost.
     assert not has_secrets(environment)
     with pytest.raises(InputError, match="has no trivet_secrets"):
         check_secrets(environment)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A change with the probe beside it: its report gets the probe's figures, whatever kind of change it is."""
+"""The report of any change that runs under the probe includes the probe's results."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def scale_out(listener: Any, *, fails: bool) -> str:
-    """What the engine of web nodes tells and leaves."""
+    """Emit the events and write the journal of a scale-out."""
     listener(RunStarted(JOURNAL, "scale-out of shop-web-1"))
     change = {"kind": "scale-out", "nodes": ["shop-web-1"], "web_nodes_before": 0, "web_nodes_after": 1}
     step = {"node": "shop-web-1", "nodes": ["shop-web-1"], "step": "create"}
@@ -130,7 +130,7 @@ def scale_out(listener: Any, *, fails: bool) -> str:
 
 
 @pytest.mark.parametrize("fails", [False, True])
-def test_the_report_of_a_scale_out_has_the_figures(fails: bool) -> None:
+def test_scale_out_report_has_the_probe_results(fails: bool) -> None:
     events: list[Any] = []
     partial: list[ProbeReport] = []
 
@@ -138,7 +138,7 @@ def test_the_report_of_a_scale_out_has_the_figures(fails: bool) -> None:
         return measure.measured(
             ENVIRONMENT,
             25.0,
-            # As a verb of the API does it: which leaves a report of its own where no probe runs.
+            # Like an API method, which writes its own report if no probe runs.
             lambda heard: measure.reported(
                 ENVIRONMENT, lambda listener: scale_out(listener, fails=fails), listener=heard
             ),
@@ -162,7 +162,7 @@ def test_the_report_of_a_scale_out_has_the_figures(fails: bool) -> None:
 
 
 @pytest.mark.parametrize("fails", [False, True])
-def test_the_load_ends_when_no_node_is_reached_any_more(fails: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_stops_the_probe_if_the_nodes_are_unreachable(fails: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     reached = iter([True])
 
     def enter(_self: FakeTunnels) -> None:
@@ -180,7 +180,7 @@ def test_the_load_ends_when_no_node_is_reached_any_more(fails: bool, monkeypatch
 
 
 @pytest.mark.parametrize("fails", [False, True])
-def test_without_a_probe_the_report_has_no_figures(fails: bool) -> None:
+def test_report_without_a_probe_has_no_probe_results(fails: bool) -> None:
     events: list[Any] = []
     with pytest.raises(ChangeHalted) if fails else nullcontext():
         measure.reported(ENVIRONMENT, lambda listener: scale_out(listener, fails=fails), listener=events.append)
@@ -190,7 +190,7 @@ def test_without_a_probe_the_report_has_no_figures(fails: bool) -> None:
     assert document["change"]["outcome"] == ("halted" if fails else "done")
 
 
-def test_a_change_that_was_refused_before_its_journal_began_leaves_no_report() -> None:
+def test_change_refused_before_its_journal_writes_no_report() -> None:
     def refused(listener: Any) -> None:
         raise ChangeHalted("not healthy")
 
@@ -200,7 +200,7 @@ def test_a_change_that_was_refused_before_its_journal_began_leaves_no_report() -
     assert events == []
 
 
-def test_of_two_changes_beside_one_probe_each_leaves_its_report() -> None:
+def test_each_change_under_one_probe_writes_a_report() -> None:
     events: list[Any] = []
 
     def both(listener: Any) -> None:
@@ -212,7 +212,7 @@ def test_of_two_changes_beside_one_probe_each_leaves_its_report() -> None:
     assert kinds == [RunStarted, Noted, RunStarted, StepEnded, Reported], "the first has no journal here, and says so"
 
 
-def test_a_report_that_cannot_be_written_hides_nothing() -> None:
+def test_failure_to_write_the_report_does_not_hide_the_result() -> None:
     events: list[Any] = []
 
     def without_journal(listener: Any) -> str:
@@ -220,7 +220,7 @@ def test_a_report_that_cannot_be_written_hides_nothing() -> None:
         return "made"
 
     assert measure.reported(ENVIRONMENT, without_journal, listener=events.append) == "made"
-    assert isinstance(events[-1], Noted) and "no report was written" in events[-1].text
+    assert isinstance(events[-1], Noted) and "could not write the report" in events[-1].text
 
 
 @pytest.mark.parametrize(
@@ -232,7 +232,7 @@ def test_a_report_that_cannot_be_written_hides_nothing() -> None:
         (Application("blog", "/up"), None, "demo"),
     ],
 )
-def test_the_contract_is_the_given_one_else_that_of_the_application(
+def test_workload_defaults_to_that_of_the_application(
     application: Application | None, given: str | None, contract: str
 ) -> None:
     environment = replace(ENVIRONMENT, application=application)
@@ -240,8 +240,8 @@ def test_the_contract_is_the_given_one_else_that_of_the_application(
     assert FakeProbe.settings.contract == contract
 
 
-def test_a_customer_beside_a_deploy_waits_longer_than_a_request_is_held() -> None:
-    """A held request that is answered late is no failure: a Magento's schema change takes 20 s and more."""
+def test_deploy_request_timeout_exceeds_the_hold_time() -> None:
+    """A held request with a late response is not a failure: a Magento schema change can take over 20 s."""
     measure.measured(ENVIRONMENT, 25.0, lambda listener: None, patience=PATIENCE_SECONDS, before=0)
     assert FakeProbe.settings.timeout == PATIENCE_SECONDS > REQUEST_SECONDS
     assert FakeProbe.settings.max_in_flight == round(25.0 * PATIENCE_SECONDS)

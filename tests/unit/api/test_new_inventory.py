@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An inventory folder of the operator's own: right when it is written, and not written when it would be wrong."""
+"""A new inventory is valid when it is written, and is not written if the input is invalid."""
 
 from __future__ import annotations
 
@@ -46,9 +46,9 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "shop"
 
 
-def test_what_is_written_needs_no_edit_and_no_link(folder: Path) -> None:
+def test_inventory_loads_without_edits_or_links(folder: Path) -> None:
     new_inventory(folder, THREE)
-    # By its name, from beside the folder.
+    # Load it by name, from its parent directory.
     found = load_environment("shop")
     assert [(node.name, node.login, node.address) for node in found.nodes] == [
         ("shop-1", "admin@node-1.example", "10.0.0.11"),
@@ -63,7 +63,7 @@ def test_what_is_written_needs_no_edit_and_no_link(folder: Path) -> None:
     assert not [path for path in folder.rglob("*") if path.is_symlink()]
 
 
-def test_what_the_operator_sets_wins_over_what_all_share(folder: Path) -> None:
+def test_user_variables_override_shared_ones(folder: Path) -> None:
     new_inventory(folder, replace(THREE, variables={"trivet_admin_networks": ["192.0.2.0/24"]}))
     assert load_environment("shop").variables["trivet_admin_networks"] == ["192.0.2.0/24"]
     hosts = folder / "hosts.yml"
@@ -73,7 +73,7 @@ def test_what_the_operator_sets_wins_over_what_all_share(folder: Path) -> None:
     assert load_environment("shop").variables["trivet_admin_networks"] == ["198.51.100.0/24"]
 
 
-def test_integration_has_one_node_and_may_serve_the_demo(folder: Path) -> None:
+def test_integration_has_one_node_and_can_run_the_demo(folder: Path) -> None:
     one = replace(THREE, kind=Kind.INTEGRATION, nodes=["10.0.0.11"], gateways=["10.0.0.21"], shop=Shop.DEMO)
     assert new_inventory(folder, one).probe_contract == "demo"
 
@@ -82,35 +82,35 @@ def test_integration_has_one_node_and_may_serve_the_demo(folder: Path) -> None:
     ("wrong", "message"),
     [
         ({"name": "my_shop"}, "no underscore|letters, digits and hyphens"),
-        ({"nodes": ["10.0.0.11"]}, "production has 3 nodes, and 1 are given"),
+        ({"nodes": ["10.0.0.11"]}, "production requires 3 nodes, but 1 were given"),
         (
             {"nodes": ["node-1.example", "10.0.0.12", "10.0.0.13"]},
-            "address of node-1.example is not known",
+            "address of node-1.example is unknown",
         ),
         ({"nodes": ["10.0.0.11"] * 3}, "have the same address"),
         ({"gateways": ["10.0.0.11", "10.0.0.22", "10.0.0.23"]}, "both a gateway address and the address of shop-1"),
         ({"size": "7"}, "size"),
         ({"domains": ["no domain"]}, "^--domain"),
-        ({"nodes": ["admin@10.0.0.11", "10.0.0.12", "10.0.0.13"]}, "write --node 10.0.0.11 --user admin"),
-        ({"nodes": ["10.0.0.11:22", "10.0.0.12", "10.0.0.13"]}, "write --node 10.0.0.11 --port 22"),
-        ({"gateways": ["10.0.0.21/24", "10.0.0.22", "10.0.0.23"]}, "^--gateway .* write --gateway 10.0.0.21$"),
+        ({"nodes": ["admin@10.0.0.11", "10.0.0.12", "10.0.0.13"]}, "use --node 10.0.0.11 --user admin"),
+        ({"nodes": ["10.0.0.11:22", "10.0.0.12", "10.0.0.13"]}, "use --node 10.0.0.11 --port 22"),
+        ({"gateways": ["10.0.0.21/24", "10.0.0.22", "10.0.0.23"]}, "^--gateway .* use --gateway 10.0.0.21$"),
     ],
 )
-def test_what_would_be_wrong_is_not_written(wrong: dict[str, object], message: str, folder: Path) -> None:
+def test_writes_nothing_for_invalid_input(wrong: dict[str, object], message: str, folder: Path) -> None:
     with pytest.raises(InputError, match=message):
-        # By a relative path, as people type it.
+        # Use a relative path, as users do.
         new_inventory(Path(folder.name), replace(THREE, **wrong))
     assert not folder.exists() and not list(folder.parent.glob(".shop*"))
 
 
-def test_blanks_and_letter_case_do_not_count() -> None:
+def test_normalizes_whitespace_and_case() -> None:
     typed = replace(THREE, nodes=["10.0.0.11 ", " 10.0.0.12", "a = 10.0.0.13"], domains=[" Shop.Example.com"])
     found = new_inventory(Path("shop"), typed)
     assert [node.ssh_host for node in found.nodes] == ["10.0.0.11", "10.0.0.12", "a"]
     assert found.variables["trivet_domains"] == ["shop.example.com"]
 
 
-def test_a_folder_that_is_there_is_left_alone(folder: Path) -> None:
+def test_does_not_overwrite_an_existing_directory(folder: Path) -> None:
     folder.mkdir()
     (folder / "mine").touch()
     with pytest.raises(InputError, match="nothing was written"):
@@ -118,7 +118,7 @@ def test_a_folder_that_is_there_is_left_alone(folder: Path) -> None:
     assert [path.name for path in folder.iterdir()] == ["mine"]
 
 
-def test_a_mail_relay_and_its_password(folder: Path) -> None:
+def test_writes_the_mail_relay_and_its_password(folder: Path) -> None:
     given = relay_variables("mail.example.com:465", "shop")
     environment = new_inventory(folder, replace(THREE, variables=given))
     path = keep_password(environment, "s3:cret")
@@ -132,22 +132,22 @@ def test_a_mail_relay_and_its_password(folder: Path) -> None:
     ("server", "user"),
     [("mail example", ""), ("mail:smtp", ""), ("mail:0", ""), ("mail:70000", ""), ("-x", ""), ("", "shop")],
 )
-def test_what_is_no_relay_is_refused(server: str, user: str) -> None:
+def test_rejects_an_invalid_relay(server: str, user: str) -> None:
     with pytest.raises(InputError):
         relay_variables(server, user)
 
 
-def test_without_a_relay_the_inventory_says_nothing() -> None:
+def test_writes_no_mail_variables_without_a_relay() -> None:
     assert relay_variables("") == {}
     assert relay_variables("mail.example.com") == {"base_mail_relay_host": "mail.example.com"}
 
 
-def test_a_balancer_takes_the_place_of_gateway_addresses(folder: Path) -> None:
+def test_balancer_replaces_gateway_addresses(folder: Path) -> None:
     behind = replace(THREE, gateways=[], balancers=[" 203.0.113.5"], balancer_networks=["10.0.0.0/29"])
     for wrong, why in (
-        (replace(behind, gateways=THREE.gateways), "give --gateway or --balancer"),
-        (replace(behind, balancer_networks=[]), "need each other"),
-        (replace(behind, balancer_networks=["0.0.0.0/0"]), "which is everybody"),
+        (replace(behind, gateways=THREE.gateways), "--gateway and --balancer are mutually exclusive"),
+        (replace(behind, balancer_networks=[]), "must be used together"),
+        (replace(behind, balancer_networks=["0.0.0.0/0"]), "must not contain"),
     ):
         with pytest.raises(InputError, match=why):
             new_inventory(folder, wrong)
@@ -157,7 +157,7 @@ def test_a_balancer_takes_the_place_of_gateway_addresses(folder: Path) -> None:
 
 
 @pytest.mark.parametrize("password", ["Xy{#k9#}z", "p{{7}}q", "a{{b", "a{%b", "a{#b", "{% endraw %}'\"\\ ä", "012"])
-def test_ansible_reads_a_mail_password_as_it_was_typed(folder: Path, password: str) -> None:
+def test_ansible_reads_the_mail_password_literally(folder: Path, password: str) -> None:
     environment = new_inventory(folder, replace(THREE, variables=relay_variables("mail.example", "shop")))
     path = keep_password(environment, password)
     assert str(path.relative_to(environment.inventory)) in (folder / ".gitignore").read_text()
@@ -169,7 +169,7 @@ def test_ansible_reads_a_mail_password_as_it_was_typed(folder: Path, password: s
     assert f"is:{base64.b64encode(password.encode()).decode()}" in result.stdout, result.stdout + result.stderr
 
 
-def test_a_backup_store_turns_backups_on_and_keeps_its_secrets_in_a_vault(folder: Path) -> None:
+def test_backup_repository_enables_backups_and_encrypts_its_secrets(folder: Path) -> None:
     keys = {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "top-secret"}
     stores = {
         "s3": replace(BackupStore.parse("s3:https://s3.example/bucket"), credentials=keys),

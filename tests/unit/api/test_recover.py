@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet agent``, ``events`` and ``recover`` against made-up nodes."""
+"""``trivet agent``, ``activity events`` and ``recover`` against fake nodes."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ ENVIRONMENT = Environment(
 
 
 class World:
-    """Three nodes, and what was ordered of them."""
+    """Three fake nodes, and the commands that they received."""
 
     def __init__(self) -> None:
         self.cluster: Cluster = views.healthy()
@@ -173,7 +173,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 
 
 def trivet(*words: str) -> tuple[int, str]:
-    """Exit code and output; an error is the exit code 2 and its message."""
+    """Run the command, and return its exit code and output. An error gives exit code 2 and its message."""
     result = CliRunner().invoke(app, list(words))
     if isinstance(result.exception, TrivetError):
         return result.exception.exit_code, f"{result.exception.message}\n{result.exception.next_command}"
@@ -185,14 +185,14 @@ def trivet(*words: str) -> tuple[int, str]:
 # ---------------------------------------------------------------- recover
 
 
-def test_nothing_is_done_to_a_healthy_environment(world: World) -> None:
+def test_does_not_change_a_healthy_environment(world: World) -> None:
     assert trivet("recover", "test", "--plan") == (0, "test: nothing to recover\n")
     code, output = trivet("recover", "test")
-    assert code == 0 and "nothing was to be done" in output
+    assert code == 0 and "nothing to repair" in output
     assert world.orders == []
 
 
-def test_galera_is_elected_bootstrapped_and_joined(world: World) -> None:
+def test_elects_bootstraps_and_joins_galera(world: World) -> None:
     world.cluster = views.outage(-1, -1, -1)
     for name in NAMES:
         world.cluster = views.database_down(world.cluster, name, -1, "activating")
@@ -209,19 +209,17 @@ def test_galera_is_elected_bootstrapped_and_joined(world: World) -> None:
 
 
 @pytest.mark.parametrize("missing", ["n1", "n3"])
-def test_with_a_missing_report_nothing_is_bootstrapped_and_a_human_gets_the_evidence(
-    world: World, missing: str
-) -> None:
+def test_missing_report_prevents_bootstrap_and_prints_the_evidence(world: World, missing: str) -> None:
     world.cluster = views.outage(7, 9, 8)
     world.without_report.add(missing)
     code, output = trivet("recover", "test", "database")
     assert code == 2
-    assert f"no report of {missing}" in output
+    assert f"no report from {missing}" in output
     assert f"ssh 10.0.0.2 trivet-agent database bootstrap --position {UUID}:9" in output
     assert world.orders == []
 
 
-def test_only_the_service_that_is_named_is_touched(world: World) -> None:
+def test_repairs_only_the_selected_service(world: World) -> None:
     world.cluster = views.stopped(views.stopped(world.cluster, "n2", "nginx"), "n1", "redis-cache")
     assert trivet("recover", "test", "redis")[0] == 0
     assert world.orders == [("n1", "start", "redis-cache")]
@@ -229,21 +227,21 @@ def test_only_the_service_that_is_named_is_touched(world: World) -> None:
     assert world.orders[1:] == [("n2", "start", "nginx")]
 
 
-def test_two_nodes_are_restarted_one_after_the_other(world: World) -> None:
+def test_restarts_two_nodes_one_at_a_time(world: World) -> None:
     world.cluster = views.silent(views.silent(world.cluster, "n1", "search"), "n2", "search")
     assert trivet("recover", "test", "search")[0] == 0
     assert world.orders == [("n1", "kill", "opensearch"), ("n2", "kill", "opensearch")]
 
 
-def test_a_repair_that_does_not_help_ends(world: World) -> None:
+def test_gives_up_on_an_ineffective_repair(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     world.works = False
     code, output = trivet("recover", "test")
-    assert code == 2 and "tried 3 times" in output and "trivet activity events" in output
+    assert code == 2 and "gave up after 3 attempts" in output and "trivet activity events" in output
     assert world.orders == [("n2", "start", "nginx")] * 3
 
 
-def test_a_lease_of_somebody_else_stops_it(world: World) -> None:
+def test_stops_if_another_run_holds_the_lease(world: World) -> None:
     world.cluster = views.stopped(world.cluster, "n2", "nginx")
     FakeLease.held_by = "alice, upscale"
     with pytest.raises(LeaseHeld):
@@ -251,37 +249,37 @@ def test_a_lease_of_somebody_else_stops_it(world: World) -> None:
     FakeLease.held_by = ""
     world.cluster = views.leased(world.cluster, "n3")
     code, output = trivet("recover", "test")
-    assert code == 2 and "left alone" in output and "upscale" in output
+    assert code == 2 and "skipping n1" in output and "upscale" in output
     assert world.orders == []
 
 
-def test_a_pause_of_the_agents_makes_room_for_it(world: World) -> None:
+def test_runs_while_the_agents_are_paused(world: World) -> None:
     world.cluster = views.paused(views.stopped(world.cluster, "n2", "nginx"), "n2")
     assert trivet("recover", "test")[0] == 0
     assert world.orders == [("n2", "start", "nginx")]
 
 
-def test_a_drained_service_is_somebodys_work(world: World) -> None:
+def test_skips_a_drained_service(world: World) -> None:
     world.cluster = views.drained(views.stopped(world.cluster, "n2", "nginx"), "n2", "web")
     assert trivet("recover", "test")[0] == 0
     assert world.orders == []
 
 
-def test_a_node_that_is_drained_altogether_is_left_alone_and_said_so(world: World) -> None:
+def test_skips_and_reports_a_drained_node(world: World) -> None:
     world.cluster = views.stopped(views.stopped(world.cluster, "n2", "nginx"), "n1", "nginx")
     world.cluster = views.drained(world.cluster, "n2", "web", "database", "redis", "search")
     code, output = trivet("recover", "test")
-    assert code == 0 and "n2 is left alone: drained by alice" in output
+    assert code == 0 and "skipping n2: drained by alice" in output
     assert world.orders == [("n1", "start", "nginx")]
 
 
-def test_a_silent_node_is_named(world: World) -> None:
+def test_names_an_unreachable_node(world: World) -> None:
     world.unreachable.add("n3")
     code, output = trivet("recover", "test", "--plan")
     assert code == 2 and "n3" in output
 
 
-def test_an_unknown_service_is_refused(world: World) -> None:
+def test_rejects_an_unknown_service(world: World) -> None:
     del world
     with pytest.raises(InputError, match="database, redis, search, files"):
         recover_call(ENVIRONMENT, "nginx")
@@ -290,14 +288,14 @@ def test_an_unknown_service_is_refused(world: World) -> None:
 @pytest.mark.parametrize(
     ("former", "word"), [("galera", "database"), ("elasticsearch", "search"), ("glusterfs", "files")]
 )
-def test_a_former_word_means_the_one_of_today(former: str, word: str) -> None:
+def test_accepts_deprecated_service_names(former: str, word: str) -> None:
     assert services(former) == {word}
 
 
 # ---------------------------------------------------------------- events
 
 
-def test_one_timeline_of_all_nodes_and_of_changes(world: World) -> None:
+def test_timeline_merges_nodes_and_changes(world: World) -> None:
     now = time.time()
     world.events = {
         "n1": [{"at": now - 30, "node": "n1", "kind": "noticed", "service": "web", "reason": "nginx does not run"}],
@@ -323,14 +321,14 @@ def test_one_timeline_of_all_nodes_and_of_changes(world: World) -> None:
     assert "nginx does not run" in trivet("events", "test", "--since", "1h")[1]
 
 
-def test_missing_events_are_never_an_empty_list(world: World) -> None:
+def test_fails_if_events_are_missing(world: World) -> None:
     world.unreachable.add("n3")
     code, output = trivet("events", "test")
     assert code == 2 and "n3 was not reached" in output
     assert events_module(ENVIRONMENT, 0.0).silent == {"n3": "n3 was not reached: no route"}
 
 
-def test_an_event_is_told_in_words() -> None:
+def test_formats_an_event() -> None:
     assert event_text({"kind": "paused", "by": "alice"}) == "by alice"
     assert event_text({"kind": "repaired", "text": "started nginx", "attempt": 2}) == "started nginx; attempt 2"
 
@@ -338,14 +336,14 @@ def test_an_event_is_told_in_words() -> None:
 # ---------------------------------------------------------------- pause and resume
 
 
-def test_every_agent_is_paused_and_resumed(world: World) -> None:
+def test_pauses_and_resumes_every_agent(world: World) -> None:
     code, output = trivet("agent", "pause", "test", "--for", "2h")
     assert code == 0 and output.count("paused until") == 3
     assert trivet("agent", "resume", "test")[0] == 0
     assert world.orders == [(name, verb) for verb in ("pause", "resume") for name in NAMES]
 
 
-def test_an_agent_that_was_not_paused_is_an_error(world: World) -> None:
+def test_fails_if_an_agent_was_not_paused(world: World) -> None:
     world.unreachable.add("n2")
     code, output = trivet("agent", "pause", "test", "--json")
     assert code == 2 and "n2 was not reached" in output

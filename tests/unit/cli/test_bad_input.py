@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whatever stands in an inventory folder, or in the variables beside it: one clear error, and no machine is touched."""
+"""A malformed inventory or environment variable gives one clear error, and changes no machine."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ VERBS = [["converge"], ["doctor"], ["status"], ["recover"], ["restart", "--yes"]
 
 @st.composite
 def folders(draw: st.DrawFn) -> dict[str, str]:
-    """The files of an inventory, one of them damaged."""
+    """Generate the files of an inventory, one of which is corrupt."""
     name = draw(st.sampled_from(NAMES))
     lines = FILES[name].splitlines(keepends=True)
     place = draw(st.integers(0, len(lines) - 1))
@@ -50,13 +50,13 @@ def folders(draw: st.DrawFn) -> dict[str, str]:
 
 @st.composite
 def variables(draw: st.DrawFn) -> dict[str, str]:
-    """Variables beside an inventory, one of which may be odd."""
+    """Generate environment variables, one of which may be invalid."""
     odd = [text for text in ODD if "\x00" not in text]
     return draw(st.dictionaries(st.sampled_from(VARIABLES), st.sampled_from(odd), max_size=1))
 
 
 def ended(words: list[str]) -> tuple[object, str]:
-    """Exit code of `trivet`, and what it says on standard error."""
+    """Run `trivet`, and return its exit code and standard error."""
     said = io.StringIO()
     with redirect_stderr(said), redirect_stdout(io.StringIO()), pytest.raises(SystemExit) as end, report_errors():
         app(words)
@@ -65,25 +65,25 @@ def ended(words: list[str]) -> tuple[object, str]:
 
 @settings(max_examples=50, derandomize=True, deadline=None)
 @given(folders(), variables(), st.sampled_from(VERBS))
-def test_bad_input_is_told_and_touches_nothing(files: dict[str, str], beside: dict[str, str], verb: list[str]) -> None:
-    with tempfile.TemporaryDirectory() as place, pytest.MonkeyPatch.context() as patch:
-        own = Path(place, "shop")
+def test_reports_bad_input_and_changes_nothing(files: dict[str, str], beside: dict[str, str], verb: list[str]) -> None:
+    with tempfile.TemporaryDirectory() as directory, pytest.MonkeyPatch.context() as patch:
+        inventory = Path(directory, "shop")
         for name, text in files.items():
-            (own / name).parent.mkdir(parents=True, exist_ok=True)
-            (own / name).write_text(text, encoding="utf-8")
-        touched = Path(place, "touched")
+            (inventory / name).parent.mkdir(parents=True, exist_ok=True)
+            (inventory / name).write_text(text, encoding="utf-8")
+        touched = Path(directory, "touched")
         for program in ("ssh", "ansible-playbook"):
-            Path(place, program).write_text(f"#!/bin/sh\necho {program} >>{touched}\nexit 255\n")
-            Path(place, program).chmod(0o755)
-        patch.chdir(place)
-        patch.setenv("PATH", f"{place}:{os.environ['PATH']}")
-        patch.setenv("HOME", place)
+            Path(directory, program).write_text(f"#!/bin/sh\necho {program} >>{touched}\nexit 255\n")
+            Path(directory, program).chmod(0o755)
+        patch.chdir(directory)
+        patch.setenv("PATH", f"{directory}:{os.environ['PATH']}")
+        patch.setenv("HOME", directory)
         for name, value in beside.items():
             patch.setenv(name, value)
-        code, said = ended([verb[0], "./shop", *verb[1:]])
-        assert "Traceback" not in said and "unexpected" not in said, said
-        assert code in (1, 2, 3) and (said or code == 2)
-        assert not list(Path(place).rglob("here"))
+        code, stderr = ended([verb[0], "./shop", *verb[1:]])
+        assert "Traceback" not in stderr and "unexpected" not in stderr, stderr
+        assert code in (1, 2, 3) and (stderr or code == 2)
+        assert not list(Path(directory).rglob("here"))
         if touched.exists():
-            # Nothing was wrong with it: no machine answers.
+            # The input was valid, and the machines are unreachable.
             assert load_environment("./shop").nodes and "ansible" not in touched.read_text()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`trivet release build` refuses what it cannot build before anything is made, and tells programs what it told people."""
+"""`trivet release build`: input validation and JSON output."""
 
 from __future__ import annotations
 
@@ -20,21 +20,21 @@ from trivet.release.project import check
 
 
 @pytest.mark.parametrize(
-    ("options", "said"),
+    ("options", "message"),
     [
-        (["--variable", "A"], "--variable A: write NAME=VALUE"),
-        (["--variable", "=1"], "--variable =1: write NAME=VALUE"),
-        (["--secret", "env:NOWHERE"], "--secret env:NOWHERE: this command has no environment variable"),
-        (["--project", "../x"], "'../x' cannot name a project"),
+        (["--variable", "A"], "--variable A: must be NAME=VALUE"),
+        (["--variable", "=1"], "--variable =1: must be NAME=VALUE"),
+        (["--secret", "env:NOWHERE"], "--secret env:NOWHERE: the environment variable is not set"),
+        (["--project", "../x"], "'../x' is not a valid project name"),
         (["--application", "other"], "the project has no application 'other'; it has shop"),
     ],
 )
-def test_wrong_options_are_refused(tmp_path: Path, options: list[str], said: str) -> None:
+def test_rejects_invalid_options(tmp_path: Path, options: list[str], message: str) -> None:
     result = CliRunner().invoke(app, ["build", str(write_project(tmp_path / "project")), *options])
-    assert isinstance(result.exception, InputError) and said in result.exception.message
+    assert isinstance(result.exception, InputError) and message in result.exception.message
 
 
-def test_a_project_with_errors_is_not_built(tmp_path: Path) -> None:
+def test_does_not_build_a_project_with_errors(tmp_path: Path) -> None:
     project = write_project(tmp_path / "project", "name: shop\ntype: nonsense\n")
     result = CliRunner().invoke(app, ["build", str(project)])
     assert result.exit_code == 2 and "rejected: 1 error; nothing was changed" in result.stdout
@@ -42,16 +42,16 @@ def test_a_project_with_errors_is_not_built(tmp_path: Path) -> None:
     assert result.exit_code == 2 and json.loads(result.stdout)["ok"] is False
 
 
-def test_of_several_applications_one_is_named(tmp_path: Path) -> None:
+def test_requires_an_application_if_there_are_several(tmp_path: Path) -> None:
     write_project(tmp_path / "project")
     write_project(tmp_path / "project" / "front", "name: front\ntype: nodejs:18\n")
     applications = check(tmp_path / "project").applications
     assert application_named(applications, "front").name == "front"
-    with pytest.raises(InputError, match="several applications: front, shop; name one with --application"):
+    with pytest.raises(InputError, match="several applications: front, shop; select one with --application"):
         application_named(sorted(applications, key=lambda one: one.name), None)
 
 
-def test_programs_get_the_log_and_the_release(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_json_has_the_log_and_the_release(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     given: dict[str, Any] = {}
 
     def built(project: object, tree: object, **more: Any) -> Release:

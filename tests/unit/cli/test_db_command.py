@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet db load``: whom it asks, and whom it never does."""
+"""``trivet db load``: prompts and input validation."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from trivet.machines.app_access.application import ApplicationClient
 
 @pytest.fixture
 def loaded(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[bytes]:
-    """What reached the database of an environment that is called as its ENV."""
+    """Record the SQL that reaches the database. The environment is named after the ENV argument."""
     taken: list[bytes] = []
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     given = environment()
@@ -39,7 +39,7 @@ def refused(*words: str, given: bytes = b"") -> InputError:
     return result.exception
 
 
-def test_production_is_never_asked_about(loaded: list[bytes], tmp_path: Path) -> None:
+def test_production_requires_yes(loaded: list[bytes], tmp_path: Path) -> None:
     dump = tmp_path / "dump.sql"
     dump.write_text("SELECT 1;")
     error = refused("production", str(dump))
@@ -49,34 +49,34 @@ def test_production_is_never_asked_about(loaded: list[bytes], tmp_path: Path) ->
     assert loaded == []
 
 
-def test_who_cannot_be_asked_says_it_before(loaded: list[bytes]) -> None:
+def test_fails_early_without_a_terminal(loaded: list[bytes]) -> None:
     assert "the database shop of staging" in refused("staging", given=b"SELECT 1;").message
     assert "is not a file" in refused("staging", "/nowhere").message
     assert loaded == []
 
 
-def test_a_dump_comes_by_a_pipe(loaded: list[bytes]) -> None:
+def test_loads_a_dump_from_a_pipe(loaded: list[bytes]) -> None:
     packed = gzip.compress(b"SELECT 1;\nSELECT 2;\n")
     result = CliRunner().invoke(db.app, ["load", "staging", "--yes"], input=packed)
     assert result.exit_code == 0 and b"\nSELECT 1;\nSELECT 2;\n" in b"".join(loaded)
     assert "the database shop of staging: loaded" in result.output
 
 
-def test_nothing_is_loaded_of_a_file_whose_end_is_faulty(loaded: list[bytes], tmp_path: Path) -> None:
+def test_loads_nothing_from_a_truncated_or_corrupt_file(loaded: list[bytes], tmp_path: Path) -> None:
     dump, begun = tmp_path / "dump.sql", b"-- MySQL dump 10.13\nDROP TABLE a;\n"
     packed = gzip.compress(begun)
-    for content, why in {packed: "cut off", packed[:-5]: "damaged", packed[:10] + b"\xff" * 9: "damaged"}.items():
+    for content, why in {packed: "truncated", packed[:-5]: "corrupt", packed[:10] + b"\xff" * 9: "corrupt"}.items():
         dump.write_bytes(content)
         assert f"{dump} is {why}" in refused("staging", str(dump), "--yes").message
     dump.write_text("SELECT 1;")
-    assert "makes no table" in refused("staging", str(dump), "--yes", "--replace").message
+    assert "creates no table" in refused("staging", str(dump), "--yes", "--replace").message
     assert loaded == []
 
 
-def test_the_prompt_names_the_tables_that_would_be_removed(loaded, tmp_path, monkeypatch) -> None:
+def test_prompt_lists_the_tables_to_drop(loaded, tmp_path, monkeypatch) -> None:
     monkeypatch.setattr(db, "_require_prompt", lambda *_arguments, **_options: None)
     (dump := tmp_path / "dump.sql").write_text("CREATE TABLE item (id INT);")
     result = CliRunner().invoke(db.app, ["load", "staging", str(dump), "--replace"], input="n\n")
-    assert "shop loses 1 tables that the dump does not have: sale" in result.output
-    assert "no last line that shows whether it is complete" in result.output
+    assert "shop will lose 1 tables that are not in the dump: sale" in result.output
+    assert "no end marker, so it may be truncated" in result.output
     assert result.exit_code == 1 and loaded == []

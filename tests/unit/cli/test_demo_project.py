@@ -22,7 +22,7 @@ AUTH = json.dumps({"http-basic": {"repo.magento.com": {"username": "public", "pa
 
 
 class LabRequestedError(Exception):
-    """Ends the demo where it would create containers."""
+    """Stops the demo before it creates containers."""
 
 
 @pytest.fixture
@@ -55,7 +55,7 @@ def requested_lab(project: Path) -> Environment:
 @pytest.mark.parametrize(
     ("version", "php", "release"), [("2.4.8-p5", "~8.4.0", "trixie"), ("2.4.7-p7", "~8.2.0", "bookworm")]
 )
-def test_the_lab_fits_the_project(removed: list[str], tmp_path: Path, version: str, php: str, release: str) -> None:
+def test_lab_matches_the_project(removed: list[str], tmp_path: Path, version: str, php: str, release: str) -> None:
     like = requested_lab(repository(tmp_path, version, php))
     assert (like.variables["base_debian_release"], len(like.nodes), like.probe_contract) == (release, 3, "magento")
     assert removed == ["demo"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet logs``: lines of several nodes in the order of time."""
+"""``trivet logs``: merging the logs of several nodes."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ LINES = {
 
 
 @pytest.fixture
-def answers(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
-    """What the nodes fail with, by their names."""
+def errors(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
+    """Return the errors to simulate, by node."""
     problems: dict[str, str] = {}
 
     def read_log(*_given: Any, say: Callable[[str, str], None], **_options: Any) -> dict[str, str]:
@@ -35,15 +35,15 @@ def answers(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
     return problems
 
 
-def test_lines_are_in_the_order_of_time(answers: dict[str, str]) -> None:
+def test_merges_lines_by_time(errors: dict[str, str]) -> None:
     shown = CliRunner().invoke(app, ["logs", "test", "php"])
     words = [line.split()[-1] for line in shown.output.splitlines()]
     assert (shown.exit_code, words) == (0, ["first", "second", "third", "fourth", "trace"])
 
 
-def test_a_node_that_gives_none_is_told_and_the_exit_code_says_so(answers: dict[str, str]) -> None:
-    answers["node-3"] = "no route to host"
+def test_reports_a_failed_node_and_exits_with_1(errors: dict[str, str]) -> None:
+    errors["node-3"] = "no route to host"
     shown = CliRunner().invoke(app, ["logs", "test", "php", "--json"])
     rows = [json.loads(line) for line in shown.output.splitlines()]
-    assert shown.exit_code == 1 and "node-3: no log php: no route to host" in rows[-1]["text"]
+    assert shown.exit_code == 1 and "node-3: cannot read the log php: no route to host" in rows[-1]["text"]
     assert [row["node"] for row in rows[:-1]] == ["node-1", "node-2", "node-2", "node-1", "node-1"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The command as a whole."""
+"""The entry point: help, version, error handling and lazy imports."""
 
 from __future__ import annotations
 
@@ -19,20 +19,20 @@ from trivet.cli.main import app, application, report_errors
 PROJECT = Path(__file__).resolve().parents[3] / "pyproject.toml"
 
 
-def test_the_version_is_the_project_s() -> None:
+def test_prints_the_project_version() -> None:
     result = CliRunner().invoke(app, ["--version"])
     version = tomllib.loads(PROJECT.read_text())["project"]["version"]
     assert (result.exit_code, result.output) == (0, f"trivet {version}\n")
 
 
-def test_the_help_names_the_first_steps() -> None:
+def test_help_lists_the_first_steps() -> None:
     result = CliRunner().invoke(app, ["--help"])
     assert result.exit_code == 0 and "First steps" in result.output
 
 
-def test_each_command_is_in_a_group_of_the_help() -> None:
+def test_every_visible_command_has_a_help_panel() -> None:
     panels = {item.name: item.rich_help_panel for item in app.registered_commands if not item.hidden}
-    panels |= {item.name: item.rich_help_panel for item in app.registered_groups}
+    panels |= {item.name: item.rich_help_panel for item in app.registered_groups if not item.hidden}
     assert [name for name, panel in panels.items() if not isinstance(panel, str)] == []
 
 
@@ -45,17 +45,17 @@ def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def test_an_unexpected_error_is_one_message_and_a_log(home: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_unexpected_error_prints_one_message_and_writes_a_log(home: Path, capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit) as ended, report_errors():
         raise ValueError("no such luck")
     log = next((home / ".local/state/trivet/errors").iterdir())
-    said = capsys.readouterr().err
+    stderr = capsys.readouterr().err
     assert ended.value.code == 3
-    assert "ValueError: no such luck" in said and str(log) in said and "Traceback" not in said
+    assert "ValueError: no such luck" in stderr and str(log) in stderr and "Traceback" not in stderr
     assert "Traceback" in log.read_text() and "hidden" not in log.read_text().splitlines()[0]
 
 
-def test_without_a_home_to_write_to_the_log_is_elsewhere(
+def test_log_falls_back_to_a_temporary_directory(
     home: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     (home / "file").touch()
@@ -67,7 +67,7 @@ def test_without_a_home_to_write_to_the_log_is_elsewhere(
     assert next(home.glob("trivet-error-*/*.log")).name in capsys.readouterr().err
 
 
-def test_a_reader_that_has_enough_is_no_error(tmp_path: Path) -> None:
+def test_broken_pipe_exits_quietly(tmp_path: Path) -> None:
     program = (
         "from trivet.cli.main import report_errors\nwith report_errors():\n  while True: print('x' * 999, flush=True)"
     )
@@ -77,28 +77,35 @@ def test_a_reader_that_has_enough_is_no_error(tmp_path: Path) -> None:
 
 
 def commands(group: Any = None, before: str = "") -> list[tuple[str, Any]]:
-    """Every command that the help shows, with the words that call it."""
+    """Return every visible command with its path."""
     found = []
     for name, command in (group or typer.main.get_command(app)).commands.items():
+        if command.hidden:
+            continue
         if hasattr(command, "commands"):
             found += commands(command, f"{before}{name} ")
-        elif not command.hidden:
+        else:
             found.append((f"{before}{name}", command))
     return found
 
 
 @pytest.mark.parametrize(("name", "command"), commands())
-def test_the_help_of_a_command_has_an_example_that_it_takes(name: str, command: Any) -> None:
+def test_help_has_an_example_with_valid_options(name: str, command: Any) -> None:
     examples = [line.partition(f"trivet {name}")[2] for line in command.help.splitlines() if f"trivet {name}" in line]
     assert examples, command.help
     options = {option for parameter in command.params for option in parameter.opts}
     for example in examples:
-        # What follows another command, a quote, or `--` is not this one's.
+        # Ignore the options after `--`, a quote or another command.
         own = re.split(r" -- |[;`]", example)[0]
         assert set(re.findall(r"(?<= )--?[a-z][a-z-]*", own)) <= options, example
 
 
-def test_the_help_that_imports_no_command_is_that_of_all_commands() -> None:
+@pytest.mark.parametrize(("name", "command"), commands())
+def test_help_starts_with_a_short_summary(name: str, command: Any) -> None:
+    assert len(command.help.splitlines()[0]) <= 70, name
+
+
+def test_summary_help_matches_the_full_help() -> None:
     listed, whole = (CliRunner().invoke(made, ["--help"]) for made in (application(["--help"]), app))
     assert listed.output == whole.output and "upscale" in listed.output
 
@@ -110,7 +117,7 @@ def test_a_command_loads_only_what_it_needs(words: str, unneeded: str) -> None:
     assert "import 'trivet.cli.commands'" in loaded and f"import '{unneeded}'" not in loaded
 
 
-def test_the_api_has_its_functions_after_modules_of_their_names_were_imported() -> None:
+def test_submodules_do_not_shadow_api_functions() -> None:
     program = (
         "import trivet.api.clean, trivet.api.recover\nfrom trivet.api import *\nimport trivet.api as api\n"
         "assert all(callable(getattr(api, name)) and name in dir(api) for name in api.__all__)\n"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What hooks, builds and services say is shown as they said it."""
+"""The output of hooks, builds and services is printed literally."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ PER_EXAMPLE = settings(
 
 
 def progress(text: str, capsys: pytest.CaptureFixture[str]) -> str:
-    """A line of progress, without its time."""
+    """Return a progress line without its timestamp."""
     Output(json=False).event("log", text=text)
     return re.sub(r"\A  0:00  ", "", capsys.readouterr().err)
 
 
 @pytest.mark.parametrize("text", SAID)
-def test_a_text_is_shown_as_it_is(text: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_prints_markup_literally(text: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert progress(text, capsys) == f"{text}\n"
     output = Output(json=False)
     for thing in (text, Text(text, style="red"), Group(Text(text))):
@@ -46,11 +46,11 @@ def test_a_text_is_shown_as_it_is(text: str, capsys: pytest.CaptureFixture[str])
 
 @PER_EXAMPLE
 @given(text=PRINTED)
-def test_any_text_is_shown_as_it_is(text: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_prints_arbitrary_text_literally(text: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert progress(text, capsys) == f"{text}\n"
 
 
-def test_a_table_has_texts_as_they_are(capsys: pytest.CaptureFixture[str]) -> None:
+def test_prints_table_cells_literally(capsys: pytest.CaptureFixture[str]) -> None:
     table = Table("[a]", title="crons of [/b]")
     table.add_row("\x1b[31m[/app] :smile:\x1b[0m")
     table.add_row(Text("\x1b]0;c"))
@@ -61,16 +61,14 @@ def test_a_table_has_texts_as_they_are(capsys: pytest.CaptureFixture[str]) -> No
     assert r"\x1b]0;c" in rows[1]
 
 
-def test_nothing_reaches_the_terminal_but_text(capsys: pytest.CaptureFixture[str]) -> None:
+def test_escapes_control_sequences(capsys: pytest.CaptureFixture[str]) -> None:
     said = "\x1b[2J\x1b]0;title\x07\x1b[31mred"
     assert progress(said, capsys) == "\\x1b]0;title\\x07red\n"
     Output(json=True).event("log", text=said)
     assert json.loads(capsys.readouterr().out)["text"] == said
 
 
-def test_a_line_of_trivet_itself_has_a_style(
-    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_styles_its_own_lines(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("FORCE_COLOR", "1")
     monkeypatch.setenv("TERM", "xterm")
     Output(json=False).event("chapter", text="[One]", style="bold")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nobody places orders in production by copying an example, or without being asked."""
+"""Examples never place orders in production, and prompts warn before the probe does."""
 
 import re
 from dataclasses import replace
@@ -13,11 +13,11 @@ from trivet.model.application import Application
 from trivet.paths import collection_root
 
 
-def test_no_example_orders_in_production():
+def test_no_example_places_orders_in_production():
     root = collection_root()
     files = [root / "README.md", *(root / "docs").rglob("*.md"), *(root / "src/trivet/cli").glob("*.py")]
     examples = [line for file in files for line in re.findall(r"trivet .*production.* --probe .*", file.read_text())]
-    assert examples and [line for line in examples if "--contract pages" not in line] == []
+    assert examples and [line for line in examples if "--workload pages" not in line] == []
 
 
 @pytest.mark.parametrize(
@@ -31,6 +31,6 @@ def test_no_example_orders_in_production():
         (ProbeOptions(), "magento", False),
     ],
 )
-def test_the_prompt_says_when_the_probe_orders(probe, default, warns):
+def test_prompt_warns_if_the_probe_places_orders(probe, default, warns):
     target = replace(environment(), application=Application("magento", "/health_check.php", probe=default))
-    assert ("will place real orders" in probe.question(Environment(target), "Do this?")) is warns
+    assert ("will place real orders" in probe.question(Environment(target), "Proceed?")) is warns

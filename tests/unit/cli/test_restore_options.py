@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`trivet restore` refuses what does not fit before it asks anybody."""
+"""`trivet restore` validates its options before it contacts a node."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def wish(**options: Any) -> RestoreTarget:
         ({"everything": True, "to": "2026-11-30 14:03:20"}, RestoreScope.EVERYTHING),
     ],
 )
-def test_the_options_say_what_is_restored(options: Any, aim: Any) -> None:
+def test_options_select_the_scope(options: Any, aim: Any) -> None:
     assert wish(**options).aim is aim
 
 
@@ -44,12 +44,12 @@ def test_the_options_say_what_is_restored(options: Any, aim: Any) -> None:
         {"database": "shop", "to": "2126-11-30"},
     ],
 )
-def test_what_does_not_go_together_is_refused(options: Any) -> None:
+def test_rejects_conflicting_options(options: Any) -> None:
     with pytest.raises(InputError):
         wish(**options)
 
 
-def test_a_moment_is_in_utc_unless_it_says_otherwise() -> None:
+def test_time_defaults_to_utc() -> None:
     assert moment_of("2026-11-30 14:03:20") == 1796047400
     assert moment_of("2026-11-30T15:03:20+01:00") == 1796047400
     assert moment_of("") is None
@@ -66,18 +66,18 @@ def test_a_moment_is_in_utc_unless_it_says_otherwise() -> None:
         ("20261130T140320", 20),
     ],
 )
-def test_a_moment_is_taken_as_trivet_prints_it_and_as_people_write_it(text: str, seconds: float) -> None:
+def test_parses_common_time_formats(text: str, seconds: float) -> None:
     assert moment_of(text) == 1796047380 + seconds
 
 
-def test_an_hour_may_have_one_digit_and_never_has_a_fraction() -> None:
+def test_hour_may_have_one_digit_but_no_fraction() -> None:
     assert moment_of("2026-11-30 9:30") == moment_of("2026-11-30T09:30")
     for text in ("2026-11-30 14,45", "2026-11-30T14.5"):
-        with pytest.raises(InputError, match="is no moment"):
+        with pytest.raises(InputError, match="is not a valid time"):
             moment_of(text)
 
 
-def test_everything_comes_back_as_it_was_last() -> None:
+def test_everything_defaults_to_latest() -> None:
     assert wish(everything=True).moment == LATEST
     assert wish(everything=True, backup="20261130-140000").moment is None
     assert wish(database="shop").moment is None

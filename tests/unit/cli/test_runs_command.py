@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet activity runs``: what is listed, what of one run is shown, for people and for programs."""
+"""``trivet activity runs``: the list and the details of a run, as text and JSON."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ LINES: tuple[dict[str, Any], ...] = (
 
 
 @pytest.fixture
-def asked(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+def requested_limits(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     limits: list[int] = []
 
     def runs(_environment: object, limit: int) -> tuple[RunSummary, ...]:
@@ -46,19 +46,19 @@ def invoke(*words: str) -> str:
     return result.output
 
 
-def test_a_run_is_a_row_with_who_when_how_long_and_how_it_stands(asked: list[int]) -> None:
+def test_lists_owner_time_duration_and_state(requested_limits: list[int]) -> None:
     output = invoke("--limit", "7")
-    assert asked == [7]
+    assert requested_limits == [7]
     for words in ("2001-09-09 01:46:40", "resize to size 12", "halted", "310", "alice@laptop:4211", ID):
         assert words in output
 
 
-def test_programs_get_json(asked: list[int]) -> None:
+def test_prints_json(requested_limits: list[int]) -> None:
     assert json.loads(invoke("--json")) == [RUN.to_dict()]
     assert json.loads(invoke(ID, "--json")) == {**RUN.to_dict(), "lines": list(LINES)}
 
 
-def test_one_run_is_shown_with_its_steps(asked: list[int]) -> None:
+def test_shows_one_run_with_its_steps(requested_limits: list[int]) -> None:
     output = invoke(ID)
     for words in ("resize to size 12: halted", "failed: node-2: gate", "begin node-2 stop", "end node-2 stop in 4.0 s"):
         assert words in output

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet status``: what an operator reads, and what a monitor gets."""
+"""``trivet status``: text output and exit codes."""
 
 from __future__ import annotations
 
@@ -32,18 +32,18 @@ BROKEN = Finding("search", "shop-1", State.BROKEN, "opensearch does not run", "j
 
 
 def lines_of(*findings: Finding, colours: bool = False) -> list[str]:
-    """What stands below the table."""
+    """Return the lines below the table."""
     console = Console(file=io.StringIO(), width=200, color_system="standard" if colours else None)
     console.print(shown(ENVIRONMENT, HealthReport("shop", ("shop-1",), (), findings)))
     text = console.file.getvalue()  # type: ignore[attr-defined]
     return [line.rstrip() for line in text.splitlines()][text[: text.rindex("\u2518")].count("\n") + 1 :]
 
 
-def test_what_is_as_it_should_be_needs_no_line() -> None:
+def test_omits_healthy_findings() -> None:
     assert lines_of(WELL) == []
 
 
-def test_notes_are_shown_below_what_is_wrong() -> None:
+def test_prints_notes_after_problems() -> None:
     assert lines_of(HELD, WAITS, PAUSED, BROKEN, WELL) == [
         "broken: shop-1: search: opensearch does not run",
         "  next: journalctl -u opensearch",
@@ -54,7 +54,7 @@ def test_notes_are_shown_below_what_is_wrong() -> None:
     ]
 
 
-def test_a_note_is_dimmed_and_a_fault_is_not() -> None:
+def test_dims_notes_but_not_problems() -> None:
     dim = "\x1b[2m"
     assert [line.startswith(dim) for line in lines_of(BROKEN, PAUSED, colours=True)] == [False, False, True, True]
 
@@ -63,7 +63,7 @@ def test_notes_keep_an_environment_healthy() -> None:
     assert HealthReport("shop", ("shop-1",), (), (WELL, WAITS)).state is State.HEALTHY
 
 
-def test_an_environment_that_nobody_knows_is_unknown_to_a_monitor() -> None:
+def test_missing_environment_exits_as_unknown() -> None:
     result = CliRunner().invoke(app, ["status", "no-such-environment"])
     assert isinstance(result.exception, InputError)
     assert result.exception.exit_code == 3

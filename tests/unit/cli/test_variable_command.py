@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`trivet variable set` takes a value from a file, without what editors and shells add to it."""
+"""`trivet variable set` reads a value from standard input, and strips what editors and shells add."""
 
 from __future__ import annotations
 
@@ -38,12 +38,12 @@ def kept(monkeypatch: pytest.MonkeyPatch) -> Kept:
 
 
 @pytest.mark.parametrize("name", ["key-notepad.txt", "key-powershell.txt"])
-def test_a_key_saved_on_windows_is_the_key(kept: Kept, name: str) -> None:
+def test_normalizes_a_key_saved_on_windows(kept: Kept, name: str) -> None:
     result = CliRunner().invoke(app, ["variable", "set", "shop", "env:KEY"], input=(KEYS / name).read_bytes())
     assert (result.exit_code, kept.values) == (0, {"env:KEY": "sk_test_4711"})
 
 
-def test_a_key_in_another_encoding_is_refused(kept: Kept) -> None:
+def test_rejects_a_key_in_another_encoding(kept: Kept) -> None:
     content = (KEYS / "key-ansi.txt").read_bytes()
     result = CliRunner().invoke(app, ["variable", "set", "shop", "env:KEY"], input=content)
     assert isinstance(result.exception, InputError) and not kept.values
@@ -51,13 +51,13 @@ def test_a_key_in_another_encoding_is_refused(kept: Kept) -> None:
 
 
 @pytest.mark.parametrize("value", ["-1", "-0.5", "-1G"])
-def test_a_negative_number_is_a_value(kept: Kept, value: str) -> None:
+def test_accepts_a_negative_number(kept: Kept, value: str) -> None:
     for words in (["php:memory_limit", value, "--json"], ["--json", "php:memory_limit", value]):
         assert CliRunner().invoke(app, ["variable", "set", "shop", *words]).exit_code == 0
         assert kept.values.pop("php:memory_limit") == value
 
 
-def test_a_failed_pipe_sets_no_empty_secret(kept: Kept) -> None:
+def test_rejects_an_empty_secret_from_a_pipe(kept: Kept) -> None:
     words = ["variable", "set", "shop", "env:KEY", "--sensitive"]
     for piped in ("", "\n"):
         assert isinstance(CliRunner().invoke(app, words, input=piped).exception, InputError) and not kept.values
