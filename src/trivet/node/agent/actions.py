@@ -45,7 +45,6 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_repair(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Run one repair action, and record who requested it."""
     node = NodeConfig.from_mapping(config)
     summary = perform(Remedy(args.kind, tuple(args.arguments)), node, config)
     EventJournal(EVENTS_DIRECTORY).append(node.name, "repaired", text=summary, by=args.owner)

@@ -59,7 +59,6 @@ def _tried(receiver: Receiver, alert: Alert, pauses: Sequence[float]) -> str:
 
 
 def alert_of(environment: str, node: str, notice: Notice) -> dict[str, Any]:
-    """Build the alert payload for an incident."""
     symptom = notice.symptom
     unrepairable = symptom.remedy is None and not symptom.waits
     scope = "cluster" if symptom.cluster_wide else node

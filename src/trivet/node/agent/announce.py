@@ -26,12 +26,10 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_announce(args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Set the announcement flag, replacing any existing one."""
     if args.expires <= 0:
         raise AgentError("--expires must be a positive number of seconds")
     return {"announced": asdict(FlagFiles(ANNOUNCED_DIRECTORY).set(ANNOUNCED_FLAG, args.owner, args.expires))}
 
 
 def run_withdraw(_args: argparse.Namespace, _config: Mapping[str, Any]) -> dict[str, Any]:
-    """Remove the announcement flag if it is set."""
     return {"withdrawn": FlagFiles(ANNOUNCED_DIRECTORY).clear(ANNOUNCED_FLAG)}

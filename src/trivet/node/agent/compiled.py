@@ -53,7 +53,6 @@ def compile_archive(archive: Path, place: Path) -> None:
 
 
 def remove_old(folder: Path) -> None:
-    """Remove all but the newest compiled versions."""
     versions = sorted(folder.iterdir(), key=lambda path: path.stat().st_mtime, reverse=True)
     for path in versions[KEPT:]:
         shutil.rmtree(path, ignore_errors=True)

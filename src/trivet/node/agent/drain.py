@@ -23,7 +23,6 @@ SERVICES = DRAINABLE
 
 
 def selected(service: str, config: Mapping[str, Any]) -> tuple[str, ...]:
-    """Expand a service argument, which may be ``all``."""
     return drainable(terms_of(given_terms(config))) if service == "all" else (service,)
 
 

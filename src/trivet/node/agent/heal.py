@@ -133,7 +133,6 @@ class OwnFacts:
 
     @property
     def age(self) -> float:
-        """Seconds since the collection."""
         return time.monotonic() - self.at
 
 
@@ -258,7 +257,6 @@ class Healer:
 
     @property
     def busy(self) -> bool:
-        """Whether a repair is running."""
         return self._acting is not None and self._acting.is_alive()
 
     @property

@@ -130,7 +130,6 @@ def parse(text: str) -> list[dict[str, Any]]:
 
 
 def merge(copies: Iterable[Sequence[Line]]) -> list[dict[str, Any]]:
-    """Merge the copies of a journal from several nodes."""
     by_seq: dict[int, dict[str, Any]] = {}
     for copy in copies:
         for line in copy:

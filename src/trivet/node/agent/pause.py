@@ -25,7 +25,6 @@ def add_commands(subparsers: argparse._SubParsersAction[argparse.ArgumentParser]
 
 
 def run_pause(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Set the pause flag, replacing any existing one."""
     if args.expires <= 0:
         raise AgentError("--expires must be a positive number of seconds")
     flag = FlagFiles(PAUSE_DIRECTORY).set(PAUSE_FLAG, args.owner, args.expires)
@@ -34,7 +33,6 @@ def run_pause(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, 
 
 
 def run_resume(args: argparse.Namespace, config: Mapping[str, Any]) -> dict[str, Any]:
-    """Remove the pause flag if it is set."""
     resumed = FlagFiles(PAUSE_DIRECTORY).clear(PAUSE_FLAG)
     if resumed:
         EventJournal(EVENTS_DIRECTORY).append(str(config["name"]), "resumed", by=args.owner)

@@ -79,7 +79,6 @@ class Action:
 
     @property
     def needs_lease(self) -> bool:
-        """Whether this node needs the lease to run it."""
         return self.symptom.alone or (self.symptom.cluster_wide and not self.symptom.each_its_part)
 
 
@@ -204,7 +203,6 @@ def _our_turn(draft: _Draft, symptom: Symptom) -> bool:
 
 
 def _part_with(draft: _Draft, incident: Incident) -> None:
-    """Record that an incident's symptom has disappeared."""
     if incident.gone_since is None:
         if incident.told:
             draft.notices.append(_notice(draft, News.RESOLVED, incident))
@@ -235,7 +233,6 @@ def _able(facts: NodeFacts) -> bool:
 
 
 def held_back(view: View, policy: Policy) -> str | None:
-    """Return why all repairs on this node are blocked, or None."""
     host = view.own.host
     if host.error is not None:
         return f"cannot read the flags of this node: {host.error}"
@@ -274,7 +271,6 @@ def keeps_off(owner: str, mode: object, own: str = AGENT_OWNER) -> bool:
 
 
 def cluster_held_back(view: View) -> str | None:
-    """Return why cluster-wide repairs are blocked, or None."""
     if len(view.heard) * 2 <= len(view.config.members):
         return "no majority of the members is reachable"
     for name, facts in view.heard.items():

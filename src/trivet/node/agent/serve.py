@@ -60,7 +60,6 @@ log = logging.getLogger(__name__)
 
 
 def answer(service: str, flags: FlagFiles) -> str:
-    """Return the agent check response for a service on this node."""
     drained = service in SERVICES and flags.get(service) is not None
     return DRAINED_ANSWER if drained else TAKING_ANSWER
 

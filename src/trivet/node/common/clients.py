@@ -50,7 +50,6 @@ class Watch:
         self._note(now)
 
     def see(self, look: Iterable[Seen], now: float) -> None:
-        """Update the state from another poll."""
         self._present = {
             item.number: item for item in look if item.number in self._since and item.number in self._present
         }
@@ -63,7 +62,6 @@ class Watch:
 
     @property
     def staying(self) -> tuple[Seen, ...]:
-        """The connections that are still open."""
         return tuple(self._present.values())
 
     @property

@@ -74,7 +74,6 @@ class FlagFiles:
         return True
 
     def expired(self) -> list[str]:
-        """List the names of the expired flags."""
         now = time.time()
         return [name for name in self.names() if (flag := self.read(name)) and flag.expires <= now]
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 
 def identifier(name: str) -> str:
-    """Quote a database, table or column name."""
     return "`" + name.replace("`", "``") + "`"
 
 

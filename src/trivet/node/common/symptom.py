@@ -89,7 +89,6 @@ class View:
         return {**self.peers, self.config.name: self.own}
 
     def state(self, unit: str) -> str:
-        """Return the state of a unit on this node."""
         return self.own.host.units.get(unit, "unknown")
 
     def served_elsewhere(self, serves: Callable[[NodeFacts], bool]) -> bool:

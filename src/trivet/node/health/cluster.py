@@ -27,7 +27,6 @@ class Cluster:
 
     @property
     def terms(self) -> SettingValues:
-        """The environment's settings."""
         return self.expectation.terms
 
     def members(self) -> Iterator[tuple[str, NodeFacts]]:
@@ -88,7 +87,6 @@ class Cluster:
 
     @property
     def clean_command(self) -> str:
-        """The command that lists and removes stale flags."""
         return f"trivet lock clean {self.expectation.argument}"
 
     def absence(self, service: str, absent: frozenset[str], passing: frozenset[str]) -> State:

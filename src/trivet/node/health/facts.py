@@ -158,7 +158,6 @@ Facts = TypeVar("Facts", bound=ServiceFacts)
 
 
 def by_name(*facts: ServiceFacts) -> dict[str, ServiceFacts]:
-    """Index service facts by their ``NAME``."""
     return {item.NAME: item for item in facts}
 
 
@@ -215,5 +214,4 @@ ClusterFacts = Mapping[str, NodeFacts | Unreachable]
 
 
 def answering(facts: ClusterFacts) -> dict[str, NodeFacts]:
-    """Return the facts of the nodes that responded."""
     return {name: node for name, node in facts.items() if not isinstance(node, Unreachable)}

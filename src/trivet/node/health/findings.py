@@ -32,7 +32,6 @@ class State(enum.StrEnum):
 
 
 def worst(states: Iterable[State]) -> State:
-    """Return the worst state, or healthy if there are none."""
     return max(states, key=lambda state: state.severity, default=State.HEALTHY)
 
 

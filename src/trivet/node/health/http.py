@@ -53,7 +53,6 @@ def exchange(
 
 
 def message(method: str, path: str, headers: Mapping[str, str], body: bytes = b"") -> bytes:
-    """Serialize a request."""
     all_headers = {**headers, "Content-Length": str(len(body))} if body or method != "GET" else headers
     lines = [f"{method} {path} HTTP/1.0", *(f"{name}: {value}" for name, value in all_headers.items()), "", ""]
     return "\r\n".join(lines).encode("latin-1") + body

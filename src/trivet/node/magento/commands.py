@@ -24,7 +24,6 @@ MOST_JOBS = 4
 
 
 def log(message: str) -> None:
-    """Print a progress line."""
     print(message, flush=True)
 
 

@@ -80,7 +80,6 @@ class ShopDatabase:
         self._database.ask(f"DROP TABLE {INSTALLING}")
 
     def was_installed_with(self, key: str) -> bool:
-        """Return whether this recipe installed the shop with ``key``."""
         recorded = self._database.ask(f"SELECT flag_data FROM {self._table('flag')} WHERE flag_code = '{KEY_FLAG}'")
         return recorded.strip() == _checksum(key)
 

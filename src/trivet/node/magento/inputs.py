@@ -55,7 +55,6 @@ class Inputs:
 
     @property
     def database(self) -> Endpoint:
-        """The relationship ``database``."""
         if (endpoint := self.endpoint("database")) is None:
             raise AgentError("the application has no relationship `database`; add it to .magento.app.yaml")
         return endpoint

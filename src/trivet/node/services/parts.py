@@ -37,5 +37,4 @@ def parts(module: str, kind: type[_Part], place: str = IN_FOLDER) -> dict[str, _
 
 
 def having(module: str, place: str = IN_FOLDER) -> list[str]:
-    """Return the service packages that have this module."""
     return [package for package in FOLDERS if importlib.util.find_spec(place.format(folder=package, module=module))]

@@ -49,5 +49,4 @@ CONTRACT = Contract(
 
 
 def is_own(source: str) -> bool:
-    """Return whether a mount's source directory is private to one instance."""
     return source.startswith(f"{GENERATED.default}/") or f"/{OWN}/" in source

@@ -95,5 +95,4 @@ def by_release(fact: Callable[[Release], str]) -> dict[str, str]:
 
 
 def release_where(fact: Callable[[Release], bool]) -> Release | None:
-    """Return the first release that matches, or None."""
     return next((release for release in RELEASES.values() if fact(release)), None)

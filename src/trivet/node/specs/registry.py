@@ -108,7 +108,6 @@ def differences(variables: Mapping[str, object], recorded: Mapping[str, object])
 
 
 def present(terms: SettingValues) -> tuple[str, ...]:
-    """Return the names of the enabled services, in display order."""
     return tuple(spec.service for spec in terms.present(CONTRACTS))
 
 

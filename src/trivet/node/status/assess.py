@@ -122,7 +122,6 @@ def _of_service(cluster: Cluster, service: str) -> list[Finding]:
 
 
 def _drains(cluster: Cluster, service: str) -> Iterator[Finding]:
-    """Yield a finding for each node on which the service is drained."""
     for node, _ in cluster.machines():
         drain = cluster.drain(service, node)
         if drain is not None:

@@ -64,7 +64,6 @@ def _identity(node: NodeConfig) -> IdentityFacts:
 
 
 def facts_of(answer: ServiceFacts | NoAnswer, kind: type[ServiceFacts]) -> ServiceFacts:
-    """Return a collector's facts, or facts with the error if it failed."""
     if isinstance(answer, NoAnswer):
         return kind(error=str(answer), down=isinstance(answer, NotRunning))
     return answer

@@ -58,7 +58,6 @@ def addresses_of(listing: str) -> frozenset[str]:
 
 
 def nftables_tables(deadline: Deadline) -> frozenset[tuple[str, ...]]:
-    """Return the family and name of every nftables table."""
     output = run(["nft", "list", "tables"], deadline)
     if output.code != 0:
         raise NoAnswer(f"nft: {output.complaint}")

@@ -358,7 +358,6 @@ def remove_routes(number: int, last: bool) -> None:
 
 
 def rule_priorities() -> set[int]:
-    """Return the priorities of the IPv4 routing rules."""
     return {int(rule["priority"]) for rule in json.loads(execute("ip", "-json", "-4", "rule", "show"))}
 
 

@@ -11,7 +11,6 @@ from trivet.node.services.gateway import command
 
 
 def look_handover(records: str, kind: str, what: str, _config: Config) -> list[Listed]:
-    """List the forwards or the releases."""
     return [
         Listed(
             kind=kind,
@@ -27,7 +26,6 @@ def look_handover(records: str, kind: str, what: str, _config: Config) -> list[L
 
 
 def undo_release(address: str, config: Config) -> str:
-    """Make this node eligible for a gateway address again."""
     command.allow(address, command.address_number(config, address))
     return "eligible again"
 

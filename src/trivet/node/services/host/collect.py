@@ -101,7 +101,6 @@ def states(units: Iterable[str], deadline: Deadline) -> dict[str, str]:
 
 
 def memory_mib(meminfo: str) -> dict[str, int]:
-    """Parse ``/proc/meminfo`` into MiB by name."""
     pairs = (line.split(":", 1) for line in meminfo.splitlines() if line.endswith(" kB"))
     return {name: int(value.split()[0]) // 1024 for name, value in pairs}
 
@@ -167,7 +166,6 @@ def flags(directory: Path) -> dict[str, Any]:
 
 
 def pending(directories: Mapping[str, Path]) -> tuple[Pending, ...]:
-    """Read the markers of pending reloads and restarts."""
     return tuple(
         Pending(service=service, kind=kind, reason=_reason(mark), since=flag_of(mark).since)
         for kind, directory in directories.items()

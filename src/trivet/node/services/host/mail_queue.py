@@ -20,7 +20,6 @@ _NOTICE = r"sender non-delivery notification: "
 
 
 def count_deferred(queue: Path) -> int:
-    """Count the messages in a queue, if it exists."""
     return sum(len(files) for _directory, _subdirectories, files in os.walk(queue))
 
 

@@ -243,7 +243,6 @@ def _here(runtime: Runtime, backends: Sequence[str]) -> list[str]:
 
 
 def _called(worker: Runtime, name: str) -> list[Server]:
-    """Return the server with this name from every backend."""
     return [item for item in parse_stat(worker.ask(stat_command())) if item.name == name]
 
 

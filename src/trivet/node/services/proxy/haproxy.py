@@ -79,7 +79,6 @@ class Server:
 
     @property
     def endpoint(self) -> tuple[str, int]:
-        """Address and port to connect to."""
         host, _, port = self.address.rpartition(":")
         return host, int(port)
 

@@ -80,7 +80,6 @@ class AsyncRuntime:
         self.path = path
 
     async def ask(self, command: str) -> str:
-        """Send a command, and return its output."""
         try:
             async with asyncio.timeout(ANSWER_SECONDS):
                 reader, writer = await asyncio.open_unix_connection(str(self.path))
@@ -93,7 +92,6 @@ class AsyncRuntime:
             raise AgentError(f"HAProxy is not responding on {self.path}: {error}") from error
 
     async def tell(self, command: str) -> None:
-        """Send a command that prints nothing on success."""
         refused(command, await self.ask(command))
 
 
@@ -142,7 +140,6 @@ class HoldPort:
         }
 
     async def serve(self) -> None:
-        """Accept connections until cancelled."""
         loop = asyncio.get_running_loop()
         with socket.create_server(("127.0.0.1", self.port), backlog=512) as listener:
             listener.setblocking(False)
