@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Integration: a branch is an environment, made of unprivileged containers on the grid machine."""
+"""Branch environments (Integration): one set of unprivileged containers per Git branch, on the grid machine."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Updates the agent in a branch's application container, which no converge reaches."""
+"""Update the agent in a branch's application container, which converge does not manage."""
 
 from __future__ import annotations
 
@@ -26,16 +26,12 @@ INSTALL_WRAPPER = 'cat >"$1.new"; chmod --reference="$1" "$1.new"; mv "$1.new" "
 
 
 def update_agent(containers: Containers, say: Callable[[str], None]) -> None:
-    """Replace an agent that came with an earlier Trivet, a snapshot or a parent.
-
-    Raises:
-        GridError: the container does not take it.
-    """
+    """Replace an outdated agent, left by an earlier Trivet version, a snapshot or a parent environment."""
     if containers.ask(APPLICATION, ["python3", "-I", "-S", "-c", READ]).strip() == own_starter():
         return
     say("  updating the agent")
-    # First: the archive's version decides whether this runs again.
+    # Install the wrapper first, because the archive's version decides whether the update runs again.
     wrapper = (collection_root() / "roles" / "agent" / "templates" / "trivet-agent.j2").read_text(encoding="utf-8")
     containers.ask(APPLICATION, ["sh", "-ec", INSTALL_WRAPPER, "sh", str(AGENT_PROGRAM.default)], stdin=wrapper)
-    packed = base64.b64encode(archive.build(Path(trivet.__file__).parent)).decode()
-    containers.ask(APPLICATION, ["sh", "-ec", INSTALL, "sh", str(AGENT_ARCHIVE.default)], stdin=packed)
+    encoded_archive = base64.b64encode(archive.build(Path(trivet.__file__).parent)).decode()
+    containers.ask(APPLICATION, ["sh", "-ec", INSTALL, "sh", str(AGENT_ARCHIVE.default)], stdin=encoded_archive)

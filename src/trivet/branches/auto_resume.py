@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Wakes environments at the first request and for their crons, and puts those to sleep that nobody asks for.
+"""Pause idle environments, and resume them on the first request or when a cron job is due.
 
-The router sends requests for a host that sleeps here. They wait until the application answers, and are then sent to the
-same address again (307: the method and what was posted stay), where the router leads to the application by now.
+The router forwards requests for a paused environment to this service. It holds each request until the application
+responds, then redirects to the same URL with status 307, which preserves the method and the body.
 """
 
 from __future__ import annotations
@@ -29,12 +29,11 @@ POLL_SECONDS = 0.1
 def idle(
     environments: list[BranchEnvironment], asked: frozenset[str], now: float, seconds: float
 ) -> list[BranchEnvironment]:
-    """Those that may sleep: nobody asked for them, pushed to them or entered them for so long, or since they slept.
+    """Return the running environments with no recent request, push or login.
 
     Args:
-        asked: hosts that were asked for lately.
-        now: epoch seconds.
-        seconds: 0 for those alone that were woken by a cron.
+        requested_hosts: Hosts that received a request recently.
+        seconds: The idle timeout. With 0, only environments that were resumed for a cron job are idle.
     """
     return [
         item
@@ -49,12 +48,12 @@ def idle(
 def first_due(
     environments: list[BranchEnvironment], slept: Mapping[str, float], now: float, seconds: float
 ) -> BranchEnvironment | None:
-    """The one to be woken for its crons: it sleeps, one of them is due, and it has slept for so long.
+    """Return the paused environment with the most overdue cron job, among those paused for at least ``seconds``.
 
-    One at a time: all of them together would need the memory and the cores of as many as are awake.
+    Only one is resumed at a time, to limit memory and CPU use.
 
     Args:
-        slept: since when those sleep that are known to, by their ids; epoch seconds, as ``now``.
+        paused_at: When each environment was paused, if known, in epoch seconds by ID.
     """
     due = [
         item
@@ -68,12 +67,12 @@ def first_due(
 
 
 class Waker:
-    """The service of a grid machine.
+    """The service on the grid machine that pauses and resumes environments.
 
     Args:
-        idle_seconds: after which an environment sleeps; 0 for never.
-        cron_seconds: that one sleeps at least before it is woken for its crons; 0 for never.
-        port: of this machine itself, where the router finds it.
+        idle_seconds: Idle time after which an environment is paused; 0 to disable.
+        cron_seconds: Minimum pause before an environment is resumed for its cron jobs; 0 to disable.
+        port: The loopback port that the router forwards requests to.
     """
 
     def __init__(self, integration: Integration, idle_seconds: float, cron_seconds: float, port: int) -> None:
@@ -84,12 +83,11 @@ class Waker:
         self._slept: dict[str, float] = {}
 
     def serve(self) -> None:
-        """Serve for ever."""
         threading.Thread(target=self._watch, daemon=True).start()
         waker = self
 
         class Handler(_Request):
-            of: ClassVar[Waker] = waker
+            service: ClassVar[Waker] = waker
 
         ThreadingHTTPServer(("127.0.0.1", self._port), Handler).serve_forever()
 
@@ -108,55 +106,50 @@ class Waker:
             print(error.message, flush=True)
 
     def _start_again(self) -> None:
-        """The start of this machine wakes its own environments; here are those of others that come back."""
+        """Resume the environments of other grid machines that rebooted. Those on this machine are resumed at boot."""
         for item in self._integration.sleeping.stopped():
             self._integration.sleeping.wake(item.project, item.branch)
-            print(f"{item.branch} is awake again: {item.member} was started", flush=True)
+            print(f"resumed {item.branch} after a reboot of {item.member}", flush=True)
 
     def _reached(self) -> list[BranchEnvironment]:
-        """The environments whose machine answers."""
-        lost = self._integration.members.lost(known := self._integration.registry.list())
-        return [item for item in known if item.member not in lost]
+        unreachable = self._integration.members.lost(environments := self._integration.registry.list())
+        return [item for item in environments if item.member not in unreachable]
 
     def _run_crons(self) -> None:
-        known = self._reached()
-        if self._cron_seconds > 0 and (item := first_due(known, self._slept, time.time(), self._cron_seconds)):
-            # However it ends, it is not tried again at once.
+        environments = self._reached()
+        if self._cron_seconds > 0 and (item := first_due(environments, self._slept, time.time(), self._cron_seconds)):
+            # Set this first, so that a failed resume is not retried immediately.
             self._slept[item.id] = time.time()
             self._integration.sleeping.wake_for_crons(item.project, item.branch)
-            print(f"{item.branch} is awake for its crons", flush=True)
+            print(f"resumed {item.branch} to run its cron jobs", flush=True)
 
     def _doze(self) -> None:
-        if (asked := router.asked_lately()) is None:
+        if (requested_hosts := router.asked_lately()) is None:
             return
-        for item in idle(self._reached(), asked, time.time(), self._idle_seconds):
+        for item in idle(self._reached(), requested_hosts, time.time(), self._idle_seconds):
             self._tried(partial(self._rest, item))
 
     def _rest(self, item: BranchEnvironment) -> None:
         if self._integration.sleeping.rest(item):
             self._slept[item.id] = time.time()
-            print(f"{item.branch} sleeps: nobody asked for it", flush=True)
+            print(f"paused {item.branch}: no recent requests", flush=True)
 
     def wake(self, host: str) -> bool:
-        """Wake the environment of a host; whether there is one that answers now.
-
-        Raises:
-            TrivetError: it does not start.
-        """
-        found = next((item for item in self._integration.registry.list() if item.answers(host)), None)
-        if found is None or found.state != ACTIVE:
+        """Resume the environment that serves a host name, and return whether its application responds."""
+        environment = next((item for item in self._integration.registry.list() if item.answers(host)), None)
+        if environment is None or environment.state != ACTIVE:
             return False
-        self._integration.sleeping.wake(found.project, found.branch)
-        end = time.monotonic() + ANSWERS_SECONDS
-        while not _answers(found):
-            if time.monotonic() > end:
+        self._integration.sleeping.wake(environment.project, environment.branch)
+        deadline = time.monotonic() + ANSWERS_SECONDS
+        while not _answers(environment):
+            if time.monotonic() > deadline:
                 return False
             time.sleep(POLL_SECONDS)
         return True
 
 
 def _answers(found: BranchEnvironment) -> bool:
-    """Whether the application answers, whatever it says."""
+    """Return whether the application responds with anything but a gateway error."""
     connection = http.client.HTTPConnection(found.address(APPLICATION_NUMBER), NGINX_PORT.default, timeout=10)
     try:
         connection.request("HEAD", "/", headers={"Host": found.host})
@@ -168,26 +161,26 @@ def _answers(found: BranchEnvironment) -> bool:
 
 
 class _Request(BaseHTTPRequestHandler):
-    of: ClassVar[Waker]
+    service: ClassVar[Waker]
     protocol_version = "HTTP/1.1"
 
-    def _woken(self) -> None:
+    def _resume_and_redirect(self) -> None:
         host = self.headers.get("Host", "").partition(":")[0].lower()
         try:
-            awake = self.of.wake(host)
+            resumed = self.service.wake(host)
         except TrivetError as error:
             print(f"{host}: {error.message}", flush=True)
-            awake = False
+            resumed = False
         scheme = "https" if self.headers.get("X-Forwarded-Proto") == "https" else "http"
-        self.send_response(307 if awake else 503)
-        if awake:
+        self.send_response(307 if resumed else 503)
+        if resumed:
             self.send_header("Location", f"{scheme}://{self.headers['Host']}{self.path}")
         self.send_header("Cache-Control", "no-store")
         self.send_header("Content-Length", "0")
         self.send_header("Connection", "close")
         self.end_headers()
 
-    do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = _woken
+    do_GET = do_HEAD = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = _resume_and_redirect
 
     def log_message(self, format: str, *args: object) -> None:
-        """The router has a log of requests."""
+        """Log nothing: the router already logs requests."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The router's certificate by ACME: one wildcard for all branches, ordered and shown as the nodes do theirs."""
+"""The router's ACME certificate: one wildcard for all branches, ordered and installed as on the nodes."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ from trivet.node.specs.acme import SETTINGS_FILE
 SHOWN = FOLDER / "certificate.pem"
 RECORD = FOLDER / "acme.json"
 ACCOUNT = FOLDER / "account.key"
-"""The machine's own: the environments that share it have different secrets."""
+"""The grid machine has its own ACME account, because the environments that share it have different secrets."""
 TOLD = FOLDER / "failure-told"
-"""Is there from the alert of a failure to that of its end."""
+"""Exists between the alert for a failure and the alert for its recovery."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Certificate:
-    """How a look at it ended.
+    """The result of a certificate check.
 
     Attributes:
-        ends: epoch seconds; None while no order for these names has succeeded.
-        changed: whether the router shows another one than before.
-        failure: why it is not renewed; empty when nothing is wrong.
+        ends: Expiry in epoch seconds; None until an order for these names has succeeded.
+        changed: Whether a new certificate was installed.
+        failure: Why the renewal failed; empty on success.
     """
 
     names: list[str]
@@ -40,31 +40,30 @@ class Certificate:
 
 
 def look_after(*, retry: bool) -> Certificate:
-    """Order one if it is due, and have the router show the newest. After a failure it shows the former.
+    """Renew the certificate if it is due, and install it for the router. A failure keeps the previous one.
 
     Args:
-        retry: do not wait for the hour after a failure.
-
-    Raises:
-        InputError: the machine orders none.
+        retry: Skip the one-hour delay after a failure.
     """
     if not (SETTINGS_FILE.default.exists() and FOLDER.is_dir()):
-        raise InputError("this machine orders no certificate for branches", "set grid_acme: true, and converge")
+        raise InputError(
+            "ACME is not enabled for branch environments on this machine", "set grid_acme: true, and converge"
+        )
     order = Order.load()
-    found = Certificate(names=order.domains)
+    certificate = Certificate(names=order.domains)
     if not order.directory:
-        return found
+        return certificate
     try:
         record = renew(RECORD, replace(order, account_key=_account_key()), retry=retry)
         if not record.is_good(order.subject, time.time()):
-            return replace(found, failure=record.failure)
-        return replace(found, ends=record.ends, changed=show(record.pem, SHOWN), failure=record.failure)
-    except (AgentError, OSError) as problem:
-        return replace(found, failure=str(problem))
+            return replace(certificate, failure=record.failure)
+        return replace(certificate, ends=record.ends, changed=show(record.pem, SHOWN), failure=record.failure)
+    except (AgentError, OSError) as error:
+        return replace(certificate, failure=str(error))
 
 
 def _account_key() -> str:
     if not ACCOUNT.exists():
-        made = run_command(["openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout"], 30.0)
-        replace_file(ACCOUNT, made.stdout, PRIVATE)
+        result = run_command(["openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout"], 30.0)
+        replace_file(ACCOUNT, result.stdout, PRIVATE)
     return ACCOUNT.read_text(encoding="utf-8")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The containers of a branch environment: an Incus project with a network of its own, unprivileged, with limits."""
+"""The unprivileged, resource-limited containers of a branch environment, in their own Incus project and network."""
 
 from __future__ import annotations
 
@@ -23,20 +23,20 @@ from trivet.model.grid import FIRST
 from trivet.text import lines_of
 
 APPLICATION = "app"
-"""The container of the application."""
+"""Name of the application container."""
 TEMPLATES = "default"
-"""Incus' project with the containers that those of environments are copied from."""
+"""The Incus project that holds the template containers."""
 MADE = "user.trivet.made"
-"""Key of a template's configuration that says that nothing of it is missing."""
+"""Configuration key that marks a template as complete."""
 PREVIOUS = "--previous"
-"""Ends the name of a container whose data are being replaced."""
+"""Name suffix of a container while its data is being replaced."""
 BASE = "branch"
-"""The snapshot that a copy is made of, as long as it is being made."""
+"""Name of the temporary snapshot from which an environment is copied."""
 REPLICA = "replica-"
-"""Begins the name of a snapshot that is made for a copy on another machine; its moment in epoch seconds follows."""
+"""Name prefix of replication snapshots, followed by the time in epoch seconds."""
 PROCESSES = 1024
 IMAGE_MIB = 1536
-"""Of a container's disk: what its image takes, with room for logs."""
+"""Disk allowance for a container's image and logs."""
 FREEZE_SECONDS = 10.0
 POLL_SECONDS = 0.1
 REPEAT = f'until "$@" >/dev/null 2>&1; do sleep {POLL_SECONDS}; done'
@@ -44,23 +44,18 @@ REPEAT = f'until "$@" >/dev/null 2>&1; do sleep {POLL_SECONDS}; done'
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """What a container may use.
-
-    Attributes:
-        memory_mib: of memory.
-        cpu_percent: of one core, when others want it too.
-    """
+    """Resource limits of a container. ``cpu_percent`` is a share of one core, and applies only under contention."""
 
     memory_mib: int
     cpu_percent: int = 100
 
 
 def unprivileged(limits: Limits) -> dict[str, str]:
-    """Configuration that every container of an environment has."""
+    """Return the Incus configuration common to all branch containers."""
     return {
         **id_maps.OWN_ID_MAP,
         "security.nesting": "false",
-        # What is up is for `trivet` to say, also after a start of the machine.
+        # Trivet decides which containers run, even after a reboot.
         "boot.autostart": "false",
         "limits.memory": f"{limits.memory_mib}MiB",
         "limits.memory.swap": "false",
@@ -70,77 +65,73 @@ def unprivileged(limits: Limits) -> dict[str, str]:
 
 
 def client(member: str) -> tuple[str, ...]:
-    """The words that begin a command of Incus for a machine of the grid."""
+    """Return the command prefix that runs Incus against a grid machine."""
     return ("env", f"INCUS_REMOTE={member}", "incus") if member else ("incus",)
 
 
 def remote(member: str) -> str:
-    """What Incus' client of the first machine calls a machine of the grid."""
+    """Return the Incus remote name of a grid machine, as configured on the first machine."""
     return member or "local"
 
 
 def mode(source: str, target: str) -> list[str]:
-    """Options by which data go from one machine of the grid to another: through the first, which reaches both."""
+    """Return the options for a copy between grid machines. Data is relayed by the first machine, which reaches both."""
     return [] if source == target else ["--mode", "relay"]
 
 
 class Containers:
-    """The containers of an environment.
-
-    Args:
-        environment: whose they are.
-    """
+    """Manages the containers of one branch environment."""
 
     def __init__(self, environment: BranchEnvironment) -> None:
         self._environment = environment
         self._project = environment.incus_project
         self._client = client(environment.member)
 
-    # ---------------------------------------------------------------- being there
+    # ---------------------------------------------------------------- creation and removal
 
     def ensure_project(self, *, outbound: bool, reached: bool = True) -> None:
-        """Have the project and its network. Harmless when they are there.
+        """Create the Incus project and its network if they are missing.
 
         Args:
-            reached: false for a copy that nobody uses: its network has the same addresses as that of the environment.
+            routed: False for a standby replica, whose subnet would conflict with that of the live environment.
         """
         if attempt([*self._client, "project", "show", self._project]).returncode != 0:
-            # Images, profiles and networks are those of the machine: only containers are kept apart.
-            own = ("images", "profiles", "storage.volumes", "storage.buckets", "networks", "networks.zones")
-            features = [f"--config=features.{name}=false" for name in own]
+            # The project isolates only containers. Images, profiles and networks are shared with the host.
+            shared = ("images", "profiles", "storage.volumes", "storage.buckets", "networks", "networks.zones")
+            features = [f"--config=features.{name}=false" for name in shared]
             run([*self._client, "project", "create", self._project, *features])
         network, address = self._environment.bridge, f"{self._environment.gateway}/24" if reached else "none"
         settings = [
             f"ipv4.address={address}",
             *([f"ipv4.nat={str(outbound).lower()}", "ipv4.dhcp=false"] if reached else []),
         ]
-        known = attempt([*self._client, "network", "get", network, "ipv4.address"])
-        if known.returncode != 0:
+        current = attempt([*self._client, "network", "get", network, "ipv4.address"])
+        if current.returncode != 0:
             run([*self._client, "network", "create", network, *settings, "ipv6.address=none"])
-        elif known.stdout.strip() != address:
+        elif current.stdout.strip() != address:
             run([*self._client, "network", "set", network, *settings])
 
     def states(self) -> dict[str, str]:
-        """Incus' word for the state of each container, such as Running, by its name; empty when there are none."""
+        """Return the Incus status of each container, such as ``Running``, by name."""
         if attempt([*self._client, "project", "show", self._project]).returncode != 0:
             return {}
         return {str(row["name"]): str(row["status"]) for row in self._listed()}
 
     def _listed(self, *, previous: bool = False) -> list[dict[str, Any]]:
-        """Configuration and status of each container. Further columns would have Incus look into each."""
+        """Return each container's configuration and status. More columns would make Incus query every container."""
         rows: list[dict[str, Any]] = json.loads(run(self._incus("list", "--format", "json", "--columns", "ns")))
         return [row for row in rows if row["name"].endswith(PREVIOUS) == previous]
 
     def copy_template(self, template: str, name: str, number: int, limits: Limits, init: str) -> None:
-        """Make a container from a template, stopped, at the address of its number."""
+        """Create a stopped container from a template, with the IP address that ``number`` selects."""
         config = {**unprivileged(limits), "raw.lxc": self._lxc(number, init)}
         self._copied(template, name, TEMPLATES, self._environment.member, config)
         self._connect(name, self._environment.address(number))
 
     def copy_of(self, parent: BranchEnvironment, name: str, number: int, init: str) -> None:
-        """Make a container from the parent's snapshot, stopped, with its own address and id map.
+        """Create a stopped container from the parent's snapshot, with its own address and ID map.
 
-        On the parent's machine that takes no time; to another one all data go.
+        The copy is instant on the parent's machine. Copying to another machine transfers all data.
         """
         network = {"network": self._environment.bridge, "ipv4.address": self._environment.address(number)}
         config = {"raw.lxc": self._lxc(number, init)}
@@ -155,7 +146,6 @@ class Containers:
         config: Mapping[str, str],
         network: Mapping[str, str] = types.MappingProxyType({}),
     ) -> None:
-        """Copy a container of a project of a machine."""
         target = self._environment.member
         options = [part for key, value in config.items() for part in ("--config", f"{key}={value}")]
         options += [part for key, value in network.items() for part in ("--device", f"eth0,{key}={value}")]
@@ -180,14 +170,14 @@ class Containers:
         run(self._incus("config", "device", "add", name, "eth0", *device))
 
     def limit_disks(self, wanted: Mapping[str, int]) -> None:
-        """Have each container write no more than it may, in MiB beside what its image has. Harmless when it is so."""
+        """Set each container's disk quota to the given MiB plus the allowance for its image."""
         sizes = {str(row["name"]): row["devices"].get("root", {}).get("size") for row in self._listed()}
         for name, mebibytes in wanted.items():
             if sizes.get(name) != (size := f"{IMAGE_MIB + mebibytes}MiB"):
                 run(self._incus("config", "device", "set", name, "root", f"size={size}"))
 
     def remove(self) -> None:
-        """Remove the containers, the network and the project. Harmless when they are not there."""
+        """Remove the containers, the network and the project, if they exist."""
         if attempt([*self._client, "project", "show", self._project]).returncode == 0:
             self.remove_containers()
             self.remove_previous()
@@ -195,54 +185,51 @@ class Containers:
         if attempt([*self._client, "network", "show", self._environment.bridge]).returncode == 0:
             run([*self._client, "network", "delete", self._environment.bridge])
 
-    # ---------------------------------------------------------------- being up
+    # ---------------------------------------------------------------- starting and stopping
 
     def start(self) -> list[str]:
-        """Start those that do not run; their names."""
-        asleep = [name for name, state in self.states().items() if state != "Running"]
-        self.each(asleep, self.start_one)
-        return asleep
+        """Start the containers that are not running, and return their names."""
+        stopped = [name for name, state in self.states().items() if state != "Running"]
+        self.each(stopped, self.start_one)
+        return stopped
 
     def start_one(self, name: str) -> None:
-        """Start one that is stopped."""
         run(self._incus("start", name), timeout=120)
 
     def stop(self) -> None:
-        """Stop those that run, and give each its time to end."""
-        awake = [name for name, state in self.states().items() if state != "Stopped"]
-        self.each(awake, lambda name: run(self._incus("stop", "--timeout", "60", name), timeout=90))
+        """Stop the running containers gracefully."""
+        running = [name for name, state in self.states().items() if state != "Stopped"]
+        self.each(running, lambda name: run(self._incus("stop", "--timeout", "60", name), timeout=90))
 
     @staticmethod
     def each(names: Iterable[str], action: Callable[[str], object]) -> None:
-        """Do something for several containers at once."""
+        """Run an action for several containers in parallel."""
         with ThreadPoolExecutor(max_workers=8) as pool:
             list(pool.map(action, names))
 
     # ---------------------------------------------------------------- data
 
     def snapshot(self, name: str = BASE) -> float:
-        """Have a snapshot of all containers of one moment; how long the application stood still for it, in seconds.
+        """Take a consistent snapshot of all containers, and return how many seconds the application was frozen.
 
-        Whatever writes into a service does so for the application: while that is frozen, all stands still.
-
-        Args:
-            name: of the snapshot; one that there is goes.
+        Only the application writes to the services, so freezing it stops all writes. An existing snapshot with the same
+        name is replaced.
 
         Raises:
-            GridError: it could not be frozen; it goes on.
+            GridError: The application could not be frozen. It keeps running.
         """
         states = self.states()
         self.drop_snapshot(name)
-        began = time.monotonic()
+        started = time.monotonic()
         with self._frozen(states.get(APPLICATION) == "Running"):
             self.each(states, lambda container: run(self._incus("snapshot", "create", container, name)))
-        return time.monotonic() - began
+        return time.monotonic() - started
 
     @contextmanager
     def _frozen(self, runs: bool) -> Iterator[None]:
         try:
             if runs:
-                # A process that waits for its child's first steps (vfork(2)) is not frozen before they are done.
+                # A process that is blocked in vfork(2) cannot be frozen until its child calls exec or exits.
                 run(self._incus("pause", APPLICATION), timeout=FREEZE_SECONDS)
             yield
         finally:
@@ -250,48 +237,47 @@ class Containers:
                 attempt(self._incus("resume", APPLICATION))
 
     def drop_snapshot(self, name: str = BASE) -> None:
-        """Remove a snapshot. Harmless when there is none."""
+        """Delete a snapshot if it exists."""
         self.each(self.states(), lambda container: attempt(self._incus("snapshot", "delete", container, name)))
 
     def snapshots(self) -> dict[str, str]:
-        """Moments of the snapshots that somebody asked for, as Incus writes them, by name."""
-        return {name: made for name, made in self._whole().items() if name != BASE and not name.startswith(REPLICA)}
+        """Return the Incus creation time of each user-created snapshot, by name."""
+        return {
+            name: created for name, created in self._whole().items() if name != BASE and not name.startswith(REPLICA)
+        }
 
     def replicas(self) -> list[str]:
-        """Names of the snapshots that were made for a copy on another machine, the newest last."""
+        """Return the names of the replication snapshots, oldest first."""
         return [name for name in self._whole() if name.startswith(REPLICA)]
 
     def _whole(self) -> dict[str, str]:
-        """The snapshots that all containers have, in the order of their names."""
+        """Return the creation times of the snapshots that exist on every container, sorted by name."""
         if attempt([*self._client, "project", "show", self._project]).returncode != 0:
             return {}
         rows = json.loads(run([*self._client, "list", "--project", self._project, "--format", "json"]))
         rows = [row for row in rows if not row["name"].endswith(PREVIOUS)]
-        each = [{item["name"]: item["created_at"] for item in row.get("snapshots") or []} for row in rows]
-        whole = set.intersection(*map(set, each)) if each else set()
-        return {name: each[0][name] for name in sorted(whole)}
+        per_container = [{item["name"]: item["created_at"] for item in row.get("snapshots") or []} for row in rows]
+        common = set.intersection(*map(set, per_container)) if per_container else set()
+        return {name: per_container[0][name] for name in sorted(common)}
 
     def take(self, member: str) -> None:
-        """Have the containers of this environment as another machine has them, with their snapshots.
-
-        What is here of them is brought up to date: what both machines have is not sent again.
-        """
-        there, project = replace(self._environment, member=member), self._project
-        names, target = Containers(there).states(), self._environment.member
+        """Copy this environment's containers and their snapshots from another machine, incrementally."""
+        source, project = replace(self._environment, member=member), self._project
+        names, target = Containers(source).states(), self._environment.member
         for name in self.states().keys() - names.keys():
             run(self._incus("delete", "--force", name))
         for name in names:
-            words = [f"{remote(member)}:{name}", f"{remote(target)}:{name}", "--project", project]
-            copied = ["incus", "copy", *words, "--target-project", project, "--refresh", *mode(member, target)]
-            id_maps.make(copied, target)
+            arguments = [f"{remote(member)}:{name}", f"{remote(target)}:{name}", "--project", project]
+            command = ["incus", "copy", *arguments, "--target-project", project, "--refresh", *mode(member, target)]
+            id_maps.make(command, target)
 
     def restore(self, name: str) -> None:
-        """Have all containers as a snapshot has them; they are stopped afterwards."""
+        """Restore all containers from a snapshot, and leave them stopped."""
         self.each(self.states(), lambda container: attempt(self._incus("stop", "--force", container)))
         self.each(self.states(), lambda container: run(self._incus("snapshot", "restore", container, name)))
 
     def remove_containers(self) -> None:
-        """Remove the containers with their data; project and network stay."""
+        """Remove the containers and their data, but keep the project and the network."""
         self.each(self.states(), lambda name: run(self._incus("delete", "--force", name), timeout=180))
 
     def set_aside(self) -> dict[str, str]:
@@ -308,68 +294,67 @@ class Containers:
         return addresses
 
     def restore_previous(self, addresses: Mapping[str, str]) -> None:
-        """Replace the containers by those that :meth:`set_aside` has renamed. They are stopped."""
+        """Replace the containers with those that :meth:`set_aside` renamed, and leave them stopped."""
         self.remove_containers()
         for name, address in addresses.items():
             run(self._incus("rename", name + PREVIOUS, name))
             self._connect(name, address)
 
     def remove_previous(self) -> None:
-        """Remove those that :meth:`set_aside` has renamed."""
+        """Remove the containers that :meth:`set_aside` renamed."""
         names = [row["name"] for row in self._listed(previous=True)]
         self.each(names, lambda name: run(self._incus("delete", "--force", name), timeout=180))
 
-    # ---------------------------------------------------------------- what is in them
+    # ---------------------------------------------------------------- files and commands
 
     def write(self, name: str, path: str, text: str, *, mode: str = "0644") -> None:
-        """Write a file of a container, also of a stopped one; the text is in no argument."""
+        """Write a file in a running or stopped container. The text goes through standard input, not the arguments."""
         run(self._incus("file", "push", "-q", "-p", "--mode", mode, "-", f"{name}{path}"), stdin=text)
 
     def show_folder(self, name: str, device: str, source: str, path: str) -> None:
-        """Have a folder of the machine seen in a container, where nobody can write it. Harmless when it is."""
-        known = run(self._incus("config", "device", "list", name)).split()
-        if device not in known:
-            shown = ["disk", f"source={source}", f"path={path}", "readonly=true"]
-            run(self._incus("config", "device", "add", name, device, *shown))
+        """Mount a host directory read-only in a container, unless the device already exists."""
+        devices = run(self._incus("config", "device", "list", name)).split()
+        if device not in devices:
+            options = ["disk", f"source={source}", f"path={path}", "readonly=true"]
+            run(self._incus("config", "device", "add", name, device, *options))
 
     def hide_folder(self, name: str, device: str) -> None:
-        """Have a folder of the machine not seen any more. Harmless when it is not."""
+        """Remove a mount from a container, if it exists."""
         attempt(self._incus("config", "device", "remove", name, device))
 
     def folders(self, name: str) -> list[str]:
-        """Names of the devices of a container."""
         return run(self._incus("config", "device", "list", name)).split()
 
     def ask(self, name: str, command: Sequence[str], *, stdin: str | IO[bytes] = "", seconds: float = 120.0) -> str:
-        """What a command of a container's root answers that must succeed.
+        """Run a command as root in a container, and return its output.
 
         Raises:
-            GridError: it failed; with its last words.
+            GridError: The command failed. The message includes the end of its output.
         """
         return run(self._exec(name, command), stdin=stdin, timeout=seconds)
 
     def tried(self, name: str, command: Sequence[str], *, seconds: float = 30.0) -> bool:
-        """Whether a command of a container's root succeeds."""
+        """Run a command as root in a container, and return whether it succeeded."""
         return attempt(self._exec(name, command), timeout=seconds).returncode == 0
 
     def until(self, name: str, command: Sequence[str], seconds: float) -> bool:
-        """Repeat a command of a container's root; whether it succeeds within so many seconds.
+        """Retry a command as root in a container, and return whether it succeeded within ``seconds``.
 
-        The container repeats it: each ``incus exec`` takes more processor time than a pause lasts.
+        The loop runs inside the container, because each ``incus exec`` uses more CPU time than the poll interval.
         """
-        end = time.monotonic() + seconds
-        while (left := end - time.monotonic()) > 0:
-            repeated = ["timeout", str(math.ceil(left)), "sh", "-c", REPEAT, "sh", *command]
-            if self.tried(name, repeated, seconds=left + 30):
+        deadline = time.monotonic() + seconds
+        while (remaining := deadline - time.monotonic()) > 0:
+            loop = ["timeout", str(math.ceil(remaining)), "sh", "-c", REPEAT, "sh", *command]
+            if self.tried(name, loop, seconds=remaining + 30):
                 return True
-            # It does not run yet, or not any more.
+            # The container has not started yet, or has stopped.
             time.sleep(POLL_SECONDS)
         return False
 
     def follow(
         self, name: str, command: Sequence[str], tell: Callable[[str], None], *, stdin: str = ""
     ) -> tuple[int, str]:
-        """Exit code and answer of a command of a container's root; each line of its standard error is told at once."""
+        """Run a command as root in a container, stream its standard error, and return its exit code and output."""
         with subprocess.Popen(
             self._exec(name, command),
             stdin=subprocess.PIPE,
@@ -381,8 +366,8 @@ class Containers:
             process.stdin.close()
             for line in lines_of(process.stderr):
                 tell(line)
-            answer = process.stdout.read().decode(errors="replace")
-            return process.wait(), answer
+            output = process.stdout.read().decode(errors="replace")
+            return process.wait(), output
 
     def _exec(self, name: str, command: Sequence[str]) -> list[str]:
         return self._incus("exec", "--force-noninteractive", name, "--", *command)
@@ -392,23 +377,19 @@ class Containers:
 
 
 def make_template(name: str, image: str, limits: Limits) -> None:
-    """Make a container in Incus' own project that others are copied from, stopped and without a network."""
+    """Create a stopped template container without a network."""
     config = [part for key, value in unprivileged(limits).items() for part in ("--config", f"{key}={value}")]
     id_maps.make(["incus", "init", image, name, "--project", TEMPLATES, "--storage", POOL, "--no-profiles", *config])
 
 
 def running_projects(member: str) -> set[str]:
-    """Incus' projects on another machine of the grid whose application runs."""
-    asked = ["list", f"^{APPLICATION}$", "status=running", "--all-projects", "--format", "csv", "--columns", "e"]
-    return set(run([*client(member), *asked]).split())
+    """Return the Incus projects on a grid machine that have a running application container."""
+    arguments = ["list", f"^{APPLICATION}$", "status=running", "--all-projects", "--format", "csv", "--columns", "e"]
+    return set(run([*client(member), *arguments]).split())
 
 
 def remove_strangers(member: str, known: Collection[BranchEnvironment]) -> None:
-    """Remove from another machine of the grid what it has of environments that are not there any more.
-
-    Args:
-        known: those that are.
-    """
+    """Remove the Incus projects and networks on a grid machine that belong to none of the ``known`` environments."""
     incus, projects, networks = client(member), {item.incus_project for item in known}, {item.bridge for item in known}
     for project in run([*incus, "project", "list", "--format", "csv", "--columns", "n"]).split("\n"):
         name = project.removesuffix(" (current)")
@@ -423,6 +404,6 @@ def remove_strangers(member: str, known: Collection[BranchEnvironment]) -> None:
 
 
 def copy_template_to(name: str, member: str) -> None:
-    """Have a copy of a template of the first machine on another one, which is not yet said to be whole."""
-    copied = ["incus", "copy", f"{remote(FIRST)}:{name}", f"{remote(member)}:{name}", "--project", TEMPLATES]
-    id_maps.make([*copied, "--target-project", TEMPLATES, "--config", f"{MADE}=false", *mode(FIRST, member)], member)
+    """Copy a template from the first machine to another one, where it is marked as incomplete."""
+    command = ["incus", "copy", f"{remote(FIRST)}:{name}", f"{remote(member)}:{name}", "--project", TEMPLATES]
+    id_maps.make([*command, "--target-project", TEMPLATES, "--config", f"{MADE}=false", *mode(FIRST, member)], member)

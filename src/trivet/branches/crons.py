@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The crons of a branch environment, as the agent in its application's container tells of them."""
+"""Query and pause a branch environment's cron jobs through the agent in its application container."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from trivet.branches.containers import APPLICATION, Containers
 from trivet.errors import GridError
 
 PAUSE_SECONDS = 20.0
-"""As long as it takes from the last look to the end of what begins crons."""
+"""Long enough to stop the cron scheduler after the last check."""
 CRON = ("trivet-agent", "cron")
 
 
 @dataclass(frozen=True, slots=True)
 class Schedule:
-    """What an application has to do by itself.
+    """The pending cron jobs of an application.
 
     Attributes:
-        due: names of the crons that are due and have not ended.
-        next: when the next one is due, in epoch seconds; 0 for never.
+        due: Names of the jobs that are due or running.
+        next: When the next job is due, in epoch seconds; 0 for never.
     """
 
     due: tuple[str, ...] = ()
@@ -28,23 +28,23 @@ class Schedule:
 
 
 def schedule(containers: Containers) -> Schedule:
-    """The crons of an environment that is awake. One that does not answer has nothing to do."""
+    """Return the cron schedule of a running environment, or an empty one if its agent does not respond."""
     try:
-        said = json.loads(containers.ask(APPLICATION, [*CRON, "list"]))
+        listing = json.loads(containers.ask(APPLICATION, [*CRON, "list"]))
     except (GridError, ValueError):
         return Schedule()
-    nexts = [item["next"] for item in said["crons"] if item["next"]]
-    # An environment that an earlier Trivet made does not say what is due.
-    return Schedule(tuple(said.get("due", ())), min(nexts, default=0))
+    next_times = [item["next"] for item in listing["crons"] if item["next"]]
+    # Agents from earlier Trivet versions do not report "due".
+    return Schedule(tuple(listing.get("due", ())), min(next_times, default=0))
 
 
 def paused(containers: Containers) -> Schedule | None:
-    """Have no cron begin for a moment, in which the environment can be stopped; None when one runs or is due."""
+    """Pause cron briefly so that the environment can be stopped. Return None if a job is running or due."""
     if schedule(containers).due:
         return None
     containers.ask(APPLICATION, [*CRON, "pause", "--owner", "sleep", "--expires", str(PAUSE_SECONDS)])
-    found = schedule(containers)
-    if found.due:
+    current = schedule(containers)
+    if current.due:
         containers.ask(APPLICATION, [*CRON, "resume"])
         return None
-    return found
+    return current

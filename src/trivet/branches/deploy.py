@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings a release live in a branch environment: by the agent of a node, in the container of the application."""
+"""Deploy a release to a branch environment, using the node agent in its application container."""
 
 from __future__ import annotations
 
@@ -36,21 +36,21 @@ from trivet.release.project.services import CONTAINER_ID, Service
 from trivet.release.runtime.versions import check_versions
 
 Say = Callable[[str], None]
-"""Takes a line of the log."""
+"""Receives one log line."""
 HOOK_SECONDS = 3600.0
 READY_SECONDS = 120.0
 DISK_MIB = 1024
-"""Of a container whose files name no ``disk``."""
+"""Disk quota of a container that has no ``disk`` setting."""
 UNITS = ("trivet-shared.service", "trivet-release.service", "nginx.service")
-"""Of the application's container: the second has it serve the release that it served last."""
+"""Units of the application container. ``trivet-release`` reactivates the last active release."""
 SERVICES_FILE = "/etc/trivet/services"
-"""Host and port of each service: crons begin when all of them answer."""
+"""Lists each service's host and port. Cron jobs start once all of them respond."""
 INTERNAL = "internal"
-"""The domain of the containers of an environment among themselves, as the platform's."""
+"""The DNS domain that an environment's containers use for each other, as on Adobe Commerce Cloud."""
 
 
 def as_environment(branch: BranchEnvironment) -> Environment:
-    """The environment as the rest of Trivet knows environments: one node, which is the application's container."""
+    """Represent a branch as an ``Environment`` with a single node: the application container."""
     address, variables = branch.address(APPLICATION_NUMBER), inventory_variables(branch)
     return Environment(
         name=branch.branch,
@@ -65,8 +65,9 @@ def as_environment(branch: BranchEnvironment) -> Environment:
 
 
 def opened_project(source: Source, branch: BranchEnvironment, say: Say) -> AbstractContextManager[CheckedProject]:
-    """A project for a branch environment. None is production, whatever its branch is called: the hosts of customers
-    become hosts below its own.
+    """Open a project for a branch environment.
+
+    A branch never counts as production, whatever its name, so route domains become subdomains of its host name.
     """
     keeps_containers = branch.state == ACTIVE or bool(source.releases and branch.state == MAKING)
     return source.opened(
@@ -82,10 +83,10 @@ def _active_php(branch: BranchEnvironment) -> str | None:
 
 
 def check_before_build(opened: CheckedProject, branch: BranchEnvironment, settings: BuildSettings, say: Say) -> None:
-    """Compare a project with a branch, once the branch's Debian release is selected.
+    """Check that a branch can run a project. Call this after selecting the branch's Debian release.
 
     Raises:
-        InputError: With every reason why the branch cannot run it.
+        InputError: Lists every incompatibility.
     """
     check_services(opened, branch)
     require(
@@ -101,44 +102,39 @@ def check_before_build(opened: CheckedProject, branch: BranchEnvironment, settin
 
 
 def service_host(service: str) -> str:
-    """The host name of a service within its environment."""
     return f"{service}.{INTERNAL}"
 
 
 def reach(item: Relationship, service: Service) -> tuple[str, int]:
-    """Where an application finds a service: in its own container. One that only reads asks the same one."""
+    """Return the host and port of a relationship. Read-only relationships use the same container."""
     del item
     return service_host(service.id), KINDS[service.type].port
 
 
 def check_services(opened: CheckedProject, branch: BranchEnvironment) -> None:
-    """Refuse services that Integration does not have, or not so new, and a service that has become another.
-
-    Raises:
-        InputError: naming the first.
-    """
-    there = branch.services
+    """Reject services with an unsupported type, version or name, and existing services that changed type."""
+    existing = branch.services
     for service in opened.project.services:
         image = image_of(service)
-        if image is SOLR and service.id not in there:
+        if image is SOLR and service.id not in existing:
             solr.archive()
         if not CONTAINER_ID.fullmatch(service.id):
             raise InputError(
-                f"services.yaml: {service.id} cannot name a container of Integration: use lower-case letters, digits "
-                f"and dashes, and not {APPLICATION}"
+                f"services.yaml: {service.id} is not a valid container name: use lower-case letters, digits "
+                f"and dashes, and any name except {APPLICATION}"
             )
-        if service.id in there and KINDS[there[service.id]] is not image:
-            was = there[service.id]
+        if service.id in existing and KINDS[existing[service.id]] is not image:
+            previous_type = existing[service.id]
             raise InputError(
-                f"services.yaml: {service.id} was {was} and is {service.type} now: its data would be lost",
+                f"services.yaml: changing {service.id} from {previous_type} to {service.type} would lose its data",
                 "give the new service another name",
             )
-    where = f"a branch environment with {opened.application.runtime}:{opened.application.version}"
-    check_versions(opened.project.services, as_environment(branch).terms, where)
+    target = f"a branch environment with {opened.application.runtime}:{opened.application.version}"
+    check_versions(opened.project.services, as_environment(branch).terms, target)
 
 
 def disks_of(opened: CheckedProject) -> dict[str, int]:
-    """How many MiB each container may write: ``disk`` of the application and of its services."""
+    """Return each container's disk quota in MiB, from the ``disk`` settings of the application and its services."""
     services = {service.id: service.disk_mb or DISK_MIB for service in opened.project.services}
     return {APPLICATION: opened.application.disk_mb or DISK_MIB, **services}
 
@@ -146,101 +142,85 @@ def disks_of(opened: CheckedProject) -> dict[str, int]:
 def composed(
     branch: BranchEnvironment, opened: CheckedProject, release: Release, custom: Mapping[str, str]
 ) -> Composed:
-    """What a release runs with in a branch environment.
+    """Compose the runtime configuration of a release for a branch environment.
 
     Args:
-        custom: variables of the environment, by names as the platform has them.
-
-    Raises:
-        InputError: the application asks for what is not there.
+        variables: The environment's variables, by their prefixed names such as ``env:NAME``.
     """
     environment = as_environment(branch)
     return compose(environment, opened.project, opened.application, release, opened.tree.directory, custom, reach)
 
 
 def hosts_file(branch: BranchEnvironment) -> str:
-    """Names and addresses of the containers of an environment; Java asks for the name of its own."""
+    """Return ``/etc/hosts`` for all containers. Java needs to resolve its own container's name."""
     lines = ["127.0.0.1 localhost", f"{branch.address(APPLICATION_NUMBER)} {branch.host}"]
-    named = enumerate((APPLICATION, *branch.services), start=APPLICATION_NUMBER)
+    numbered = enumerate((APPLICATION, *branch.services), start=APPLICATION_NUMBER)
     return (
-        "\n".join([*lines, *(f"{branch.address(number)} {service_host(name)} {name}" for number, name in named)]) + "\n"
+        "\n".join([*lines, *(f"{branch.address(number)} {service_host(name)} {name}" for number, name in numbered)])
+        + "\n"
     )
 
 
 def services_file(branch: BranchEnvironment) -> str:
-    """Where the application's container finds its services, one a line."""
+    """Return the host and port of each service, one per line."""
     return "".join(f"{service_host(name)} {KINDS[kind].port}\n" for name, kind in branch.services.items())
 
 
 def name_names(containers: Containers, branch: BranchEnvironment, *, outbound: bool) -> None:
-    """Have every container know the names of the others."""
     containers.each((APPLICATION, *branch.services), lambda name: write_names(containers, branch, name, outbound))
 
 
 def write_names(containers: Containers, branch: BranchEnvironment, name: str, outbound: bool) -> None:
-    """Have a container know the names of the others, and whom to ask for those of the world if it may go there."""
+    """Write a container's hosts file and resolver settings. It gets a name server only with outbound access."""
     containers.write(name, "/etc/hosts", hosts_file(branch))
-    # Without a server the library asks this very container, where nobody listens: the answer is no, at once.
+    # Without a name server the resolver queries localhost, where nothing listens, so lookups fail immediately.
     containers.write(name, "/etc/resolv.conf", f"nameserver {branch.gateway}\n" if outbound else "")
     if name == APPLICATION:
         containers.write(name, SERVICES_FILE, services_file(branch))
 
 
 def redis_settings(branch: BranchEnvironment, *, lasting: bool) -> str:
-    """The configuration of a Redis: whole data sets are kept for sessions, a cache forgets what is old."""
-    kept = "save 300 1\nappendonly yes\n" if lasting else 'save ""\nmaxmemory-policy allkeys-lru\n'
+    """Return the Redis configuration: persistence for sessions, or LRU eviction for a cache."""
+    storage = "save 300 1\nappendonly yes\n" if lasting else 'save ""\nmaxmemory-policy allkeys-lru\n'
     return (
-        f"bind 0.0.0.0\nport {REDIS.port}\ndir {REDIS_DIRECTORY.default}\nmaxmemory 64mb\n{kept}"
+        f"bind 0.0.0.0\nport {REDIS.port}\ndir {REDIS_DIRECTORY.default}\nmaxmemory 64mb\n{storage}"
         f"requirepass {branch.secrets['redis_password']}\n"
     )
 
 
 CODE = "code-"
-"""Begins the name of the device by which a container sees a release."""
+"""Name prefix of the Incus device that mounts a release."""
 
 
 def releases_seen(containers: Containers) -> list[str]:
-    """The releases whose code the application's container sees."""
     return [device.removeprefix(CODE) for device in containers.folders(APPLICATION) if device.startswith(CODE)]
 
 
 def wait_for_services(containers: Containers, branch: BranchEnvironment) -> None:
-    """Wait until every service answers.
-
-    Raises:
-        ChangeHalted: one does not within two minutes.
-    """
     for name, kind in branch.services.items():
         if not containers.until(name, KINDS[kind].ready(branch.debian_release), READY_SECONDS):
-            raise ChangeHalted(f"{branch.branch}: {name} does not answer", f"trivet environment info {branch.branch}")
+            raise ChangeHalted(
+                f"{branch.branch}: service {name} is not responding", f"trivet environment info {branch.branch}"
+            )
 
 
 def wait_for_system(containers: Containers, branch: BranchEnvironment) -> None:
-    """Wait until the application's container serves what it served before, if it did.
-
-    Raises:
-        ChangeHalted: it does not within two minutes.
-    """
-    up = "; ".join(f"systemctl is-active --quiet {unit}" for unit in UNITS)
-    if not containers.until(APPLICATION, ["sh", "-ec", up], READY_SECONDS):
-        raise ChangeHalted(f"{branch.branch}: the container of the application does not come up")
+    """Wait until the application container has started its units, including any previously active release."""
+    check = "; ".join(f"systemctl is-active --quiet {unit}" for unit in UNITS)
+    if not containers.until(APPLICATION, ["sh", "-ec", check], READY_SECONDS):
+        raise ChangeHalted(f"{branch.branch}: timed out waiting for the application container to start")
 
 
 def _answer(said: str) -> dict[str, Any]:
     try:
-        found: dict[str, Any] = json.loads(said)
+        response: dict[str, Any] = json.loads(said)
     except ValueError:
         return {"error": said.strip()}
-    return found
+    return response
 
 
 class BranchDeployer:
-    """The steps of a deploy in a branch environment.
-
-    Args:
-        code: of releases, on this machine.
-        say: takes a line of the log.
-    """
+    """Runs the deploy steps in a branch environment."""
 
     def __init__(self, branch: BranchEnvironment, containers: Containers, code: Code, say: Say) -> None:
         self._branch = branch
@@ -249,10 +229,10 @@ class BranchDeployer:
         self._say = say
 
     def apply(self, release: Release, made: Composed) -> None:
-        """Bring a release live: prepared beside the one that serves, which goes on when anything fails before.
+        """Prepare a release alongside the active one, then activate it.
 
         Raises:
-            ChangeHalted: it failed; the release before goes on serving.
+            ChangeHalted: A step failed. If that was before activation, the previous release stays active.
         """
         instance = made.instance
         name = instance.name
@@ -276,58 +256,56 @@ class BranchDeployer:
         self._forget_releases(release)
 
     def _prepare(self, release: Release, made: Composed) -> None:
-        containers, described = self._containers, json.dumps(made.instance.to_dict())
+        containers, description = self._containers, json.dumps(made.instance.to_dict())
         self._say("Preparing deployment")
         update_agent(containers, self._say)
-        self._install_php(described)
+        self._install_php(description)
         code = self._code.unpacked(release, made.instance, self._branch.member)
         containers.show_folder(APPLICATION, f"{CODE}{release.name}", str(code), str(RELEASES.default / release.name))
-        self._asked("mounts", stdin=described)
+        self._asked("mounts", stdin=description)
         wait_for_services(containers, self._branch)
         database = next((name for name, kind in self._branch.services.items() if KINDS[kind] is DATABASE), None)
         if made.accounts and database is not None:
             containers.ask(database, ["mariadb", "--batch", "--delimiter=//"], stdin=accounts_script(made.accounts))
         for name, cores in made.cores.items():
             solr.configure(containers, name, cores)
-        self._need_pages(self._asked("prepare", stdin=described), health_page=None)
+        self._need_pages(self._asked("prepare", stdin=description), health_page=None)
 
     def _install_php(self, description: str) -> None:
-        """Install the PHP version and extensions of an instance that the container lacks."""
+        """Install the PHP version and extensions that an instance needs and the container lacks."""
         missing = self._asked("runtime", "--check", stdin=description)["missing"]
         if not missing:
             return
         self._say(f"  installing {', '.join(missing)}")
         release, source = self._branch.debian_release, php_source_of(self._branch)
-        with packages.delivered(self._containers, missing, release, source) as folder:
-            self._asked("runtime", "--packages", folder, stdin=description)
+        with packages.delivered(self._containers, missing, release, source) as directory:
+            self._asked("runtime", "--packages", directory, stdin=description)
 
     def _hook(self, instance: Instance, hook: str) -> None:
         if hook not in instance.hooks:
             return
         self._say(f"Executing {hook.replace('_', '-')} hook for application {instance.application}")
-        words = ("hook", instance.name, hook, "--timeout", str(HOOK_SECONDS))
-        self._asked(*words, tell=lambda line: self._say(f"  {line}"))
+        arguments = ("hook", instance.name, hook, "--timeout", str(HOOK_SECONDS))
+        self._asked(*arguments, tell=lambda line: self._say(f"  {line}"))
 
     def _need_pages(self, answer: Mapping[str, Any], health_page: str | None) -> None:
         for page in answer["warmed"]:
-            if (said := complaint(page, health_page)) is not None:
-                raise ChangeHalted(f"{page['path']} of the new release {said}")
+            if (problem := complaint(page, health_page)) is not None:
+                raise ChangeHalted(f"{page['path']} of the new release {problem}")
 
     def _asked(self, *words: str, stdin: str = "", tell: Say = lambda line: None) -> dict[str, Any]:
-        """The answer of the agent in the container.
-
-        Raises:
-            ChangeHalted: it refuses, or something failed; in its words.
-        """
+        """Run ``trivet-agent release`` in the container, and return its JSON response."""
         command = ["trivet-agent", "release", *words]
-        code, said = self._containers.follow(APPLICATION, command, tell, stdin=stdin)
-        answer = _answer(said)
+        code, output = self._containers.follow(APPLICATION, command, tell, stdin=stdin)
+        response = _answer(output)
         if code != 0:
-            raise ChangeHalted(f"{self._branch.branch}: {answer.get('error') or f'{words[0]} ended with {code}'}")
-        return answer
+            raise ChangeHalted(
+                f"{self._branch.branch}: {response.get('error') or f'{words[0]} exited with code {code}'}"
+            )
+        return response
 
     def _forget_releases(self, release: Release) -> None:
-        """The container sees the code of what it serves alone."""
+        """Unmount all releases except the active one."""
         for name in releases_seen(self._containers):
             if name != release.name:
                 self._containers.hide_folder(APPLICATION, f"{CODE}{name}")

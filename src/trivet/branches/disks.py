@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has the file system of the containers count what each one writes: without that no limit of a disk holds."""
+"""Keep Btrfs quota accounting consistent, because the containers' disk limits depend on it."""
 
 from __future__ import annotations
 
@@ -12,27 +12,25 @@ from trivet.containers.shell import attempt, run
 PLACE = f"/var/lib/incus/storage-pools/{POOL}"
 FILE_SYSTEMS = Path("/sys/fs/btrfs")
 WHOLE = "8"
-"""Depth of a tree from which on Linux drops it uncounted. No tree is deeper than 7."""
+"""Subtrees of this depth or more are dropped without accounting. No Btrfs tree is deeper than 7."""
 
 
 def ensure_counted(say: Callable[[str], None], folder: Path = FILE_SYSTEMS) -> None:
-    """Have every container counted, also when a large one is removed: Linux gives up counting then unless told not to.
+    """Prevent Linux from suspending quota accounting when a large container is deleted, and rescan if it has.
 
-    Incus turns counting on when the first disk gets a limit.
-
-    Args:
-        say: is told when this machine cannot be told so, such as a container that shares the file system of its host.
+    Incus enables quotas when the first disk limit is set. A warning is logged if the kernel setting cannot be changed,
+    as in a container that shares its host's file system.
     """
-    found = attempt(["findmnt", "--noheadings", "--output", "UUID", "--target", PLACE]).stdout.strip()
-    groups = folder / found / "qgroups"
+    uuid = attempt(["findmnt", "--noheadings", "--output", "UUID", "--target", PLACE]).stdout.strip()
+    groups = folder / uuid / "qgroups"
     threshold = groups / "drop_subtree_threshold"
-    if not found or not threshold.is_file():
+    if not uuid or not threshold.is_file():
         return
     try:
         if threshold.read_text().strip() != WHOLE:
             threshold.write_text(WHOLE)
     except OSError as error:
-        say(f"W: the disks of containers may not be limited: {error}")
+        say(f"W: container disk limits may not be enforced: {error}")
         return
     if (groups / "inconsistent").read_text().strip() != "0":
         run(["btrfs", "quota", "rescan", "-w", PLACE], timeout=600)

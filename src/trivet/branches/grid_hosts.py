@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The machines of the grid as the first one has them at hand: asked, made ready for an environment, looked at."""
+"""Check, prepare and control the grid machines from the first one."""
 
 from __future__ import annotations
 
@@ -27,31 +27,26 @@ from trivet.node.health import formats
 
 INCUS_PORT = 8443
 ANSWER_SECONDS = 2.0
-"""After which a machine of the same network counts as lost."""
+"""Connection timeout after which a machine on the same network counts as unreachable."""
 EVACUATED = "evacuated.json"
 KEPT_OPEN = "-o ControlMaster=auto -o ControlPersist=60 -o ControlPath=/run/trivet-member-%C"
-"""Options of SSH: what several questions after one another cost is one connection."""
+"""SSH options that reuse one connection for consecutive commands."""
 _MEMORY = re.compile(r"^(\w+): +(\d+) kB$", re.MULTILINE)
 
 Say = Callable[[str], None]
 
 
 class Members:
-    """The machines of the grid.
-
-    Args:
-        machines: which there are.
-        directory: keeps which of them are evacuated.
-    """
+    """The grid machines. The list of evacuated ones is stored under ``directory``."""
 
     def __init__(self, machines: Machines, directory: Path) -> None:
         self.machines = machines
         self._file = directory / "members" / EVACUATED
 
-    # ---------------------------------------------------------------- one of them
+    # ---------------------------------------------------------------- one machine
 
     def answers(self, member: str) -> bool:
-        """Whether a machine answers; the first one is this one."""
+        """Return whether a machine accepts Incus connections. The first machine is the local one."""
         if member == FIRST:
             return True
         try:
@@ -61,31 +56,25 @@ class Members:
         return True
 
     def lost(self, environments: Iterable[BranchEnvironment]) -> frozenset[str]:
-        """The machines of environments that do not answer, or are in the inventory no more; all are asked at once."""
-        wanted = list({item.member for item in environments} - {FIRST})
+        """Check the environments' machines in parallel, and return those unreachable or no longer in the inventory."""
+        members = list({item.member for item in environments} - {FIRST})
         with ThreadPoolExecutor(max_workers=8) as pool:
             return frozenset(
-                name for name, answers in zip(wanted, pool.map(self.answers, wanted), strict=True) if not answers
+                name
+                for name, is_reachable in zip(members, pool.map(self.answers, members), strict=True)
+                if not is_reachable
             )
 
     def need(self, environment: BranchEnvironment) -> None:
-        """Refuse what would wait for a machine that is lost.
-
-        Raises:
-            ChangeHalted: that of the environment does not answer.
-        """
+        """Fail fast with ``ChangeHalted`` if the environment's machine is unreachable."""
         if not self.answers(environment.member):
             raise ChangeHalted(
-                f"{environment.branch} lives on {environment.member}, which does not answer",
+                f"{environment.branch} runs on {environment.member}, which is unreachable",
                 f"trivet grid evacuate {environment.member}",
             )
 
     def ready(self, environment: BranchEnvironment) -> None:
-        """Have the machine of an environment keep it apart from others, and this one know the way to it.
-
-        Raises:
-            ChangeHalted: that machine does not answer.
-        """
+        """Isolate an environment's network on its machine, and add a route to it from this machine."""
         self.need(environment)
         member, machines = environment.member, self.machines
         neighbours = [address for name, address in machines.others.items() if name != member]
@@ -96,7 +85,7 @@ class Members:
         run(["ip", "route", "replace", environment.subnet, "via", machines.others[member]])
 
     def leave(self, environment: BranchEnvironment) -> None:
-        """Take back what :meth:`ready` did, when the environment is gone from there."""
+        """Undo :meth:`prepare_network` after an environment was removed from its machine."""
         if environment.member == FIRST:
             forwarding.forget(environment.bridge)
             return
@@ -105,7 +94,7 @@ class Members:
             self._asked(environment.member, "forget", environment.bridge, self.machines.address)
 
     def count_disks(self, member: str, say: Say) -> None:
-        """Have the disks of a machine's containers counted, without which they have no limits."""
+        """Ensure quota accounting on a machine, which the containers' disk limits depend on."""
         if member == FIRST:
             ensure_counted(say)
         else:
@@ -113,7 +102,7 @@ class Members:
                 say(line)
 
     def unpack(self, member: str, archive: Path, place: Path, folders: Collection[str]) -> None:
-        """Have the code of a release on a machine: see :func:`trivet.branches.host.unpack`."""
+        """Unpack a release on a machine: see :func:`trivet.branches.host.unpack`."""
         with archive.open("rb") as stream:
             if member == FIRST:
                 host.unpack(stream, place, folders)
@@ -121,18 +110,14 @@ class Members:
                 self._asked(member, "unpack", str(place), *folders, stdin=stream)
 
     def keep_code(self, member: str, folder: Path, used: Collection[str]) -> None:
-        """Remove the code of all releases but some from another machine, unless it is lost."""
+        """Remove all releases except ``used`` from another machine, if it is reachable."""
         if self.answers(member):
             with suppress(GridError):
                 self._asked(member, "keep", str(folder), *used)
 
     def _asked(self, member: str, verb: str, *words: str, stdin: IO[bytes] | None = None) -> str:
-        """What another machine says to one of :data:`trivet.branches.host.VERBS`.
-
-        Raises:
-            GridError: it does not answer, or could not do it.
-        """
-        # The same Trivet is there, at the same place.
+        """Run one of :data:`trivet.branches.host.ACTIONS` on another machine over SSH, and return its output."""
+        # Every grid machine has the same Trivet version at the same path.
         program = [sys.executable, "-I", "-m", host.__name__, verb, *words]
         return run(self._command(member, program), stdin=stdin, timeout=900)
 
@@ -141,10 +126,10 @@ class Members:
         node = Node(member, 0, self.machines.others[member], options)
         return list(node_command(node, words, terminal=False).words)
 
-    # ---------------------------------------------------------------- all of them
+    # ---------------------------------------------------------------- all machines
 
     def seen(self) -> list[Seen]:
-        """Each machine as it is now, within seconds."""
+        """Query the memory and evacuation status of all machines in parallel."""
         evacuated = self.evacuated()
         with ThreadPoolExecutor(max_workers=8) as pool:
             memories = list(pool.map(self.memory, self.machines.all))
@@ -154,33 +139,32 @@ class Members:
         ]
 
     def memory(self, member: str) -> tuple[int, int]:
-        """MiB of memory that a machine has, and that nobody uses; 0 when it does not answer."""
+        """Return a machine's total and available memory in MiB, or zeros if it is unreachable."""
         if not self.answers(member):
             return 0, 0
-        words = ["cat", "/proc/meminfo"]
+        arguments = ["cat", "/proc/meminfo"]
         with suppress(GridError):
-            said = run(self._command(member, words) if member else words, timeout=10)
-            found = {name: int(kibibytes) // 1024 for name, kibibytes in _MEMORY.findall(said)}
-            return found["MemTotal"], found["MemAvailable"]
+            meminfo = run(self._command(member, arguments) if member else arguments, timeout=10)
+            sizes = {name: int(kibibytes) // 1024 for name, kibibytes in _MEMORY.findall(meminfo)}
+            return sizes["MemTotal"], sizes["MemAvailable"]
         return 0, 0
 
     def evacuated(self) -> list[str]:
-        """The machines that are to have no environments."""
+        """Return the machines that must not host environments."""
         try:
-            found: list[str] = formats.EVACUATED.checked(json.loads(self._file.read_text(encoding="utf-8")))
+            names: list[str] = formats.EVACUATED.checked(json.loads(self._file.read_text(encoding="utf-8")))
         except FileNotFoundError:
             return []
         except formats.LaterFormat as error:
             raise GridError(f"{self._file} cannot be read: {error}") from error
         except ValueError as error:
             raise GridError(
-                f"{self._file} cannot be read, which names the machines that are to have no environments: {error}",
+                f"cannot read the list of evacuated machines in {self._file}: {error}",
                 f"rm {self._file}; then trivet grid evacuate those machines again",
             ) from error
-        return found
+        return names
 
     def mark(self, member: str, *, evacuated: bool) -> None:
-        """Have a machine take no environments, or take them again."""
         names = {name for name in self.evacuated() if name != member} | ({member} if evacuated else set())
         self._file.parent.mkdir(parents=True, exist_ok=True)
         replace_file(self._file, json.dumps(sorted(names)))

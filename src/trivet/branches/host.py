@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a machine of the grid does for the environments on it, beside its Incus.
+"""Host-level tasks that a grid machine performs for its environments, outside Incus.
 
-The first machine does it itself, and has the others do it by SSH: there this module is a program.
+The first machine calls these functions directly. On the others it runs this module as a program over SSH.
 """
 
 from __future__ import annotations
@@ -22,15 +22,15 @@ from trivet.errors import GridError
 
 GONE = ".gone-"
 READ_BY_ALL = 0o755
-"""Of each folder of a release: in its container an application does not own them."""
+"""Mode of a release's directories, which the application user in the container does not own."""
 
 
 def keep_apart(bridge: str, router: str, *others: str) -> None:
-    """Keep environments apart, and let the network of one pass the firewall of this machine.
+    """Apply the isolation rules, and allow an environment's bridge through this machine's firewall.
 
     Args:
-        router: address of the machine whose router asks applications here; empty where that is this one.
-        others: addresses of the other machines of the grid.
+        router: Address of the machine that runs the router; empty if it is this one.
+        others: Addresses of the other grid machines.
     """
     isolation.ensure_rules(router, others)
     forwarding.let_pass(bridge, router)
@@ -42,18 +42,17 @@ def _prepare(bridge: str, router: str, *others: str) -> None:
 
 
 def unpack(archive: IO[bytes], place: Path, folders: Collection[str]) -> None:
-    """Have the code of a release, root's and read by all. Harmless when it is there.
+    """Unpack a release, owned by root and world-readable, unless it is already unpacked.
 
     Args:
-        place: where it is to be.
-        folders: of it that there have to be: nothing can be mounted where nothing is.
+        mount_points: Directories to create inside the release.
     """
     staged = place.with_name(f".{place.name}")
     with in_turn(staged, lambda: None):
         if not place.is_dir():
             _unpacked(archive, staged, place)
         elif place.stat().st_mode & READ_BY_ALL != READ_BY_ALL:
-            # As an earlier Trivet left it, for a root with a narrow umask.
+            # Earlier Trivet versions applied root's umask, which may be restrictive.
             run(["chmod", "--recursive", "u=rwX,go=rX", str(place / "app")], timeout=900)
             place.chmod(READ_BY_ALL)
         for name in folders:
@@ -64,11 +63,11 @@ def _unpacked(archive: IO[bytes], staged: Path, place: Path) -> None:
     run(["rm", "-rf", str(staged)])
     try:
         staged.mkdir(parents=True)
-        words = ["tar", "--extract", "--zstd", "--file", "-", "--directory", str(staged)]
+        command = ["tar", "--extract", "--zstd", "--file", "-", "--directory", str(staged)]
         options = ["--no-same-owner", "--same-permissions"]
-        run([*words, *options], stdin=archive, timeout=900)
+        run([*command, *options], stdin=archive, timeout=900)
         staged.chmod(READ_BY_ALL)
-        # After a power cut there would be a folder of that name with empty files, and it would count as unpacked.
+        # Without a sync, a power failure could leave a directory of empty files that counts as unpacked.
         run(["sync", "--file-system", str(staged)], timeout=900)
         staged.rename(place)
     finally:
@@ -76,7 +75,7 @@ def _unpacked(archive: IO[bytes], staged: Path, place: Path) -> None:
 
 
 def _have_folder(place: Path, name: str) -> None:
-    """Have a folder, and those above it, read by all whatever umask this process has."""
+    """Create a directory and its parents, world-readable regardless of the umask."""
     path = place
     for part in Path(name).parts:
         path /= part
@@ -86,18 +85,14 @@ def _have_folder(place: Path, name: str) -> None:
 
 
 def forget_but(folder: Path, used: Collection[str]) -> None:
-    """Have the code of all releases but some seen no more; :func:`sweep` removes it.
-
-    Args:
-        folder: has a folder for each release.
-    """
+    """Rename every release directory except ``used``, so that :func:`sweep` deletes it."""
     for path in folder.glob("[!.]*"):
         if path.name not in used:
             path.rename(path.with_name(f"{GONE}{path.name}"))
 
 
 def sweep(folder: Path) -> None:
-    """Remove what :func:`forget_but` left, and what was being unpacked by a process that was killed."""
+    """Delete the releases that :func:`mark_unused` renamed, and partial ones left by killed processes."""
     for path in folder.glob(f"{GONE}*"):
         shutil.rmtree(path, ignore_errors=True)
     for path in folder.glob(".*"):
@@ -122,14 +117,14 @@ VERBS: Mapping[str, Callable[..., None]] = {
     "keep": _keep,
     "count": lambda: ensure_counted(print),
 }
-"""What the first machine has another one do."""
+"""The actions that the first machine runs on the others."""
 
 
 def main() -> None:
-    """Do one of the verbs: its name, then its arguments."""
-    verb, *words = sys.argv[1:]
+    """Run the action that the first argument names, with the remaining arguments."""
+    action, *arguments = sys.argv[1:]
     try:
-        VERBS[verb](*words)
+        VERBS[action](*arguments)
     except GridError as error:
         sys.exit(error.message)
 

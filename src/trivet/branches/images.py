@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Templates: the containers that those of environments are copied from, made once and kept for a month.
+"""Template containers, from which the containers of branch environments are copied.
 
-Their names have the checksum of all that goes into them: another Trivet makes others beside them. The first machine of
-a grid makes them; another one gets a copy when it is to have the first environment of the kind.
+A template is built once and used for a month. Its name includes a checksum of all its inputs, so templates of different
+Trivet versions can coexist. The first grid machine builds templates, and copies them to the others on demand.
 """
 
 from __future__ import annotations
@@ -38,16 +38,16 @@ from trivet.release.project.services import Service
 Progress = Callable[[str], None]
 
 SERVE = "/usr/local/sbin/serve"
-"""What a container of a service runs, as its process 1 but one."""
+"""The script that a service container runs under its init process."""
 REDIS_SETTINGS = "/etc/redis/environment.conf"
 SEARCH_JAVA = "/usr/local/lib/trivet-search"
-"""Has ``bin/java`` of the role ``search``. A copy inherits the answers that it keeps."""
+"""Holds the ``bin/java`` wrapper of the ``search`` role. Copies of a container inherit the wrapper's cache."""
 TOOLS = ("iproute2", "netbase", "procps", "tini")
 USER = "app"
 
 
 def local_port(backend: str) -> int:
-    """The port at which an application of a node finds a service: in an environment the service itself has it."""
+    """Return the port that applications on nodes use for a service. In a branch, the service listens on it directly."""
     port = BACKENDS[backend].local
     assert port is not None, f"{backend} is reached by applications"
     return port.default
@@ -61,14 +61,12 @@ SOURCES = (".py", ".yml", ".j2")
 
 @dataclass(frozen=True, slots=True)
 class ServiceImage:
-    """What a service of an environment is made of. Its release of Debian has a say in some of it.
+    """The image definition of a service. The callable fields depend on the Debian release.
 
     Attributes:
-        name: of the template.
-        port: that it listens on in its network.
-        script: that starts it; the container ends with it.
-        ready: command of the container that succeeds when the service answers.
-        package: the search engine whose package no repository of Debian has.
+        script: Runs the service. The container stops when it exits.
+        ready: A command that succeeds in the container once the service responds.
+        package: The search engine package to install, which Debian does not provide.
     """
 
     name: str
@@ -80,7 +78,6 @@ class ServiceImage:
     package: str = ""
 
     def recipe(self, release: Release) -> Recipe:
-        """The recipe of its image."""
         written = f"printf '%s' {_quoted(self.script(release))} >$1{SERVE}"
         commands = (written, f"chmod 755 $1{SERVE}", ": > $1/etc/machine-id")
         packages = tuple(sorted({*TOOLS, *self.packages(release)}))
@@ -157,15 +154,12 @@ KINDS = {
 
 
 def image_of(service: Service) -> ServiceImage:
-    """What a service is made of.
-
-    Raises:
-        InputError: Integration has no such service.
-    """
+    """Return the image for a service, or raise ``InputError`` if its type is not supported."""
     if service.type not in KINDS:
         raise InputError(
-            f"services.yaml: {service.id}: Integration has no {service.label}; it has {', '.join(sorted(KINDS))}",
-            "take it out of the services of this branch",
+            f"services.yaml: {service.id}: branch environments do not support {service.label}; "
+            f"supported types: {', '.join(sorted(KINDS))}",
+            "remove it from services.yaml in this branch",
         )
     return KINDS[service.type]
 
@@ -173,7 +167,7 @@ def image_of(service: Service) -> ServiceImage:
 def ensure_service(
     image: ServiceImage, release: Release, member: str, progress: Progress, sources: tuple[PackageSource, ...] = ()
 ) -> str:
-    """Have the template of a service on a machine of the grid; its name."""
+    """Build or copy a service's template for a grid machine if it is missing, and return its name."""
     recipe = replace(_with_package(image, release, progress), package_sources=sources)
     name = _template(image.name, recipe.digest)
     with _alone(image.name, progress):
@@ -184,12 +178,12 @@ def ensure_service(
 
 
 def _with_package(image: ServiceImage, release: Release, progress: Progress) -> Recipe:
-    """The recipe, with a search engine or a Solr, which no repository of Debian has."""
-    plain = image.recipe(release)
+    """Return the image's recipe, extended to install a search engine or Solr, which Debian does not package."""
+    base = image.recipe(release)
     if image is SOLR:
-        return replace(plain, commands=(*solr.installation(), *plain.commands))
+        return replace(base, commands=(*solr.installation(), *base.commands))
     if not image.package:
-        return plain
+        return base
     file = _package_file(image.package, release.opensearch, progress)
     etc = f"/etc/{image.package}"
     settings = (
@@ -202,7 +196,7 @@ def _with_package(image: ServiceImage, release: Release, progress: Progress) -> 
         "-XX:+UseParallelGC\\n-XX:ParallelGCThreads=1\\n-XX:TieredStopAtLevel=1\\n-XX:ReservedCodeCacheSize=64m\\n"
         "-XX:MetaspaceSize=192m\\n"
     )
-    stand_in = (collection_root() / "roles" / "search" / "templates" / "java.j2").read_text(encoding="utf-8")
+    java_wrapper = (collection_root() / "roles" / "search" / "templates" / "java.j2").read_text(encoding="utf-8")
     commands = (
         f"cp {file} $1/tmp/engine.deb",
         "chroot $1 dpkg -i /tmp/engine.deb",
@@ -211,20 +205,20 @@ def _with_package(image: ServiceImage, release: Release, progress: Progress) -> 
         f"mkdir -p $1{etc}/jvm.options.d",
         f"printf '%b' '{java}' >$1{etc}/jvm.options.d/environment.options",
         f"install -d -m 755 $1{SEARCH_JAVA} $1{SEARCH_JAVA}/bin",
-        f"printf '%s' {_quoted(stand_in)} >$1{SEARCH_JAVA}/bin/java",
+        f"printf '%s' {_quoted(java_wrapper)} >$1{SEARCH_JAVA}/bin/java",
         f"chmod 755 $1{SEARCH_JAVA}/bin/java",
     )
-    return replace(plain, commands=(*commands, *plain.commands))
+    return replace(base, commands=(*commands, *base.commands))
 
 
 def _package_file(engine: str, version: str, progress: Progress) -> Path:
-    """The package of a search engine: as the role ``grid`` brought it, else built as for a lab."""
-    brought = sorted(SEARCH_DIRECTORY.glob(f"{engine}_{version}-*.deb"))
-    return brought[-1] if brought else ensure_search_package(progress, version)
+    """Return the search engine package that the ``grid`` role supplied, or build one as for a lab."""
+    supplied = sorted(SEARCH_DIRECTORY.glob(f"{engine}_{version}-*.deb"))
+    return supplied[-1] if supplied else ensure_search_package(progress, version)
 
 
 def application_recipe(release: Release) -> Recipe:
-    """The image under the template of applications: what nodes have of PHP and nginx, and systemd."""
+    """Return the recipe of the application's base image: systemd, and the same PHP and nginx packages as on nodes."""
     php = [f"php{release.php}-{name}" for name in ("cli", "fpm", *MAGENTO_EXTENSIONS)]
     packages = (
         "dbus",
@@ -250,9 +244,7 @@ def application_recipe(release: Release) -> Recipe:
 
 
 def ensure_application(release: Release, member: str, progress: Progress) -> str:
-    """Have the template of applications on a machine of the grid, configured by the roles that configure a node; its
-    name.
-    """
+    """Build or copy the application template for a grid machine if it is missing, and return its name."""
     recipe = application_recipe(release)
     name = _template(recipe.name, recipe.digest, _configured_by())
     with _alone(recipe.name, progress):
@@ -262,13 +254,13 @@ def ensure_application(release: Release, member: str, progress: Progress) -> str
 
 
 def _template(kind: str, *made_of: str) -> str:
-    """The name of a template. It is another one every month: so each gets Debian's updates, and old ones are known."""
+    """Return a template's name. It changes monthly, so that templates are rebuilt with Debian's updates."""
     parts = " ".join([*made_of, f"{date.today():%Y-%m}"])
     return f"{PREFIX}{kind}-{hashlib.sha256(parts.encode()).hexdigest()[:12]}"
 
 
 def _brought(name: str, member: str, progress: Progress) -> str:
-    """Have a template of this machine on another one of the grid, too; its name."""
+    """Copy a template to another grid machine if it is missing there, and return its name."""
     if member == FIRST or _is_there(name, member):
         return name
     with _alone(f"{member}-{name}", progress):
@@ -282,9 +274,9 @@ def _brought(name: str, member: str, progress: Progress) -> str:
 
 def _configured(name: str, recipe: Recipe, progress: Progress) -> None:
     _made(name, recipe, Limits(1024), progress)
-    progress("configuring the template of applications by the roles of the nodes")
+    progress("configuring the application template")
     run(["incus", "start", name, "--project", TEMPLATES])
-    # The container listens at every address that it has: each copy of it has another one.
+    # Listen on all addresses, because each copy of the container gets a different one.
     variables = {
         "trivet_node_id": 1,
         "trivet_address": "0.0.0.0",
@@ -298,34 +290,34 @@ def _configured(name: str, recipe: Recipe, progress: Progress) -> None:
 
 
 def _alone(kind: str, progress: Progress) -> AbstractContextManager[None]:
-    """Have no other push make such a template meanwhile: it would take a half-made one for a dead command's."""
-    return locked(LOCKS / kind, lambda: progress(f"waiting for another push that makes the template {kind}"))
+    """Lock a template against other pushes, which would mistake a build in progress for an abandoned one."""
+    return locked(LOCKS / kind, lambda: progress(f"waiting for another push to build the {kind} template"))
 
 
 def _configured_by() -> str:
-    """A checksum of the roles and of the agent that configure the template."""
+    """Return a checksum of the roles, playbooks and agent code that configure the application template."""
     package = Path(__file__).resolve().parents[1]
-    folders = [
+    directories = [
         *(collection_root() / "roles" / role for role in ("agent", "nginx", "php_fpm")),
         collection_root() / "playbooks" / "integration",
         package / "node",
     ]
-    summed = hashlib.sha256()
-    for path in sorted(path for folder in folders for path in folder.rglob("*") if path.suffix in SOURCES):
-        summed.update(f"{path.name}\n".encode() + path.read_bytes())
-    return summed.hexdigest()
+    checksum = hashlib.sha256()
+    for path in sorted(path for folder in directories for path in folder.rglob("*") if path.suffix in SOURCES):
+        checksum.update(f"{path.name}\n".encode() + path.read_bytes())
+    return checksum.hexdigest()
 
 
 def _made(name: str, recipe: Recipe, limits: Limits, progress: Progress) -> None:
-    """Make a container of a recipe's image; what a killed command left of it goes first."""
+    """Create a template container from a recipe, replacing any that a killed command left."""
     attempt(["incus", "delete", "--force", name, "--project", TEMPLATES])
     make_template(name, ensure_image(progress, recipe), limits)
 
 
 def _finish(name: str, member: str = FIRST) -> None:
-    """Have a template used from now on, and remove old ones."""
+    """Mark a template as complete, and delete old ones."""
     run([*client(member), "config", "set", name, "--project", TEMPLATES, f"{MADE}=true"])
-    # The environments that were copied from an old one do not need it.
+    # Environments do not depend on the template that they were copied from.
     for template in json.loads(
         run([*client(member), "list", f"^{PREFIX}", "--project", TEMPLATES, "--format", "json"])
     ):
@@ -334,8 +326,8 @@ def _finish(name: str, member: str = FIRST) -> None:
 
 
 def _is_there(name: str, member: str = FIRST) -> bool:
-    asked = attempt([*client(member), "config", "get", name, "--project", TEMPLATES, MADE])
-    return asked.returncode == 0 and asked.stdout.strip() == "true"
+    result = attempt([*client(member), "config", "get", name, "--project", TEMPLATES, MADE])
+    return result.returncode == 0 and result.stdout.strip() == "true"
 
 
 def _quoted(text: str) -> str:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a container of an environment reaches: the containers of its own network, names, and the world when it may."""
+"""Firewall rules that limit a branch container to its own network, DNS and, if allowed, the internet."""
 
 from __future__ import annotations
 
@@ -17,26 +17,29 @@ TABLE = "trivet_integration"
 WHOLE = f"{SUBNET_PREFIX}.0.0/16"
 BRIDGES = "trivet-e*"
 WITHIN = ", ".join(f'"{bridge(number)}" . "{bridge(number)}"' for number in range(1, MOST))
-"""Pairs of a network and itself: where bridges call the firewall (br_netfilter), their own traffic passes it, too."""
+"""Each bridge paired with itself. With br_netfilter, traffic within a bridge also passes through the firewall."""
 
 
 def rules(router: str = "", others: Sequence[str] = ()) -> str:
-    """What nftables keeps to: no port of this machine but that for names, no other environment, no node of a lab, no
-    other machine of the grid, and no metadata address of a cloud.
+    """Return the nftables rules for branch environments.
+
+    They block access to this machine (except DNS), other environments, lab nodes, other grid machines, and the cloud
+    metadata address.
 
     Args:
-        router: address of the machine whose router asks the applications here; empty where that is this one.
-        others: addresses of the other machines of the grid.
+        router: Address of the machine that runs the router; empty if it is this one.
+        others: Addresses of the other grid machines.
     """
-    asked = f"""\
+    router_rules = f"""\
     ip saddr {router} oifname "{BRIDGES}" tcp dport {NGINX_PORT.default} accept
     iifname "{BRIDGES}" ip daddr {router} ct state established ct direction reply accept
 """
-    # A build, whose address becomes this machine's on the way out, would be taken for the router elsewhere.
-    elsewhere = f"""\
+    # Build containers are masqueraded behind this machine's address, so other machines would trust them as the router.
+    other_machine_rules = f"""\
     iifname "{BRIDGES}" ip daddr {{ {", ".join(others)} }} reject
     ip daddr {WHOLE} reject
 """
+    blocked = f"{WHOLE}, {GRID_PREFIX}.0.0/16, {CLOUD_METADATA}"
     return f"""\
 table inet {TABLE}
 delete table inet {TABLE}
@@ -44,21 +47,15 @@ table inet {TABLE} {{
 {names_only(BRIDGES)}  chain forward {{
     type filter hook forward priority -10;
     iifname . oifname {{ {WITHIN} }} accept
-{asked if router else ""}    iifname "{BRIDGES}" ip daddr {{ {WHOLE}, {GRID_PREFIX}.0.0/16, {CLOUD_METADATA} }} reject
+{router_rules if router else ""}    iifname "{BRIDGES}" ip daddr {{ {blocked} }} reject
     oifname "{BRIDGES}" ct state established,related accept
     oifname "{BRIDGES}" reject
-{elsewhere if others else ""}  }}
+{other_machine_rules if others else ""}  }}
 }}
 """
 
 
 def ensure_rules(router: str = "", others: Sequence[str] = ()) -> None:
-    """Have the rules for what comes from the networks of environments, and for what goes there.
-
-    A route keeps what is meant for an environment that is gone on this machine.
-
-    Args:
-        router: as for :func:`rules`, and ``others`` too.
-    """
+    """Load :func:`rules`, and add a route that keeps traffic for deleted environments from leaving this machine."""
     run(["nft", "-f", "-"], stdin=rules(router, others))
     run(["ip", "route", "replace", "unreachable", WHOLE, "metric", GUARD_METRIC])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The life of branch environments: made by a push or as a branch of another one, given other data, removed."""
+"""Create, deploy, copy, sync, restore and delete branch environments."""
 
 from __future__ import annotations
 
@@ -39,18 +39,19 @@ from trivet.changes.deploy.database_compatibility import check_database
 from trivet.changes.deploy.source import Source
 from trivet.containers import machine
 from trivet.errors import InputError
+from trivet.model.labels import label
 from trivet.release.build import BuildSettings
 
 SNAPSHOT = re.compile(rf"(?!{BASE}$|{REPLICA})[a-z0-9][a-z0-9-]{{0,29}}")
 
 
 class Integration:
-    """The branch environments of this machine.
+    """The branch environments of this grid.
 
     Args:
-        directory: keeps what is known of them, and the code of their releases.
-        builds: the settings of a project's builds, by its name; the variables of a branch come to them.
-        inherited: the inventory variables that a project's branches take, such as ``php_source``, by its name.
+        directory: Stores their state files and unpacked releases.
+        builds: Returns a project's build settings, to which a branch's variables are added.
+        inherited: Returns the inventory variables that a project's branches inherit, such as ``php_source``.
     """
 
     def __init__(
@@ -71,136 +72,128 @@ class Integration:
     def push(
         self, project: str, branch: str, source: Source, say: Say, *, begin: Callable[[], None] = lambda: None
     ) -> BranchEnvironment:
-        """Build a release and bring it live in the environment of a branch, which is made when there is none.
+        """Build a release and deploy it to a branch's environment, creating the environment if necessary.
 
         Args:
-            source: what is pushed.
-            say: takes each line of the log.
-            begin: called when all is checked and built, before the environment is touched.
+            begin: Called after the checks and the build, before the environment is changed.
 
         Raises:
-            TrivetError: the files are wrong, the release cannot be built, or it does not come live; what was served
-                before is served on, and an environment that was being made is gone.
+            TrivetError: The checks, the build or the deploy failed. The previous release stays active, and a partly
+                created environment is removed.
         """
         machine.prepare(say, isolation.PACKAGES)
         with self.registry.turn(project, branch):
-            found = self.registry.find(project, branch)
-            if found is None or found.state != ACTIVE:
+            environment = self.registry.find(project, branch)
+            if environment is None or environment.state != ACTIVE:
                 self._making.refuse_too_many(project, branch)
             else:
-                self.members.need(found)
-            wanted = found or self._draft(project, branch)
-            wanted.inherited = dict(self._inherited(project))
-            with opened_project(source, wanted, say) as opened:
-                if wanted.state == ACTIVE:
-                    check_php(wanted, opened.application)
+                self.members.need(environment)
+            target = environment or self._draft(project, branch)
+            target.inherited = dict(self._inherited(project))
+            with opened_project(source, target, say) as opened:
+                if target.state == ACTIVE:
+                    check_php(target, opened.application)
                 else:
-                    select_versions(wanted, opened.application)
-                settings = for_branch(with_variables(self._builds(project), self.registry.lineage(wanted)), wanted)
-                check_before_build(opened, wanted, settings, say)
+                    select_versions(target, opened.application)
+                settings = for_branch(with_variables(self._builds(project), self.registry.lineage(target)), target)
+                check_before_build(opened, target, settings, say)
                 limits = memory_of(item.type for item in opened.project.services)
-                lives = found is not None and found.state == ACTIVE
-                member = wanted.member if lives else self._making.placed(limits, None, say, wanted.id)
-                self.sleeping.have_memory(wanted, say)
-                release = opened.release(as_environment(wanted), settings, say)
-                check_database(release, as_environment(wanted).terms, branch)
+                is_active = environment is not None and environment.state == ACTIVE
+                member = target.member if is_active else self._making.placed(limits, None, say, target.id)
+                self.sleeping.have_memory(target, say)
+                release = opened.release(as_environment(target), settings, say)
+                check_database(release, as_environment(target).terms, branch)
                 opened.keep(release)
-                if not lives or wanted.asleep:
-                    # A build takes its time, in which others wake.
-                    self.sleeping.memory.free(member, memory.needed_mib(limits), say, wanted.id)
+                if not is_active or target.asleep:
+                    # Other environments may have been resumed during the build.
+                    self.sleeping.memory.free(member, memory.needed_mib(limits), say, target.id)
                 begin()
-                if found is not None and found.state == ACTIVE:
-                    self._making.add_services(found, opened, say)
-                    self.sleeping.awake(found)
-                    self._making.bring_live(found, opened, release, say)
-                    return found
-                with self._making.made(project, branch, None, member) as made:
-                    self._making.make_containers(made, opened, say)
-                    self._making.bring_live(made, opened, release, say)
-                return made
+                if environment is not None and environment.state == ACTIVE:
+                    self._making.add_services(environment, opened, say)
+                    self.sleeping.awake(environment)
+                    self._making.bring_live(environment, opened, release, say)
+                    return environment
+                with self._making.made(project, branch, None, member) as created:
+                    self._making.make_containers(created, opened, say)
+                    self._making.bring_live(created, opened, release, say)
+                return created
 
     def branch(self, project: str, branch: str, parent: str, say: Say) -> BranchEnvironment:
-        """Make the environment of a branch with the code and the data of another one, as they are at this moment.
-
-        Args:
-            parent: branch that is copied.
+        """Create a branch environment from the current code and data of ``parent``.
 
         Raises:
-            InputError: there is one already, the parent has none, or too many are active.
+            InputError: It already exists, the parent is not active, or too many environments are active.
         """
         machine.prepare(say, isolation.PACKAGES)
         with self.registry.turn(project, branch):
-            left = self.registry.find(project, branch)
-            if left is not None and left.state != MAKING:
+            existing = self.registry.find(project, branch)
+            if existing is not None and existing.state != MAKING:
                 raise InputError(
-                    f"{project} has an environment {branch} already", f"trivet environment delete {branch}"
+                    f"{project} already has an environment named {branch}", f"trivet environment delete {branch}"
                 )
             with self.registry.turn(project, parent):
                 origin = self.registry.get(project, parent)
                 if origin.state != ACTIVE:
                     raise InputError(
-                        f"{parent} is {origin.state}: it has no data", f"trivet environment push DIR {parent}"
+                        f"cannot copy {parent}: its state is {label(origin.state)}",
+                        f"trivet environment push DIR {parent}",
                     )
                 self.members.need(origin)
                 with self._making.made(
                     project, branch, origin, self._making.beside(origin, say, environment_id(project, branch))
-                ) as made:
-                    self._making.copy(origin, made, say)
-                    self._making.redeploy(made, say)
-                return made
+                ) as created:
+                    self._making.copy(origin, created, say)
+                    self._making.redeploy(created, say)
+                return created
 
     def activate(self, project: str, branch: str, say: Say) -> BranchEnvironment:
-        """Make the containers of an inactive environment anew: its own release, with the data that its parent has now.
-
-        Raises:
-            InputError: it is active, it never served a release, or too many are active.
-        """
+        """Recreate the containers of an inactive environment, with its own release and its parent's current data."""
         machine.prepare(say, isolation.PACKAGES)
         with self.registry.turn(project, branch):
-            found = self.registry.get(project, branch)
-            if found.state == ACTIVE:
-                raise InputError(f"{branch} is active already", f"trivet environment info {branch}")
-            if not found.release:
-                raise InputError(f"{branch} has no release to begin with", f"trivet environment push DIR {branch}")
-            parent = self.registry.find(project, found.parent) if found.parent else None
+            environment = self.registry.get(project, branch)
+            if environment.state == ACTIVE:
+                raise InputError(f"{branch} is already active", f"trivet environment info {branch}")
+            if not environment.release:
+                raise InputError(f"{branch} has no release to activate", f"trivet environment push DIR {branch}")
+            parent = self.registry.find(project, environment.parent) if environment.parent else None
             if parent is None or parent.state != ACTIVE:
-                return self._anew(found, None, say)
+                return self._anew(environment, None, say)
             with self.registry.turn(project, parent.branch):
-                return self._anew(found, parent, say)
+                return self._anew(environment, parent, say)
 
     def _anew(self, found: BranchEnvironment, origin: BranchEnvironment | None, say: Say) -> BranchEnvironment:
         found.inherited = dict(self._inherited(found.project))
         with opened_project(Source.built(found.release), found, say) as opened:
             release = opened.release(as_environment(found), BuildSettings(), say)
             if origin is not None and not has_php(replace(origin, inherited=found.inherited), opened.application):
-                say(f"W: {origin.branch} has another release of Debian: {found.branch} begins without its data")
+                say(f"W: {origin.branch} uses a different Debian release, so {found.branch} starts without its data")
                 origin = None
             member = (
                 self._making.beside(origin, say, found.id)
                 if origin
                 else self._making.placed(memory_of(item.type for item in opened.project.services), None, say, found.id)
             )
-            with self._making.made(found.project, found.branch, origin, member) as made:
+            with self._making.made(found.project, found.branch, origin, member) as created:
                 if origin is None:
-                    self._making.make_containers(made, opened, say)
+                    self._making.make_containers(created, opened, say)
                 else:
-                    self._making.copy(origin, made, say)
-                    self._making.add_services(made, opened, say)
-                    Containers(made).start()
-                self._making.bring_live(made, opened, release, say)
-            return made
+                    self._making.copy(origin, created, say)
+                    self._making.add_services(created, opened, say)
+                    Containers(created).start()
+                self._making.bring_live(created, opened, release, say)
+            return created
 
     def redeploy(self, project: str, branch: str, say: Say) -> BranchEnvironment:
-        """Bring the release of an environment live again, with its hooks."""
+        """Deploy an environment's active release again, including its hooks."""
         with self.registry.turn(project, branch):
-            found = self.sleeping.active(project, branch)
-            self.sleeping.have_memory(found, say)
-            self.sleeping.awake(found)
-            self._making.redeploy(found, say)
-            return found
+            environment = self.sleeping.active(project, branch)
+            self.sleeping.have_memory(environment, say)
+            self.sleeping.awake(environment)
+            self._making.redeploy(environment, say)
+            return environment
 
     def _draft(self, project: str, branch: str) -> BranchEnvironment:
-        """An environment that is not there yet, to check a project against."""
+        """Return an unsaved environment, for checking a project before the real one is created."""
         return BranchEnvironment(
             project=project,
             branch=branch,
@@ -214,43 +207,41 @@ class Integration:
         )
 
     def synchronize(self, project: str, branch: str, say: Say) -> BranchEnvironment:
-        """Replace the data of a branch by those that its parent has now; it goes on with its own release.
+        """Replace a branch's data with its parent's current data. The branch keeps its own release.
 
         Raises:
-            InputError: it has no parent, or another set of services.
+            InputError: It has no parent, or the parent's services, Debian release or MariaDB series differ.
         """
         machine.prepare(say, isolation.PACKAGES)
         with self.registry.turn(project, branch):
-            found = self.sleeping.active(project, branch)
-            if found.parent is None:
-                raise InputError(
-                    f"{branch} has no parent: it began without data", "trivet environment create NAME PARENT"
-                )
-            with self.registry.turn(project, found.parent):
-                origin = self.sleeping.active(project, found.parent)
-                if origin.debian != found.debian:
+            environment = self.sleeping.active(project, branch)
+            if environment.parent is None:
+                raise InputError(f"{branch} has no parent to sync from", "trivet environment create NAME PARENT")
+            with self.registry.turn(project, environment.parent):
+                origin = self.sleeping.active(project, environment.parent)
+                if origin.debian != environment.debian:
                     raise InputError(
-                        f"{branch} has Debian {found.debian_release.version}, and {origin.branch} has "
-                        f"{origin.debian_release.version}: its services do not read those data"
+                        f"{branch} has Debian {environment.debian_release.version}, and {origin.branch} has "
+                        f"{origin.debian_release.version}: their service data is incompatible"
                     )
-                if origin.mariadb != found.mariadb:
+                if origin.mariadb != environment.mariadb:
                     raise InputError(
-                        f"{branch} has MariaDB {found.mariadb}, and {origin.branch} has {origin.mariadb}",
+                        f"{branch} has MariaDB {environment.mariadb}, and {origin.branch} has {origin.mariadb}",
                         f"trivet environment delete {branch}, and trivet environment create {branch} {origin.branch}",
                     )
-                if origin.services != found.services:
+                if origin.services != environment.services:
                     raise InputError(
-                        f"{branch} and {origin.branch} have different services: {', '.join(found.services)}; "
+                        f"{branch} and {origin.branch} have different services: {', '.join(environment.services)}; "
                         f"{', '.join(origin.services)}",
                         f"trivet environment delete {branch}, and trivet environment create {branch} {origin.branch}",
                     )
-                self._replace_data(found, origin, say)
-                return found
+                self._replace_data(environment, origin, say)
+                return environment
 
     def _replace_data(self, found: BranchEnvironment, origin: BranchEnvironment, say: Say) -> None:
-        """The old containers are removed only when the new ones serve. A failure brings them back."""
+        """Replace the containers with copies of ``origin``. On failure, the old containers are restored."""
         before, containers = copy.deepcopy(found), Containers(found)
-        # Until it is complete again: what a killed command leaves is created again by the next push.
+        # If the command is killed in this state, the next push recreates the environment.
         found.state, found.snapshots = MAKING, {}
         self.registry.save(found)
         addresses = containers.set_aside()
@@ -260,7 +251,7 @@ class Integration:
             found.release, found.application = before.release, before.application
             self._making.redeploy(found, say)
         except BaseException:
-            say(f"Restoring the earlier data of {found.branch}")
+            say(f"Restoring the previous data of {found.branch}")
             containers.restore_previous(addresses)
             self.sleeping.awake(before)
             raise
@@ -269,78 +260,74 @@ class Integration:
         containers.remove_previous()
 
     def snapshot(self, project: str, branch: str, name: str) -> float:
-        """Keep all data of an environment under a name; how long its application stood still, in seconds.
-
-        Raises:
-            InputError: the name cannot be one, or there is one of it.
-        """
+        """Create a named snapshot of an environment, and return how many seconds its application was frozen."""
         if not SNAPSHOT.fullmatch(name):
-            raise InputError(f"{name!r} cannot name a snapshot: use up to 30 lower-case letters, digits and dashes")
+            raise InputError(
+                f"{name!r} is not a valid snapshot name: use up to 30 lower-case letters, digits and dashes"
+            )
         machine.prepare(lambda line: None, isolation.PACKAGES)
         with self.registry.turn(project, branch):
-            containers = Containers(found := self.sleeping.active(project, branch))
+            containers = Containers(environment := self.sleeping.active(project, branch))
             if name in containers.snapshots():
-                raise InputError(f"{branch} has a snapshot {name}", f"trivet environment snapshot list {branch}")
+                raise InputError(
+                    f"{branch} already has a snapshot named {name}", f"trivet environment snapshot list {branch}"
+                )
             seconds = containers.snapshot(name)
-            found.snapshots[name] = found.release
-            self.registry.save(found)
+            environment.snapshots[name] = environment.release
+            self.registry.save(environment)
             return seconds
 
     def snapshots(self, project: str, branch: str) -> dict[str, str]:
-        """The moments of an environment's snapshots, by name."""
-        self.members.need(found := self.registry.get(project, branch))
-        return Containers(found).snapshots()
+        """Return the creation time of each of an environment's snapshots, by name."""
+        self.members.need(environment := self.registry.get(project, branch))
+        return Containers(environment).snapshots()
 
     def restore(self, project: str, branch: str, name: str, say: Say) -> BranchEnvironment:
-        """Have an environment as a snapshot has it, and bring the release that it serves now live on these data.
-
-        Raises:
-            InputError: there is no such snapshot.
-        """
+        """Restore an environment's data from a snapshot, and redeploy its active release."""
         machine.prepare(say, isolation.PACKAGES)
         with self.registry.turn(project, branch):
-            found = self.sleeping.active(project, branch)
-            containers = Containers(found)
-            if name not in (known := containers.snapshots()):
-                raise InputError(f"{branch} has no snapshot {name}; there is {', '.join(known) or 'none'}")
-            self.sleeping.have_memory(found, say)
-            say(f"Restoring {branch} as it was at {known[name]}")
-            self._restore(found, name, say)
-            return found
+            environment = self.sleeping.active(project, branch)
+            containers = Containers(environment)
+            if name not in (snapshots := containers.snapshots()):
+                raise InputError(f"{branch} has no snapshot {name}; available: {', '.join(snapshots) or 'none'}")
+            self.sleeping.have_memory(environment, say)
+            say(f"Restoring {branch} from the snapshot taken at {snapshots[name]}")
+            self._restore(environment, name, say)
+            return environment
 
     def _restore(self, found: BranchEnvironment, snapshot: str, say: Say) -> None:
         containers = Containers(found)
         containers.restore(snapshot)
-        # A snapshot has the devices of its moment; the code of releases that are gone is unpacked again.
+        # The snapshot also restores its mounts, so unpack any of their releases that have since been removed.
         with self._code.needed(found, seen := releases_seen(containers)):
             self._code.bring(seen, found.member)
             self.sleeping.awake(found)
             self._making.redeploy(found, say)
 
     def containers(self, project: str, branch: str) -> dict[str, str]:
-        """The state of each container of an environment, as Incus has it."""
+        """Return the Incus status of each container of an environment."""
         return Containers(self.registry.get(project, branch)).states()
 
     def deactivate(self, project: str, branch: str) -> BranchEnvironment:
-        """Remove the containers of an environment with all their data; a push or ``activate`` makes them anew."""
+        """Remove an environment's containers and data. A push or :meth:`activate` recreates them."""
         with self.registry.turn(project, branch):
-            found = self.registry.get(project, branch)
-            self._making.remove_containers(found)
-            found.state, found.services, found.snapshots = INACTIVE, {}, {}
-            self.registry.save(found)
+            environment = self.registry.get(project, branch)
+            self._making.remove_containers(environment)
+            environment.state, environment.services, environment.snapshots = INACTIVE, {}, {}
+            self.registry.save(environment)
             self.sleeping.lead()
             self._code.forget_everywhere()
-            return found
+            return environment
 
     def delete(self, project: str, branch: str) -> None:
-        """Remove an environment and all that is known of it."""
+        """Remove an environment's containers, data and state file."""
         with self.registry.turn(project, branch):
-            found = self.registry.get(project, branch)
+            environment = self.registry.get(project, branch)
             for item in self.registry.list(project):
                 if item.parent == branch:
-                    hand_down(found, item)
+                    hand_down(environment, item)
                     self.registry.save(item)
-            self._making.remove_containers(found)
-            self.registry.forget(found)
+            self._making.remove_containers(environment)
+            self.registry.forget(environment)
             self.sleeping.lead()
             self._code.forget_everywhere()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How many environments the memory of a machine is enough for, and which of them sleeps first.
+"""Limit the running environments to a machine's memory, and choose which to pause first.
 
-With more than that it swaps, and hangs for everybody: nobody can push any more.
+An overcommitted machine swaps until it stops responding, which blocks all pushes.
 """
 
 from __future__ import annotations
@@ -16,54 +16,53 @@ from trivet.branches.state import INACTIVE, BranchEnvironment, Registry
 from trivet.errors import InputError, TrivetError
 
 SHARE = 0.4
-"""What an environment uses of the limits of its containers (``benchmarks/branch.py``, eight with a search engine)."""
+"""Share of its containers' memory limits that an environment uses (``benchmarks/branch.py``, eight with search)."""
 RESERVED_MIB = 512
-"""For the machine itself: Incus, the router, Git."""
+"""Memory reserved for the host: Incus, the router and Git."""
 QUIET_SECONDS = 120.0
-"""Who was asked for, entered or pushed to since then is in use."""
+"""An environment counts as in use for this long after a request, login or push."""
 
 Needs = Callable[[BranchEnvironment], int]
-"""MiB that an environment needs."""
+"""Returns the MiB of memory that an environment needs."""
 
 
 def needed_mib(limits_mib: int) -> int:
-    """What an environment needs, by the limits of its containers together."""
+    """Estimate an environment's memory use from the sum of its containers' limits."""
     return int(limits_mib * SHARE)
 
 
 def awake_on(environments: Iterable[BranchEnvironment], member: str) -> list[BranchEnvironment]:
-    """Those whose containers run on a machine, or are being made there."""
+    """Return the environments that are running or being created on a machine."""
     return [item for item in environments if item.member == member and item.state != INACTIVE and not item.asleep]
 
 
 def free_mib(total: int, available: int, awake: Iterable[BranchEnvironment], needs: Needs) -> int:
-    """Memory that is left for another environment.
+    """Return the MiB of memory left for another environment.
 
-    Args:
-        total: MiB of the machine.
-        available: MiB that nobody uses now. One that has just begun will use more.
+    ``available`` alone would be too optimistic, because an environment that has just started will still grow.
     """
     return min(available, total - RESERVED_MIB - sum(map(needs, awake)))
 
 
 def idle_first(awake: Iterable[BranchEnvironment], asked: Mapping[str, float], now: float) -> list[BranchEnvironment]:
-    """Those that may sleep for others, the one first that nobody has used for the longest time.
+    """Return the environments that may be paused, longest idle first.
 
     Args:
-        asked: seconds since hosts were asked for; a host that is not there was not for longer than all others.
-        now: epoch seconds.
+        request_ages: Seconds since each host's last request. A missing host has had no recent request.
     """
-    quiet = {item.id: min(now - item.used, asked.get(item.host, float("inf"))) for item in awake}
+    idle_seconds = {item.id: min(now - item.used, asked.get(item.host, float("inf"))) for item in awake}
     return sorted(
-        (item for item in awake if quiet[item.id] >= QUIET_SECONDS), key=lambda item: quiet[item.id], reverse=True
+        (item for item in awake if idle_seconds[item.id] >= QUIET_SECONDS),
+        key=lambda item: idle_seconds[item.id],
+        reverse=True,
     )
 
 
 def fitting(environments: Iterable[BranchEnvironment], total: int, needs: Needs) -> list[BranchEnvironment]:
-    """Those that a machine has memory for when it starts: the ones that were used last, and one in any case.
+    """Return the most recently used environments that fit in memory at boot, and always at least one.
 
     Args:
-        total: MiB of the machine; 0 when it does not say.
+        total: The machine's memory in MiB; 0 if unknown.
     """
     chosen: list[BranchEnvironment] = []
     for item in sorted(environments, key=lambda item: item.used, reverse=True):
@@ -73,11 +72,10 @@ def fitting(environments: Iterable[BranchEnvironment], total: int, needs: Needs)
 
 
 class Memory:
-    """The memory of the machines that environments live on.
+    """Frees memory on grid machines by pausing idle environments.
 
     Args:
-        rest: has an environment sleep unless somebody is at it or it has something to do; whether it sleeps.
-        needs: of an environment.
+        pause: Pauses an environment unless it is locked or busy, and returns whether it did.
     """
 
     def __init__(
@@ -89,33 +87,32 @@ class Memory:
         self._needs = needs
 
     def free(self, member: str, needed: int, say: Callable[[str], None], own: str) -> None:
-        """Have memory for an environment: as many sleep as it takes, but none that is in use.
+        """Pause idle environments until ``needed`` MiB are free on a machine.
 
-        One alone may have a machine that is too small. One that does not say what it has is taken as it is.
+        The check is skipped if no other environment runs there, or if the machine's memory is unknown.
 
         Args:
-            needed: MiB.
-            own: id of the environment, of which a killed command may have left some.
+            own_id: ID of the environment that needs the memory. It is not counted, even if a killed command left it.
 
         Raises:
-            InputError: naming those that are in use.
+            InputError: Memory is still short, and all running environments are in use.
         """
         tried: set[str] = set()
-        while awake := [item for item in awake_on(self._registry.list(), member) if item.id != own]:
+        while running := [item for item in awake_on(self._registry.list(), member) if item.id != own]:
             total, available = self._members.memory(member)
-            left = free_mib(total, available, awake, self._needs)
+            left = free_mib(total, available, running, self._needs)
             if left >= needed or not total:
                 return
-            idle = idle_first(awake, router.asked_ago(), time.time())
+            idle = idle_first(running, router.asked_ago(), time.time())
             item = next((item for item in idle if item.id not in tried), None)
             if item is None:
-                names = ", ".join(f"{item.project}:{item.branch}" for item in awake)
+                names = ", ".join(f"{item.project}:{item.branch}" for item in running)
                 raise InputError(
                     f"{self._members.machines.called(member)} has {max(0, left)} MiB of memory left for environments, "
-                    f"and this one needs {needed}. Awake and in use are {names}",
-                    f"trivet environment sleep {awake[0].project}:{awake[0].branch}",
+                    f"but this one needs {needed} MiB; running and in use: {names}",
+                    f"trivet environment pause {running[0].project}:{running[0].branch}",
                 )
             tried.add(item.id)
             with suppress(TrivetError):
                 if self._rest(item):
-                    say(f"{item.branch} sleeps: there is no memory for another one beside it")
+                    say(f"paused {item.branch} to free memory")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Names of branch environments: a branch may be called almost anything, a host name and a container may not. Pure."""
+"""Validate branch and project names, and derive IDs that are safe as host and container names."""
 
 from __future__ import annotations
 
@@ -11,50 +11,42 @@ from trivet.errors import InputError
 
 LONGEST_BRANCH = 200
 SLUG, DIGITS = 20, 7
-"""Characters of a branch's name and of its checksum in the name of its environment."""
+"""How many characters of the branch name and of its checksum go into an environment ID."""
 _PROJECT = re.compile(r"[a-z][a-z0-9-]{0,38}")
 # git-check-ref-format(1).
 _REFUSED = re.compile(r"[\x00-\x20\x7f~^:?*\[\\]|\.\.|//|@\{|/\.|\.lock(?:/|$)|^[./-]|[./]$|^@$")
 
 
 def check_branch(branch: str) -> str:
-    """A branch as Git takes it.
-
-    Raises:
-        InputError: Git would refuse it, or it has more than 200 characters.
-    """
+    """Return the branch name, or raise ``InputError`` if Git would reject it or it is too long."""
     if not branch or len(branch) > LONGEST_BRANCH or _REFUSED.search(branch):
         raise InputError(
-            f"{branch!r} cannot name a branch: Git takes no blanks, no control characters and none of ~^:?*[\\, "
-            f"and Trivet up to {LONGEST_BRANCH} characters"
+            f"{branch!r} is not a valid branch name: use up to {LONGEST_BRANCH} characters, "
+            "without spaces, control characters or any of ~^:?*[\\"
         )
     return branch
 
 
 def check_project(project: str) -> str:
-    """A project's name, as an inventory may have it.
-
-    Raises:
-        InputError: it is none.
-    """
+    """Return the project name, or raise ``InputError`` if it is invalid."""
     if not _PROJECT.fullmatch(project):
         raise InputError(
-            f"{project!r} cannot name a project: use up to 39 lower-case letters, digits and dashes, a letter first"
+            f"{project!r} is not a valid project name: use up to 39 lower-case letters, digits and dashes, "
+            "starting with a letter"
         )
     return project
 
 
 def environment_id(project: str, branch: str) -> str:
-    """The name of an environment: a legible part of the branch, and a checksum that no other branch has.
+    """Return an environment's ID: a slug of the branch name, and a checksum that makes it unique.
 
-    It is one label of a host name (RFC 1035), as the platform's ``BRANCH-HASH``.
+    The ID is a valid DNS label (RFC 1035), like ``BRANCH-HASH`` on Adobe Commerce Cloud.
     """
-    plain = unicodedata.normalize("NFKD", check_branch(branch)).encode("ascii", "ignore").decode().lower()
-    slug = re.sub(r"[^a-z0-9]+", "-", plain).strip("-")[:SLUG].strip("-") or "branch"
+    ascii_name = unicodedata.normalize("NFKD", check_branch(branch)).encode("ascii", "ignore").decode().lower()
+    slug = re.sub(r"[^a-z0-9]+", "-", ascii_name).strip("-")[:SLUG].strip("-") or "branch"
     digest = hashlib.sha256(f"{check_project(project)}\n{branch}".encode()).hexdigest()
     return f"{slug}-{digest[:DIGITS]}"
 
 
 def host_name(environment: str, domain: str) -> str:
-    """The host that an environment answers for."""
     return f"{environment}.{domain}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings Debian packages into a branch's container, which may have no network: this machine downloads them."""
+"""Download Debian packages on the grid machine for a branch container, which may have no network access."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ from trivet.model.package_sources import PackageSource
 from trivet.node.specs.debian import Release
 
 APT_ROOTS = CACHE_DIRECTORY / "branch-apt"
-"""Has apt's state for each Debian release, so that package lists are downloaded only when they change."""
+"""Caches apt's state per Debian release, so that package lists are downloaded only when they change."""
 DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 FOLDER = "/var/tmp/trivet-packages"
-"""In the container."""
+"""The path in the container that receives the packages."""
 SECONDS = 900.0
 
 
@@ -31,11 +31,11 @@ SECONDS = 900.0
 def delivered(
     containers: Containers, packages: Sequence[str], release: Release, source: PackageSource | None
 ) -> Iterator[str]:
-    """Yield a folder of the application's container with these packages and the dependencies that it lacks.
+    """Copy packages and their missing dependencies into the application container, and yield their directory.
 
     Raises:
-        GridError: They cannot be downloaded or copied.
-        InputError: The key of the source cannot be verified.
+        GridError: The download or the copy failed.
+        InputError: The source's signing key cannot be verified.
     """
     status = containers.ask(APPLICATION, ["cat", "/var/lib/dpkg/status"])
     extract = ["sh", "-ec", 'rm -rf "$1"; mkdir "$1"; tar --extract --directory "$1"', "sh", FOLDER]
@@ -63,7 +63,7 @@ def _downloaded(
             **proxy_of_packages(),
             "APT_CONFIG": str(_configure(root, status, release, source)),
         }
-        # A repository that does not respond may not be the one with these packages.
+        # Continue if the update fails: the unreachable repository may not be needed for these packages.
         update = attempt(["apt-get", "--error-on=any", "update"], environment=environment, timeout=SECONDS)
         download = ["apt-get", "--yes", "--download-only", "--no-install-recommends", "--no-remove", "install", "--"]
         result = attempt([*download, *packages], environment=environment, timeout=SECONDS)
@@ -77,11 +77,11 @@ def _downloaded(
 
 
 def _configure(root: Path, status: str, release: Release, source: PackageSource | None) -> Path:
-    """Write apt's configuration below a folder, and return its main file."""
-    for folder in ("etc", "var/cache"):
-        shutil.rmtree(root / folder, ignore_errors=True)
-    for folder in ("etc/apt/apt.conf.d", "var/lib/apt/lists/partial", "var/cache/apt/archives/partial"):
-        (root / folder).mkdir(parents=True, exist_ok=True)
+    """Write an apt configuration under ``root``, and return the path of its main file."""
+    for directory in ("etc", "var/cache"):
+        shutil.rmtree(root / directory, ignore_errors=True)
+    for directory in ("etc/apt/apt.conf.d", "var/lib/apt/lists/partial", "var/cache/apt/archives/partial"):
+        (root / directory).mkdir(parents=True, exist_ok=True)
     mirror, security = debian_mirror()
     suites = ((mirror, release.name), (mirror, f"{release.name}-updates"), (security, f"{release.name}-security"))
     files = {
@@ -95,7 +95,7 @@ def _configure(root: Path, status: str, release: Release, source: PackageSource 
         ).encode(),
     }
     for name, content in (source.apt_files() if source else {}).items():
-        # Apt does not look for a key below its Dir.
+        # Apt does not resolve key paths relative to Dir.
         prefixed = content.replace(b"Signed-By: /", f"Signed-By: {root}/".encode())
         files[name.lstrip("/")] = prefixed if name.endswith(".sources") else content
     for name, content in files.items():

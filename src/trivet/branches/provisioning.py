@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the containers of a branch environment are placed, made, copied, given a release, and removed."""
+"""Place, create, copy, deploy to and remove the containers of a branch environment."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ from trivet.release.build import BuildSettings, Release
 
 
 class Provisioner:
-    """The steps of which the verbs of Integration consist. Their caller has the environment's turn."""
+    """The steps that ``Integration`` operations are built from. The caller must hold the environment's lock."""
 
     def __init__(
         self,
@@ -62,34 +62,31 @@ class Provisioner:
         self._sleep, self._code = sleep, code
 
     def refuse_too_many(self, project: str, branch: str) -> None:
-        """Refuse one more than may be, beside those that are being made at this moment."""
+        """Raise ``InputError`` if a project is at its limit of active environments, counting those being created."""
         others = [item for item in self._registry.list(project) if item.branch != branch]
         active = [item.branch for item in others if item.state != INACTIVE]
         if len(active) >= self._settings.most_active:
             raise InputError(
-                f"{project} has {len(active)} active environments, and {self._settings.most_active} may be: "
+                f"{project} has {len(active)} active environments, and the limit is {self._settings.most_active}: "
                 f"{', '.join(active)}",
                 f"trivet environment deactivate {active[-1]}",
             )
 
     def beside(self, origin: BranchEnvironment, say: Say, own: str) -> str:
-        """The machine for a copy of an environment."""
+        """Choose the machine for a copy of an environment, preferring the original's."""
         return self.placed(memory_of(origin.services.values()), origin.member, say, own)
 
     def placed(self, needed_mib: int, beside: str | None, say: Say, own: str) -> str:
-        """The machine for a new environment, with memory for it: see :func:`trivet.model.grid.place`.
+        """Choose the machine for a new environment, and free memory on it: see :func:`trivet.model.grid.place`.
 
         Args:
-            needed_mib: that it may use.
-            own: id of the environment.
-
-        Raises:
-            InputError: all that are awake there are in use.
+            needed_mib: The sum of its containers' memory limits.
+            own_id: ID of the new environment.
         """
         machines = self._settings.machines
         chosen = place(self._members.seen(), needed_mib, beside) if machines.others else FIRST
         if beside not in (None, chosen):
-            say(f"{machines.called(beside)} has no room for another environment: {machines.called(chosen)} takes it")
+            say(f"{machines.called(beside)} has no capacity for another environment; using {machines.called(chosen)}")
         self._sleep.memory.free(chosen, memory.needed_mib(needed_mib), say, own)
         return chosen
 
@@ -97,38 +94,38 @@ class Provisioner:
     def made(
         self, project: str, branch: str, origin: BranchEnvironment | None, member: str
     ) -> Iterator[BranchEnvironment]:
-        """A new environment, which is active afterwards, or when something failed as before: gone, or inactive."""
+        """Register a new environment, and mark it active on success. On failure, remove it or leave it inactive."""
         before = self._registry.find(project, branch)
         if before is not None:
             self.remove_containers(before)
         inherited = dict(self._inherited(project))
         check = partial(self.refuse_too_many, project, branch)
-        made = self._registry.new(project, branch, self._settings.domain, origin, check, member)
-        made.inherited = inherited
+        environment = self._registry.new(project, branch, self._settings.domain, origin, check, member)
+        environment.inherited = inherited
         if before is not None:
-            made.parent, made.variables, made.sensitive = (
-                made.parent or before.parent,
+            environment.parent, environment.variables, environment.sensitive = (
+                environment.parent or before.parent,
                 before.variables,
                 before.sensitive,
             )
-            self._registry.save(made)
+            self._registry.save(environment)
         try:
-            yield made
+            yield environment
         except BaseException:
-            self.remove_containers(made)
+            self.remove_containers(environment)
             if before is not None and before.state == INACTIVE:
-                before.index = made.index
+                before.index = environment.index
                 self._registry.save(before)
             else:
-                self._registry.forget(made)
+                self._registry.forget(environment)
                 self._code.forget_everywhere()
             self._sleep.lead()
             raise
-        made.state = ACTIVE
-        self._registry.save(made)
+        environment.state = ACTIVE
+        self._registry.save(environment)
 
     def make_containers(self, made: BranchEnvironment, opened: CheckedProject, say: Say) -> None:
-        """Make and start those of a project, without data."""
+        """Create and start a project's containers, without data."""
         containers = Containers(made)
         self._members.ready(made)
         containers.ensure_project(outbound=self._settings.outbound)
@@ -154,16 +151,16 @@ class Provisioner:
         template = images.ensure_service(image, release, made.member, lambda line: say(f"  {line}"), sources)
         containers.copy_template(template, name, number, image.limits, images.SERVE)
         if image is images.REDIS:
-            lasting = kind.endswith("-persistent")
-            containers.write(name, images.REDIS_SETTINGS, redis_settings(made, lasting=lasting), mode="0600")
+            persistent = kind.endswith("-persistent")
+            containers.write(name, images.REDIS_SETTINGS, redis_settings(made, lasting=persistent), mode="0600")
 
     def add_services(self, found: BranchEnvironment, opened: CheckedProject, say: Say) -> None:
-        """Make the services that the project has now and the environment does not. None goes: it may have data."""
+        """Create the project's missing services. Existing services are never removed, because they may hold data."""
         wanted = {service.id: service.type for service in opened.project.services}
         for name in found.services.keys() - wanted.keys():
-            say(f"W: services.yaml has no {name} any more; it goes with the environment")
-        there = Containers(found).states()
-        for name in (name for name in wanted if name not in found.services or name not in there):
+            say(f"W: {name} is no longer in services.yaml; it is kept until the environment is removed")
+        existing = Containers(found).states()
+        for name in (name for name in wanted if name not in found.services or name not in existing):
             say(f"Creating service {name}")
             found.services[name] = wanted[name]
             self._registry.save(found)
@@ -171,7 +168,7 @@ class Provisioner:
         name_names(Containers(found), found, outbound=self._settings.outbound)
 
     def copy(self, origin: BranchEnvironment, made: BranchEnvironment, say: Say) -> None:
-        """Make and start copies of the containers of another environment."""
+        """Copy and start the containers of another environment."""
         source, target = Containers(origin), Containers(made)
         self._members.ready(made)
         made.services, made.release, made.application = dict(origin.services), origin.release, origin.application
@@ -183,12 +180,12 @@ class Provisioner:
         if made.member != origin.member:
             self._code.bring(releases_seen(source), made.member)
         numbers = {name: number for number, name in enumerate((APPLICATION, *made.services), APPLICATION_NUMBER)}
-        with ThreadPoolExecutor(max_workers=1) as beside:
-            room = beside.submit(self._make_room, target)
+        with ThreadPoolExecutor(max_workers=1) as pool:
+            prepared = pool.submit(self._make_room, target)
             seconds = source.snapshot()
             try:
-                say(f"  {origin.branch} stood still for {seconds:.1f} s")
-                room.result()
+                say(f"  {origin.branch} was frozen for {seconds:.1f} s")
+                prepared.result()
                 target.each(
                     numbers,
                     lambda name: target.copy_of(
@@ -196,13 +193,13 @@ class Provisioner:
                     ),
                 )
             finally:
-                dropped = beside.submit(source.drop_snapshot)
+                dropped = pool.submit(source.drop_snapshot)
             target.each(numbers, partial(self._start_copy, made))
             dropped.result()
         wait_for_system(target, made)
 
     def _make_room(self, target: Containers) -> None:
-        """Have project and network, without containers that a killed command left."""
+        """Create the Incus project and network, and remove any containers that a killed command left."""
         target.ensure_project(outbound=self._settings.outbound)
         target.remove_containers()
 
@@ -212,26 +209,26 @@ class Provisioner:
         containers.start_one(name)
 
     def redeploy(self, made: BranchEnvironment, say: Say) -> None:
-        """Bring the release that an environment has live again."""
+        """Deploy an environment's active release again."""
         with opened_project(Source.built(made.release), made, say) as opened:
             self.bring_live(made, opened, opened.release(as_environment(made), BuildSettings(), say), say)
 
     def bring_live(self, made: BranchEnvironment, opened: CheckedProject, release: Release, say: Say) -> None:
-        """Have the containers serve a release, and the router lead to them."""
+        """Deploy a release to the containers, and update the router."""
         Containers(made).limit_disks(disks_of(opened))
         self._members.count_disks(made.member, say)
-        custom = {name: item.value for name, item in variables_of(self._registry.lineage(made)).items()}
+        variables = {name: item.value for name, item in variables_of(self._registry.lineage(made)).items()}
         with self._code.needed(made, [release.name]):
             BranchDeployer(made, Containers(made), self._code, say).apply(
-                release, composed(made, opened, release, custom)
+                release, composed(made, opened, release, variables)
             )
             made.release, made.application, made.used = release.name, release.application, time.time()
         self._sleep.lead()
 
     def remove_containers(self, found: BranchEnvironment) -> None:
-        """Remove the containers of an environment, its network, and its replica.
+        """Remove an environment's containers, network and replica.
 
-        A machine that is lost keeps what it has; ``trivet grid restore`` removes it when it is back.
+        An unreachable machine is skipped. ``trivet grid restore`` cleans it up when it is back.
         """
         self.remove_from(found, found.member)
         if found.replica is not None:
@@ -239,7 +236,7 @@ class Provisioner:
             found.replica = None
 
     def remove_from(self, found: BranchEnvironment, member: str) -> None:
-        """Remove what one machine has of an environment, if that machine answers."""
+        """Remove an environment from one machine, if that machine is reachable."""
         if self._members.answers(member):
-            Containers(there := replace(found, member=member)).remove()
-            self._members.leave(there)
+            Containers(on_member := replace(found, member=member)).remove()
+            self._members.leave(on_member)

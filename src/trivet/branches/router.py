@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The router's maps: which host leads to which container, and which sleeps. The role ``grid`` wrote the rest of it."""
+"""Maintain the router's HAProxy maps of running and paused environments. The ``grid`` role configures the rest."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ FOLDER = Path("/etc/trivet/router")
 AWAKE, ASLEEP = "hosts.map", "asleep.map"
 SOCKET = HAPROXY_SOCKET.default
 TABLE = "environments"
-"""Of HAProxy: has an entry for each host that was asked for lately."""
+"""The HAProxy stick table, with an entry for each recently requested host."""
 SECONDS = 10.0
 _VERSION = re.compile(r"New version created: (\d+)")
 _KEY = re.compile(r"\bkey=(\S+)")
@@ -27,13 +27,13 @@ _EXPIRE = re.compile(r"^\s*stick-table type string .*\bexpire (\d+)m\b", re.MULT
 
 
 def login(folder: Path = FOLDER) -> str | None:
-    """The name and the password that the router asks for, as ``name:password``; None when it asks for none."""
+    """Return the router's HTTP credentials as ``name:password``, or None if it requires none."""
     file = folder / "login"
     return file.read_text(encoding="utf-8") if file.is_file() else None
 
 
 def maps_of(environments: Iterable[BranchEnvironment]) -> dict[str, dict[str, str]]:
-    """What each map leads to, by host: the container's address, or the branch that sleeps."""
+    """Return the entries of each map by host: the container's address, or a marker for a paused environment."""
     maps: dict[str, dict[str, str]] = {AWAKE: {}, ASLEEP: {}}
     for item in environments:
         if item.state == INACTIVE:
@@ -46,12 +46,9 @@ def maps_of(environments: Iterable[BranchEnvironment]) -> dict[str, dict[str, st
 
 
 def lead(environments: Iterable[BranchEnvironment], folder: Path = FOLDER, control: Path = SOCKET) -> bool:
-    """Have the router know the environments; whether anything changed. Nothing on a machine without a router.
+    """Update the router's maps, and return whether they changed. Do nothing on a machine without a router.
 
-    The files are for its next start; one that runs is told at once, and drops no connection.
-
-    Raises:
-        GridError: the router does not take it.
+    The files are read at the next start. A running router is updated through its socket, without dropping connections.
     """
     if not folder.is_dir():
         return False
@@ -68,7 +65,7 @@ def lead(environments: Iterable[BranchEnvironment], folder: Path = FOLDER, contr
 
 
 def asked_lately(control: Path = SOCKET) -> frozenset[str] | None:
-    """The hosts that were asked for lately; None when the router does not say."""
+    """Return the recently requested hosts, or None if the router does not respond."""
     try:
         return frozenset(_KEY.findall(_said(control, [f"show table {TABLE}"])))
     except OSError:
@@ -76,38 +73,41 @@ def asked_lately(control: Path = SOCKET) -> frozenset[str] | None:
 
 
 def asked_ago(control: Path = SOCKET, configuration: Path = HAPROXY_FILE.default) -> dict[str, float]:
-    """Seconds since hosts were asked for, of those that were lately; empty when the router does not say."""
+    """Return the seconds since each host's last request, or an empty dict if the router does not respond."""
     try:
-        kept = _EXPIRE.search(configuration.read_text(encoding="utf-8"))
-        said = _said(control, [f"show table {TABLE}"])
+        expiry = _EXPIRE.search(configuration.read_text(encoding="utf-8"))
+        table = _said(control, [f"show table {TABLE}"])
     except OSError:
         return {}
-    whole = int(kept[1]) * 60.0 if kept else 0.0
-    # The table tells in how many milliseconds it forgets a host.
-    return {host: max(0.0, whole - int(left or whole * 1000) / 1000) for host, left in _LEFT.findall(said)}
+    expiry_seconds = int(expiry[1]) * 60.0 if expiry else 0.0
+    # The table reports the milliseconds until each entry expires.
+    return {
+        host: max(0.0, expiry_seconds - int(left or expiry_seconds * 1000) / 1000)
+        for host, left in _LEFT.findall(table)
+    }
 
 
 def forget(host: str, control: Path = SOCKET) -> None:
-    """Have nobody have asked for a host."""
+    """Remove a host from the table of recent requests."""
     with suppress(OSError):
         _said(control, [f"clear table {TABLE} key {host}"])
 
 
 def _tell(path: Path, text: str, control: Path) -> None:
-    """Exchange a map of the running router as a whole (HAProxy, management guide, *prepare map*)."""
+    """Replace a map atomically in the running router (see *prepare map* in HAProxy's management guide)."""
     try:
-        said = _said(control, [f"prepare map {path}"])
+        response = _said(control, [f"prepare map {path}"])
     except OSError:
-        # It does not run: it reads the file when it starts.
+        # The router is not running, and will read the file when it starts.
         return
-    found = _VERSION.search(said)
-    if found is None:
-        raise GridError(f"the router does not take {path}: {said.strip()}", "systemctl restart haproxy")
-    version = found[1]
+    match = _VERSION.search(response)
+    if match is None:
+        raise GridError(f"the router rejected {path}: {response.strip()}", "systemctl restart haproxy")
+    version = match[1]
     added = [f"add map @{version} {path} <<\n{text}"] if text else []
     for command in (*added, f"commit map @{version} {path}"):
         if problem := _said(control, [command]).strip():
-            raise GridError(f"the router does not take {path}: {problem}", "systemctl restart haproxy")
+            raise GridError(f"the router rejected {path}: {problem}", "systemctl restart haproxy")
 
 
 def _said(control: Path, lines: Sequence[str]) -> str:
@@ -116,7 +116,7 @@ def _said(control: Path, lines: Sequence[str]) -> str:
         connection.connect(str(control))
         connection.sendall(("\n".join(lines) + "\n").encode())
         connection.shutdown(socket.SHUT_WR)
-        answer = b""
+        response = b""
         while chunk := connection.recv(65536):
-            answer += chunk
-    return answer.decode(errors="replace")
+            response += chunk
+    return response.decode(errors="replace")

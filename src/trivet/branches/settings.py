@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an operator may set of Integration."""
+"""Operator settings for branch environments."""
 
 from __future__ import annotations
 
@@ -15,10 +15,9 @@ class Settings:
     """The settings of one grid.
 
     Attributes:
-        domain: that the hosts of environments are below.
-        most_active: how many environments of a project run at once.
-        outbound: whether containers reach the world.
-        machines: that environments live on.
+        domain: The parent domain of the environments' host names.
+        most_active: Maximum number of active environments per project.
+        outbound: Whether containers may access the internet.
     """
 
     domain: str = "integration.internal"

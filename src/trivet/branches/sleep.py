@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which branch environments run: they sleep when nobody uses them, or when memory is short."""
+"""Pause and resume branch environments. They are paused when idle, or when memory is short."""
 
 from __future__ import annotations
 
@@ -23,12 +23,13 @@ from trivet.containers import machine
 from trivet.containers.locks import in_turn
 from trivet.errors import ChangeHalted, InputError, TrivetError
 from trivet.model.grid import FIRST
+from trivet.model.labels import label
 
 APPLICATION_LIMITS = Limits(1024)
 
 
 def memory_of(services: Iterable[str]) -> int:
-    """MiB of memory that an environment may use, by the types of its services."""
+    """Return an environment's total memory limit in MiB, given its service types."""
     return APPLICATION_LIMITS.memory_mib + sum(images.KINDS[kind].limits.memory_mib for kind in services)
 
 
@@ -37,39 +38,30 @@ def _needs(environment: BranchEnvironment) -> int:
 
 
 class IdleController:
-    """Wakes environments and puts them to sleep, and tells the router.
-
-    Attributes:
-        memory: makes room for another one.
-    """
+    """Pauses and resumes environments, and keeps the router up to date."""
 
     def __init__(self, registry: Registry, members: Members) -> None:
         self._registry, self._members = registry, members
         self.memory = memory.Memory(registry, members, lambda item: self.rest(item, seconds=0.0), _needs)
 
     def active(self, project: str, branch: str) -> BranchEnvironment:
-        """An environment that has containers, on a machine that answers.
-
-        Raises:
-            TrivetError: it is none.
-        """
-        found = self._registry.get(project, branch)
-        if found.state != ACTIVE:
-            raise InputError(f"{branch} is {found.state}", f"trivet environment push DIR {branch}")
-        self._members.need(found)
-        return found
+        """Return an environment, or raise ``TrivetError`` if it is not active or its machine is unreachable."""
+        environment = self._registry.get(project, branch)
+        if environment.state != ACTIVE:
+            raise InputError(
+                f"{branch} is not active: its state is {label(environment.state)}",
+                f"trivet environment push DIR {branch}",
+            )
+        self._members.need(environment)
+        return environment
 
     def have_memory(self, found: BranchEnvironment, say: Say) -> None:
-        """Have memory for an environment that sleeps.
-
-        Raises:
-            InputError: all that are awake on its machine are in use.
-        """
+        """Free enough memory to resume an environment, if it is paused."""
         if found.asleep:
             self.memory.free(found.member, _needs(found), say, found.id)
 
     def awake(self, found: BranchEnvironment, *, used: bool = True) -> None:
-        """Have the containers of an environment run. The caller has its turn."""
+        """Start an environment's containers. The caller must hold its lock."""
         containers = Containers(found)
         self._members.ready(found)
         if containers.start():
@@ -79,92 +71,95 @@ class IdleController:
         self.lead()
 
     def lead(self) -> None:
-        """Have the router know the environments as they are; one at a time, so that no older word comes last."""
+        """Update the router's maps under a lock, so that an older state cannot overwrite a newer one."""
         with in_turn(self._registry.directory / "router", lambda: None):
             router.lead(self._registry.list())
 
     def wake(self, project: str, branch: str) -> BranchEnvironment:
-        """Start the containers of an environment that do not run."""
+        """Lock an environment, and start its stopped containers."""
         machine.prepare(lambda line: None, isolation.PACKAGES)
         with self._registry.turn(project, branch):
-            found = self.active(project, branch)
-            self.have_memory(found, lambda line: None)
-            self.awake(found)
-            return found
+            environment = self.active(project, branch)
+            self.have_memory(environment, lambda line: None)
+            self.awake(environment)
+            return environment
 
     def wake_for_crons(self, project: str, branch: str) -> None:
-        """Start an environment that sleeps, to run its crons; nobody uses it by that, so that :meth:`rest` takes it."""
+        """Resume a paused environment to run its cron jobs. This does not count as use, so it is soon paused again."""
         machine.prepare(lambda line: None, isolation.PACKAGES)
         with self._registry.turn(project, branch):
-            found = self.active(project, branch)
-            if found.asleep:
-                self.have_memory(found, lambda line: None)
-                self.awake(found, used=False)
+            environment = self.active(project, branch)
+            if environment.asleep:
+                self.have_memory(environment, lambda line: None)
+                self.awake(environment, used=False)
 
     def wake_all(self, say: Say) -> list[BranchEnvironment]:
-        """Start every environment that nobody put to sleep, after a start of the machine; those that were started.
+        """Start every unpaused environment after a reboot, and return those that were started.
 
-        Those that its memory is not enough for sleep.
+        Environments that do not fit in memory are paused.
 
         Raises:
-            TrivetError: one does not start; the others are started first.
+            TrivetError: An environment failed to start. The others are still started.
         """
         machine.prepare(say, isolation.PACKAGES)
-        woken, problems = [], []
-        wanted = [item for item in self._registry.list() if item.state == ACTIVE and not item.asleep]
-        here = [item for item in wanted if item.member == FIRST]
-        fit = {item.id for item in memory.fitting(here, self._members.memory(FIRST)[0], _needs)}
-        for item in wanted:
+        resumed, problems = [], []
+        unpaused = [item for item in self._registry.list() if item.state == ACTIVE and not item.asleep]
+        local = [item for item in unpaused if item.member == FIRST]
+        fit = {item.id for item in memory.fitting(local, self._members.memory(FIRST)[0], _needs)}
+        for item in unpaused:
             if item.member == FIRST and item.id not in fit:
                 self._let_sleep(item)
-                say(f"{item.branch} sleeps: there is no memory for it beside the others")
+                say(f"paused {item.branch}: not enough memory")
                 continue
             try:
-                woken.append(self.wake(item.project, item.branch))
+                resumed.append(self.wake(item.project, item.branch))
             except TrivetError as error:
                 problems.append(f"{item.branch}: {error.message}")
             else:
-                say(f"{item.branch} is awake")
+                say(f"resumed {item.branch}")
         if problems:
             raise ChangeHalted("; ".join(problems), "trivet environment list")
-        return woken
+        return resumed
 
     def stopped(self) -> list[BranchEnvironment]:
-        """Environments of other machines that should be awake and are not: their machine was started anew."""
-        wanted = [item for item in self._registry.list() if item.state == ACTIVE and not item.asleep and item.member]
-        there = {item.member for item in wanted} - self._members.lost(wanted)
-        running = {member: running_projects(member) for member in there}
-        return [item for item in wanted if item.incus_project not in running.get(item.member, {item.incus_project})]
+        """Return the environments on other machines that should be running but are not, as after a reboot."""
+        unpaused = [item for item in self._registry.list() if item.state == ACTIVE and not item.asleep and item.member]
+        reachable = {item.member for item in unpaused} - self._members.lost(unpaused)
+        running = {member: running_projects(member) for member in reachable}
+        return [item for item in unpaused if item.incus_project not in running.get(item.member, {item.incus_project})]
 
     def sleep(self, project: str, branch: str) -> BranchEnvironment:
-        """Stop the containers of an environment; all that is in them stays."""
+        """Stop an environment's containers, keeping their data."""
         machine.prepare(lambda line: None, isolation.PACKAGES)
         with self._registry.turn(project, branch):
-            found = self.active(project, branch)
-            self._stop(found, found.next_cron if found.asleep else crons.schedule(Containers(found)).next)
-            return found
+            environment = self.active(project, branch)
+            self._stop(
+                environment,
+                environment.next_cron if environment.asleep else crons.schedule(Containers(environment)).next,
+            )
+            return environment
 
     def _let_sleep(self, item: BranchEnvironment) -> None:
-        """Have an environment count as asleep that does not run; its crons are due at once."""
+        """Mark a stopped environment as paused, with its cron jobs due immediately."""
         with self._registry.turn(item.project, item.branch):
-            found = self.active(item.project, item.branch)
-            found.asleep, found.next_cron = True, time.time()
-            self._registry.save(found)
+            environment = self.active(item.project, item.branch)
+            environment.asleep, environment.next_cron = True, time.time()
+            self._registry.save(environment)
             self.lead()
 
     def rest(self, idle: BranchEnvironment, seconds: float = WAIT_SECONDS) -> bool:
-        """Have an environment sleep that nobody uses, unless its crons have something to do; whether it sleeps.
+        """Pause an idle environment unless a cron job is due or running, and return whether it was paused.
 
         Args:
-            idle: as it was seen; one that somebody has used since then stays awake.
-            seconds: to wait for others that are at it.
+            idle: Its state when it was found idle. If it has been used since, it keeps running.
+            seconds: How long to wait for its lock.
         """
         machine.prepare(lambda line: None, isolation.PACKAGES)
         with self._registry.turn(idle.project, idle.branch, seconds):
-            found = self.active(idle.project, idle.branch)
-            if found.used != idle.used or (schedule := crons.paused(Containers(found))) is None:
+            environment = self.active(idle.project, idle.branch)
+            if environment.used != idle.used or (schedule := crons.paused(Containers(environment))) is None:
                 return False
-            self._stop(found, schedule.next)
+            self._stop(environment, schedule.next)
             return True
 
     def _stop(self, found: BranchEnvironment, next_cron: float) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Solr in a branch environment: a container of its own, with the archive that the role ``grid`` has brought."""
+"""Run Solr in its own branch container, from the archive that the ``grid`` role supplies."""
 
 from __future__ import annotations
 
@@ -33,25 +33,21 @@ exec {shlex.join([*AS_SOLR, "env", *_SET, f"{PROGRAM}/bin/solr", "start", "-f"])
 
 
 def archive() -> Path:
-    """The server's archive on this machine.
-
-    Raises:
-        InputError: there is none.
-    """
-    found = sorted(solr.ARCHIVES.default.glob("solr-*.tgz"), key=lambda path: path.stat().st_mtime)
-    if not found:
+    """Return the newest Solr archive on this machine, or raise ``InputError`` if there is none."""
+    archives = sorted(solr.ARCHIVES.default.glob("solr-*.tgz"), key=lambda path: path.stat().st_mtime)
+    if not archives:
         raise InputError(
-            f"services.yaml has a Solr, and {solr.ARCHIVES.default} of this machine has no solr-VERSION.tgz",
+            f"services.yaml defines a Solr service, but there is no solr-VERSION.tgz in {solr.ARCHIVES.default}",
             "set solr_enabled: true in the inventory of the grid machine, and run trivet converge ENV",
         )
-    return found[-1]
+    return archives[-1]
 
 
 def installation() -> tuple[str, ...]:
-    """The commands of a recipe that bring the server into an image."""
+    """Return the recipe commands that install Solr in an image."""
     file = archive()
     return (
-        # Another archive of the same name makes another image.
+        # Changes the recipe's hash when the archive is replaced under the same name.
         f": {file.stat().st_size} {file.stat().st_mtime_ns}",
         f"chroot $1 useradd --system --uid {solr.UID} {solr.USER}",
         f"mkdir $1{PROGRAM}",
@@ -60,13 +56,9 @@ def installation() -> tuple[str, ...]:
 
 
 def configure(containers: Containers, name: str, wanted: Mapping[str, Any]) -> None:
-    """Give a container's Solr its cores, by the program that nodes use.
-
-    Raises:
-        ChangeHalted: Solr refuses one.
-    """
+    """Configure the cores of a Solr container with the script that nodes use."""
     containers.write(name, CONFIGURE, Path(cores.__file__).read_text(encoding="utf-8"))
-    said: list[str] = []
+    errors: list[str] = []
     command = [*AS_SOLR, "python3", "-I", CONFIGURE, HOME, URL, PROGRAM]
-    if containers.follow(name, command, said.append, stdin=json.dumps(wanted))[0] != 0:
-        raise ChangeHalted("\n".join(said))
+    if containers.follow(name, command, errors.append, stdin=json.dumps(wanted))[0] != 0:
+        raise ChangeHalted("\n".join(errors))

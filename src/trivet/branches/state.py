@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is kept of each branch environment beside its containers: one file for each, whole or not there."""
+"""The stored state of branch environments: one atomically written JSON file for each."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ from trivet.node.specs.debian import BOOKWORM, RELEASES, Release
 from trivet.node.specs.web import NGINX_PORT
 
 SUBNET_PREFIX = "10.87"
-"""Of the networks of all environments, a /24 each."""
+"""Each environment gets a /24 under this prefix."""
 MOST = 250
 LINKS = Path("/sys/class/net")
-"""Has the networks of this machine: another registry may have made some."""
+"""Lists this machine's network interfaces, which may include bridges from another registry."""
 APPLICATION_NUMBER = 1
-"""Of the application's container in its network; services follow."""
+"""The application container's number in its subnet. Services get the following numbers."""
 SECRET_BYTES = 24
 WAIT_SECONDS = 600.0
 ACTIVE, INACTIVE, MAKING = "active", "inactive", "making"
@@ -36,31 +36,30 @@ ACTIVE, INACTIVE, MAKING = "active", "inactive", "making"
 
 @dataclass(slots=True)
 class BranchEnvironment:
-    """A branch environment.
+    """The state of a branch environment. Times are in epoch seconds.
 
     Attributes:
-        id: name of it, and of its host.
-        index: of its network; no other environment has it.
-        parent: branch that its data come from; None for one that began without data.
-        state: ``active``, ``inactive`` (no containers) or ``making``, which a killed command leaves behind.
-        secrets: by their names. A copy has those of its parent, as its data have.
-        release: that it serves; empty before the first deploy.
-        services: type of each service, by its name, which is that of its container.
-        asleep: it was put to sleep: a start of the machine does not start it.
-        used: when somebody last pushed to it, woke it or entered it; epoch seconds, 0 for nobody since it slept.
-        next_cron: when the next of its crons is due, as long as it sleeps; epoch seconds, 0 for never.
-        created: epoch seconds.
-        variables: that it has itself, by names as the platform has them.
-        sensitive: names of those whose values are shown nowhere.
-        snapshots: the release that was served at each, by name.
-        needed: releases whose code it needs at this moment beside that of the one it serves.
-        member: machine of the grid that it lives on; empty for the first one.
-        replica: another machine that has a copy of its data; None when there is none.
-        replicated: moment of that copy; epoch seconds, 0 for none that is whole.
-        replicated_releases: releases that the copy names.
-        debian: name of the release of Debian that its containers have; those of older files have the first one.
-        database_series: MariaDB series of its database; empty for that of its Debian release.
-        inherited: the inventory variables that it has taken from the first environment of its project.
+        id: Its unique name, and the first label of its host name.
+        index: Its unique subnet number.
+        parent: The branch that its data was copied from, if any.
+        state: ``active``, ``inactive`` (no containers) or ``making`` (being created, or left by a killed command).
+        secrets: Secrets by name. A copy shares its parent's, because the copied data depends on them.
+        release: The active release; empty before the first deploy.
+        services: Each service's type, by service name, which is also the container name.
+        asleep: Whether it is paused. A paused environment is not started at boot.
+        used: Time of the last push, resume or login; 0 if unused since it was paused.
+        next_cron: While it is paused, when its next cron job is due; 0 for never.
+        variables: Its own variables, by their prefixed names such as ``env:NAME``.
+        sensitive: Names of the variables that are never displayed.
+        snapshots: The release that was active at each snapshot, by snapshot name.
+        needed: Releases other than the active one that must not be pruned.
+        member: The grid machine that it runs on; empty for the first one.
+        replica: The machine that holds a copy of its data, if any.
+        replicated: Time of the last complete replication; 0 for never.
+        replicated_releases: The releases that the replica refers to.
+        debian: The containers' Debian release. State files without it predate support for other releases.
+        database_series: Its MariaDB series; empty for the default of its Debian release.
+        inherited: Inventory variables inherited from the project's first environment.
     """
 
     project: str
@@ -92,71 +91,64 @@ class BranchEnvironment:
 
     @property
     def mariadb(self) -> str:
-        """The MariaDB series of its database."""
         return self.database_series or self.debian_release.mariadb
 
     @property
     def debian_release(self) -> Release:
-        """The release of Debian that its containers have."""
         return RELEASES[self.debian]
 
     @property
     def host(self) -> str:
-        """The host that it answers for."""
         return host_name(self.id, self.domain)
 
     def answers(self, host: str) -> bool:
-        """Whether a host is its own, or one below it: routes may have more than one."""
+        """Return whether a host name is its own or a subdomain of it. Routes may define several hosts."""
         return f".{host}".endswith(f".{self.host}")
 
     @property
     def incus_project(self) -> str:
-        """Incus' project with its containers."""
         return f"trivet-{self.id}"
 
     @property
     def subnet(self) -> str:
-        """The addresses of its network."""
         return f"{SUBNET_PREFIX}.{self.index}.0/24"
 
     @property
     def bridge(self) -> str:
-        """Its network."""
         return bridge(self.index)
 
     @property
     def gateway(self) -> str:
-        """The grid machine's address in its network."""
         return f"{SUBNET_PREFIX}.{self.index}.1"
 
     @property
     def url(self) -> str:
-        """Where its application's container answers on this machine, to requests for its host."""
+        """The application container's URL from the grid machine. Requests must carry the environment's host name."""
         return f"http://{self.address(APPLICATION_NUMBER)}:{NGINX_PORT.default}/"
 
     def address(self, number: int) -> str:
-        """The address of its container of a number."""
+        """Return the IP address of the container with this number."""
         return f"{SUBNET_PREFIX}.{self.index}.{10 + number}"
 
     def to_dict(self) -> dict[str, Any]:
-        """What is told of it: no secrets, and no variables, which may be some."""
+        """Return the public state, without secrets and without variables, which may contain secrets."""
         private = ("secrets", "variables", "sensitive", "inherited")
-        told = {key: value for key, value in asdict(self).items() if key not in private}
-        return {**told, "host": self.host}
+        public = {key: value for key, value in asdict(self).items() if key not in private}
+        return {**public, "host": self.host}
 
     @classmethod
     def told(cls, said: Mapping[str, Any]) -> BranchEnvironment:
-        """One of another machine, of what that one tells of it."""
+        """Build an environment from the :meth:`to_dict` output of another machine."""
         return cls(**formats.known_keys(cls, said), secrets={})
 
 
 def bridge(index: object) -> str:
-    """The network of an index. The kernel takes 15 characters."""
+    """Return the bridge name for a subnet index. The kernel allows 15 characters."""
     return f"trivet-e{index}"
 
 
 def new_secrets() -> dict[str, str]:
-    """Secrets of an environment without a parent."""
+    """Generate the secrets for an environment without a parent."""
     return {name: secrets.token_urlsafe(SECRET_BYTES) for name in ("application_key", "redis_password")}
 
 
@@ -164,60 +156,52 @@ _INDEX = re.compile(r'"index": (\d+)')
 
 
 class Registry:
-    """All environments of this machine.
-
-    Args:
-        directory: with a file for each; made when it is needed.
-    """
+    """Reads, writes and locks the state files in a directory."""
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
 
     def list(self, project: str = "") -> list[BranchEnvironment]:
-        """All that can be read, or those of a project, by project and branch. :meth:`damaged` tells of the others."""
-        found = []
+        """Return the readable environments, sorted and optionally filtered by project. See also :meth:`damaged`."""
+        environments = []
         for path in self.directory.glob("*.json"):
             with suppress(InputError):
                 if (item := _read(path)) is not None:
-                    found.append(item)
+                    environments.append(item)
         return sorted(
-            (item for item in found if not project or item.project == project),
+            (item for item in environments if not project or item.project == project),
             key=lambda item: (item.project, item.branch),
         )
 
     def damaged(self) -> dict[Path, str]:
-        """Why the other files cannot be read. Nothing that may be theirs is removed as long as there are some."""
-        found = {}
+        """Return the error for each unreadable state file. While any exist, nothing they might refer to is removed."""
+        errors = {}
         for path in sorted(self.directory.glob("*.json")):
             try:
                 _read(path)
             except InputError as error:
-                found[path] = error.message
-        return found
+                errors[path] = error.message
+        return errors
 
     def find(self, project: str, branch: str) -> BranchEnvironment | None:
-        """The environment of a branch; None when it has none."""
+        """Return a branch's environment, or None if it has none."""
         return _read(self._file(environment_id(project, branch)))
 
     def get(self, project: str, branch: str) -> BranchEnvironment:
-        """The environment of a branch.
-
-        Raises:
-            InputError: it has none.
-        """
-        if (found := self.find(project, branch)) is None:
+        """Return a branch's environment, or raise ``InputError`` if it has none."""
+        if (environment := self.find(project, branch)) is None:
             known = ", ".join(item.branch for item in self.list(project)) or "none"
-            raise InputError(f"{project} has no environment {branch}; there is {known}", "trivet environment list")
-        return found
+            raise InputError(f"{project} has no environment {branch}; available: {known}", "trivet environment list")
+        return environment
 
     def lineage(self, environment: BranchEnvironment) -> tuple[BranchEnvironment, ...]:
-        """An environment and those that it descends from, the nearest first."""
-        found = [environment]
-        while (name := found[-1].parent) and name not in {item.branch for item in found}:
+        """Return an environment and its ancestors, nearest first."""
+        chain = [environment]
+        while (name := chain[-1].parent) and name not in {item.branch for item in chain}:
             if (parent := self.find(environment.project, name)) is None:
                 break
-            found.append(parent)
-        return tuple(found)
+            chain.append(parent)
+        return tuple(chain)
 
     def new(
         self,
@@ -228,14 +212,10 @@ class Registry:
         check: Callable[[], None] = lambda: None,
         member: str = FIRST,
     ) -> BranchEnvironment:
-        """Have the file of a new environment, with a network that no other has.
+        """Register a new environment with an unused subnet.
 
         Args:
-            check: raises when there may be none; nobody else makes one meanwhile.
-            member: machine of the grid that it goes to.
-
-        Raises:
-            InputError: there is no network left.
+            check: Called under the registry lock. It raises an exception to prevent the creation.
         """
         with self._turn("registry"):
             check()
@@ -245,8 +225,8 @@ class Registry:
             )
             index = next(free, None)
             if index is None:
-                raise InputError("every network of this machine is taken", "trivet environment delete BRANCH")
-            made = BranchEnvironment(
+                raise InputError("no free subnet is left for another environment", "trivet environment delete BRANCH")
+            environment = BranchEnvironment(
                 project=project,
                 branch=branch,
                 domain=domain,
@@ -258,36 +238,33 @@ class Registry:
                 created=time.time(),
                 member=member,
             )
-            self.save(made)
-            return made
+            self.save(environment)
+            return environment
 
     def save(self, environment: BranchEnvironment) -> None:
-        """Write its file: it holds secrets, so root alone reads it."""
+        """Write an environment's state file. It contains secrets, so only root can read it."""
         self.directory.mkdir(parents=True, exist_ok=True, mode=0o700)
         path = self._file(environment.id)
         replace_file(path, json.dumps(asdict(environment), indent=2) + "\n", PRIVATE)
 
     def forget(self, environment: BranchEnvironment) -> None:
-        """Remove its file."""
+        """Delete an environment's state file."""
         self._file(environment.id).unlink(missing_ok=True)
 
     def turn(self, project: str, branch: str, seconds: float = WAIT_SECONDS) -> AbstractContextManager[None]:
-        """Have nobody else change an environment meanwhile. Who comes first is first.
-
-        Args:
-            seconds: to wait for others; 0 for those alone that nobody is at.
+        """Lock an environment. Waiting callers get the lock in order of arrival.
 
         Raises:
-            LeaseHeld: others are at it for longer.
+            LeaseHeld: The lock was not acquired within ``seconds``.
         """
         return self._turn(environment_id(project, branch), seconds)
 
     def _turn(self, name: str, seconds: float = WAIT_SECONDS) -> AbstractContextManager[None]:
-        end = time.monotonic() + seconds
+        deadline = time.monotonic() + seconds
 
         def waiting() -> None:
-            if time.monotonic() > end:
-                raise LeaseHeld(f"waited {seconds:.0f} s in vain for {name}")
+            if time.monotonic() > deadline:
+                raise LeaseHeld(f"timed out after {seconds:.0f} s waiting for the lock on {name}")
 
         return in_turn(self.directory / f"{name}.turn", waiting)
 
@@ -296,21 +273,22 @@ class Registry:
 
 
 def _index_in(damaged: Path) -> int:
-    """The index that a file names which cannot be read as a whole; 0 when it names none."""
-    found = _INDEX.search(damaged.read_text(encoding="utf-8", errors="replace"))
-    return int(found[1]) if found else 0
+    """Extract the subnet index from a damaged state file, or return 0 if there is none."""
+    match = _INDEX.search(damaged.read_text(encoding="utf-8", errors="replace"))
+    return int(match[1]) if match else 0
 
 
 def _read(path: Path) -> BranchEnvironment | None:
-    """What a file has; None when there is none, or none any more."""
+    """Read a state file, or return None if it does not exist."""
     try:
-        said = formats.BRANCH.checked(json.loads(path.read_text(encoding="utf-8")))
-        return BranchEnvironment(**formats.known_keys(BranchEnvironment, said))
+        data = formats.BRANCH.checked(json.loads(path.read_text(encoding="utf-8")))
+        return BranchEnvironment(**formats.known_keys(BranchEnvironment, data))
     except formats.LaterFormat as error:
         raise InputError(f"{path} cannot be read: {error}") from error
     except FileNotFoundError:
         return None
     except (OSError, ValueError, TypeError, AttributeError) as error:
         raise InputError(
-            f"{path} cannot be read: {error}", f"mv {path} {path}.damaged, and push again: it begins without data"
+            f"{path} cannot be read: {error}",
+            f"mv {path} {path}.damaged, and push again: the environment starts without data",
         ) from error

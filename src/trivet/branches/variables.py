@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The variables of a branch environment: its own, and those that it inherits from its parents. Pure."""
+"""A branch environment's own variables, and those that it inherits from its ancestors."""
 
 from __future__ import annotations
 
@@ -13,11 +13,13 @@ from trivet.release.project.variables import for_builds
 
 @dataclass(frozen=True, slots=True)
 class Variable:
-    """A variable as an environment has it.
+    """A variable of an environment.
 
     Attributes:
-        name: as the platform has it: ``NAME``, ``env:NAME`` or ``php:NAME``.
-        origin: the branch that has it itself.
+        name: ``NAME``, ``env:NAME`` or ``php:NAME``, as on Adobe Commerce Cloud.
+        value: The variable's value.
+        sensitive: Whether the value is hidden from output.
+        origin: The branch that defines it.
     """
 
     name: str
@@ -27,11 +29,7 @@ class Variable:
 
 
 def variables_of(lineage: Sequence[BranchEnvironment]) -> dict[str, Variable]:
-    """All that an environment has, by name: what is nearer wins.
-
-    Args:
-        lineage: the environment, its parent, and so on.
-    """
+    """Return the effective variables by name, given an environment and its ancestors. The nearest definition wins."""
     return {
         name: Variable(name, value, name in item.sensitive, item.branch)
         for item in reversed(lineage)
@@ -40,10 +38,10 @@ def variables_of(lineage: Sequence[BranchEnvironment]) -> dict[str, Variable]:
 
 
 def with_variables(settings: BuildSettings, lineage: Sequence[BranchEnvironment]) -> BuildSettings:
-    """The settings of a build with the variables of builds that an environment has itself or inherits."""
-    found = variables_of(lineage).values()
-    plain = for_builds({item.name: item.value for item in found if not item.sensitive})
-    secret = for_builds({item.name: item.value for item in found if item.sensitive})
+    """Return the build settings with an environment's own and inherited build variables added."""
+    variables = variables_of(lineage).values()
+    plain = for_builds({item.name: item.value for item in variables if not item.sensitive})
+    secret = for_builds({item.name: item.value for item in variables if item.sensitive})
     return replace(
         settings,
         variables={name: value for name, value in settings.variables.items() if name not in secret} | plain,
@@ -52,7 +50,7 @@ def with_variables(settings: BuildSettings, lineage: Sequence[BranchEnvironment]
 
 
 def have(environment: BranchEnvironment, name: str, value: str, *, sensitive: bool) -> bool:
-    """Have an environment have a variable itself; whether anything changed."""
+    """Set a variable on an environment, and return whether anything changed."""
     if environment.variables.get(name) == value and (name in environment.sensitive) == sensitive:
         return False
     drop(environment, name)
@@ -62,13 +60,12 @@ def have(environment: BranchEnvironment, name: str, value: str, *, sensitive: bo
 
 
 def drop(environment: BranchEnvironment, name: str) -> None:
-    """Have an environment not have a variable itself. Harmless when it does not."""
     environment.variables.pop(name, None)
     environment.sensitive = [known for known in environment.sensitive if known != name]
 
 
 def hand_down(parent: BranchEnvironment, child: BranchEnvironment) -> None:
-    """Have a child of an environment that goes keep what it inherited from it."""
+    """Reparent the child of a deleted environment, and copy the variables that it inherited from it."""
     for name, value in parent.variables.items():
         if name not in child.variables:
             have(child, name, value, sensitive=name in parent.sensitive)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Selects the Debian release and the MariaDB series of a branch environment, and checks its PHP. Pure."""
+"""Select the Debian release and MariaDB series of a branch environment, and check its PHP version."""
 
 from __future__ import annotations
 
@@ -31,69 +31,61 @@ from trivet.release.project.shop.versions import ALLOW_UNLISTED
 from trivet.release.runtime.magento import allows_unlisted
 
 INHERITED = (*SETTINGS, SERIES.name, DEBIAN_RELEASE.name, ALLOW_UNLISTED)
-"""The inventory variables that branches take from the first environment of their project."""
+"""The inventory variables that branches inherit from their project's first environment."""
 ADD_SOURCE = (
     f"add `{PHP_SOURCE}: {PRESETS[PHP_SOURCE].name}` to the inventory of the project's first environment, and converge"
 )
 
 
 def inherited_from(environment: Environment) -> dict[str, Any]:
-    """The variables for :attr:`BranchEnvironment.inherited`. They do not depend on the inventory's location."""
+    """Return the value for :attr:`BranchEnvironment.inherited`, independent of the inventory's location."""
     variables = {name: environment.variables[name] for name in INHERITED if name in environment.variables}
     return with_key_files(variables, key_files(variables, environment.inventory))
 
 
 def inventory_variables(branch: BranchEnvironment) -> dict[str, Any]:
-    """The inherited variables, with the Debian release and the MariaDB series that the branch really has."""
+    """Return the inherited variables, with the branch's actual Debian release and MariaDB series."""
     return {**branch.inherited, DEBIAN_RELEASE.name: branch.debian, SERIES.name: branch.mariadb}
 
 
 def php_source_of(branch: BranchEnvironment) -> PackageSource | None:
-    """The project's PHP source, for the branch's Debian release."""
+    """Return the project's PHP package source for the branch's Debian release."""
     return php_source(inventory_variables(branch), Path(branch.id))
 
 
 def installable_php(branch: BranchEnvironment) -> tuple[str, ...]:
-    """The PHP versions that the existing containers of a branch can get, oldest first."""
+    """Return the PHP versions that can be installed in a branch's existing containers, oldest first."""
     return php_versions(branch.debian_release, php_source_of(branch))
 
 
 def has_php(branch: BranchEnvironment, application: Application) -> bool:
-    """Whether the application's PHP can be installed in the containers of a branch."""
+    """Return whether the application's PHP version can be installed in a branch's containers."""
     return application.runtime != "php" or application.version in installable_php(branch)
 
 
 def check_php(branch: BranchEnvironment, application: Application) -> None:
-    """Refuse a PHP version that the existing containers of a branch cannot get.
-
-    Raises:
-        InputError: Neither its Debian release nor the source has it.
-    """
+    """Raise ``InputError`` if the application's PHP version cannot be installed in a branch's existing containers."""
     if not has_php(branch, application):
         versions = " or ".join(installable_php(branch))
         raise InputError(
-            f"{application.file}: type is php:{application.version}, and {branch.branch} has Debian "
+            f"{application.file}: type is php:{application.version}, but {branch.branch} has Debian "
             f"{branch.debian_release.version} with PHP {versions}",
             f"to keep its data, {ADD_SOURCE}; or trivet environment deactivate {branch.branch}, and push again:"
-            " it begins without data",
+            " it then starts without data",
         )
 
 
 def select_versions(branch: BranchEnvironment, application: Application) -> None:
-    """Set the Debian release and the MariaDB series of a branch that is about to get new containers.
-
-    Raises:
-        InputError: No Debian release and no source has the application's PHP.
-    """
+    """Set the Debian release and MariaDB series of a branch that is about to get new containers."""
     branch.debian = debian_of(application, branch.inherited).name
     branch.database_series = str(branch.inherited.get(SERIES.name, ""))
 
 
 def debian_of(application: Application, inherited: Mapping[str, Any]) -> debian.Release:
-    """The Debian release for a new branch: with a PHP source that of the nodes, otherwise the one with its PHP.
+    """Return the Debian release for a new branch: that of the PHP source, or else the one that ships its PHP version.
 
     Raises:
-        InputError: No Debian release and no source has the application's PHP.
+        InputError: Neither Debian nor the source provides the application's PHP version.
     """
     if application.runtime != "php":
         return debian.DEFAULT
@@ -102,7 +94,7 @@ def debian_of(application: Application, inherited: Mapping[str, Any]) -> debian.
         return debian.RELEASES[source.suite]
     if (release := debian.release_where(lambda release: release.php == application.version)) is None:
         raise InputError(
-            f"{application.file}: type is php:{application.version}, and branch environments have PHP "
+            f"{application.file}: type is php:{application.version}, but branch environments support PHP "
             + " or ".join(versions_for_new(inherited)),
             ADD_SOURCE,
         )
@@ -110,30 +102,26 @@ def debian_of(application: Application, inherited: Mapping[str, Any]) -> debian.
 
 
 def versions_for_new(inherited: Mapping[str, Any]) -> tuple[str, ...]:
-    """The PHP versions that a branch without containers can get, oldest first."""
+    """Return the PHP versions available to a branch without containers, oldest first."""
     source = php_source(inherited, Path())
     return tuple(sorted({version for release in debian.RELEASES.values() for version in php_versions(release, source)}))
 
 
 def database_origin(branch: BranchEnvironment) -> tuple[debian.Release, tuple[PackageSource, ...]]:
-    """The Debian release of a branch's database container, and its source if no Debian release has the series.
-
-    Raises:
-        InputError: Nothing supplies the series.
-    """
+    """Return the Debian release of a branch's database container, and a package source if Debian lacks the series."""
     if release := debian.release_where(lambda release: release.mariadb == branch.mariadb):
         return release, ()
     source = database_source({**branch.inherited, SERIES.name: branch.mariadb}, Path(branch.id))
     if source is None:
         raise InputError(
-            f"{branch.branch} has MariaDB {branch.mariadb}, which no Debian release has",
+            f"{branch.branch} needs MariaDB {branch.mariadb}, which no Debian release provides",
             "set database_source in the inventory of the project's first environment, and converge",
         )
     return debian.RELEASES[source.suite], (source,)
 
 
 def for_branch(settings: BuildSettings, branch: BranchEnvironment) -> BuildSettings:
-    """The project's build settings, adapted to the Debian release and the database of a branch."""
+    """Adapt the project's build settings to a branch's Debian release and database."""
     return replace(
         settings,
         php_source=php_source_of(branch),

@@ -20,7 +20,7 @@ def code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Code:
     return made
 
 
-def test_code_stays_as_long_as_somebody_serves_or_needs_it(code: Code, tmp_path: Path) -> None:
+def test_keeps_releases_that_are_active_or_pinned(code: Code, tmp_path: Path) -> None:
     registry = Registry(tmp_path / "environments")
     for branch, state, release in (("main", ACTIVE, "served"), ("feature", INACTIVE, "idle")):
         one = registry.new("shop", branch, "shops.example", None)
@@ -35,7 +35,7 @@ def test_code_stays_as_long_as_somebody_serves_or_needs_it(code: Code, tmp_path:
     assert registry.get("shop", "main").needed == []
 
 
-def test_code_stays_while_nobody_knows_who_needs_it(code: Code, tmp_path: Path) -> None:
+def test_keeps_releases_while_a_state_file_is_unreadable(code: Code, tmp_path: Path) -> None:
     (tmp_path / "environments").mkdir(exist_ok=True)
     damaged = tmp_path / "environments" / "main-1234567.json"
     damaged.write_text("")
@@ -46,7 +46,7 @@ def test_code_stays_while_nobody_knows_who_needs_it(code: Code, tmp_path: Path) 
     assert list(code.folder.iterdir()) == []
 
 
-def test_code_stays_after_a_failure(code: Code, tmp_path: Path) -> None:
+def test_keeps_releases_after_a_failed_deploy(code: Code, tmp_path: Path) -> None:
     registry = Registry(tmp_path / "environments")
     main = registry.new("shop", "main", "shops.example", None)
     with pytest.raises(ValueError, match="hook"), code.needed(main, ["coming"]):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The file system is told to count on, and counts anew when it had given up."""
+"""Btrfs quota accounting stays enabled, and is rescanned when inconsistent."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from trivet.branches import disks
 
 
 @pytest.mark.parametrize(("inconsistent", "rescans"), [("0", 0), ("1", 1)])
-def test_counting_is_kept_whole(
+def test_keeps_quota_accounting_consistent(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, inconsistent: str, rescans: int
 ) -> None:
     groups = tmp_path / "1234" / "qgroups"

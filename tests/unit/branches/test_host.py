@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The code of releases on a machine of the grid."""
+"""Unpacking and removing releases on a grid machine."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from trivet.errors import GridError
 
 @pytest.fixture
 def archive(tmp_path: Path) -> Path:
-    """One as a build makes it."""
+    """Create a release archive like that of a build."""
     file = tmp_path / "made" / "app" / "pub" / "index.php"
     file.parent.mkdir(parents=True)
     file.write_text("<?php")
@@ -32,7 +32,7 @@ def archive(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def _narrow() -> Iterator[None]:
-    """As the role ``base`` has it for whoever logs in."""
+    """Apply the restrictive umask that the ``base`` role sets for logins."""
     before = os.umask(0o027)
     yield
     os.umask(before)
@@ -43,19 +43,19 @@ def rights(folder: Path) -> set[int]:
 
 
 @pytest.mark.usefixtures("_narrow")
-def test_containers_read_the_code_whatever_umask_root_has(archive: Path, tmp_path: Path) -> None:
+def test_release_is_world_readable_regardless_of_umask(archive: Path, tmp_path: Path) -> None:
     place = tmp_path / "code" / "shop-1"
     with archive.open("rb") as stream:
         host.unpack(stream, place, ["app/var/log"])
     assert (place / "app" / "var" / "log").is_dir()
     assert rights(place) == {0o755, 0o644}
-    # As an earlier Trivet left it.
+    # Simulate the permissions that earlier Trivet versions left.
     subprocess.run(["chmod", "-R", "o=", str(place)], check=True)
     host.unpack(io.BytesIO(), place, [])
     assert rights(place) == {0o755, 0o644}
 
 
-def test_what_does_not_unpack_leaves_nothing(archive: Path, tmp_path: Path) -> None:
+def test_failed_unpack_leaves_nothing_behind(archive: Path, tmp_path: Path) -> None:
     half = tmp_path / "half"
     half.write_bytes(archive.read_bytes()[:-20])
     with half.open("rb") as stream, pytest.raises(GridError, match="tar"):
@@ -63,7 +63,7 @@ def test_what_does_not_unpack_leaves_nothing(archive: Path, tmp_path: Path) -> N
     assert list((tmp_path / "code").iterdir()) == []
 
 
-def test_what_a_killed_process_left_goes_and_not_what_another_one_unpacks(tmp_path: Path) -> None:
+def test_sweep_removes_abandoned_directories_but_not_locked_ones(tmp_path: Path) -> None:
     left = tmp_path / ".shop-1"
     (left / "app").mkdir(parents=True)
     with in_turn(left, lambda: None):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A branch has the variables of its parents, and its own over them."""
+"""A branch inherits its parents' variables, and can override them."""
 
 from __future__ import annotations
 
@@ -26,7 +26,9 @@ def family(tmp_path: Path) -> tuple[Registry, BranchEnvironment, BranchEnvironme
     return registry, main, feature, detail
 
 
-def test_what_is_nearer_wins(family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment]) -> None:
+def test_nearest_definition_wins(
+    family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
+) -> None:
     registry, _main, feature, detail = family
     found = variables_of(registry.lineage(detail))
     assert {name: (item.value, item.origin, item.sensitive) for name, item in found.items()} == {
@@ -38,7 +40,7 @@ def test_what_is_nearer_wins(family: tuple[Registry, BranchEnvironment, BranchEn
     assert variables_of(registry.lineage(detail))["env:COLOUR"].value == "red"
 
 
-def test_builds_have_theirs_over_those_of_the_project(
+def test_branch_build_variables_override_the_project(
     family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
 ) -> None:
     registry, main, feature, detail = family
@@ -52,7 +54,7 @@ def test_builds_have_theirs_over_those_of_the_project(
     assert settings.secrets == {"TOKEN": "hidden", "AUTH": "secret"}
 
 
-def test_setting_one_twice_changes_nothing(
+def test_setting_a_variable_is_idempotent(
     family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
 ) -> None:
     _registry, main, _feature, _detail = family
@@ -61,7 +63,7 @@ def test_setting_one_twice_changes_nothing(
     assert main.sensitive == [] and main.variables["env:KEY"] == "main's"
 
 
-def test_a_child_keeps_what_it_inherited_of_one_that_goes(
+def test_child_keeps_the_variables_of_a_deleted_parent(
     family: tuple[Registry, BranchEnvironment, BranchEnvironment, BranchEnvironment],
 ) -> None:
     registry, _main, feature, detail = family
@@ -73,7 +75,7 @@ def test_a_child_keeps_what_it_inherited_of_one_that_goes(
     assert after == before
 
 
-def test_a_circle_of_parents_ends(tmp_path: Path) -> None:
+def test_lineage_stops_at_a_parent_cycle(tmp_path: Path) -> None:
     registry = Registry(tmp_path)
     main = registry.new("shop", "main", "shops.example", None)
     feature = registry.new("shop", "feature", "shops.example", main)

@@ -37,19 +37,19 @@ def service(kind: str) -> Service:
     return Service(id="it", type=kind, version="1", disk_mb=None, endpoints=(kind,), configuration={}, line=1)
 
 
-def test_each_service_has_a_name_at_its_address(branch: BranchEnvironment) -> None:
+def test_hosts_file_lists_each_service(branch: BranchEnvironment) -> None:
     lines = dict(reversed(line.split()[:2]) for line in hosts_file(branch).splitlines())
     assert lines["mysql.internal"] == branch.address(2)
     assert lines["sessions.internal"] == branch.address(4)
     assert f" {branch.host}\n" in hosts_file(branch)
 
 
-def test_crons_know_where_to_wait_for_the_services(branch: BranchEnvironment) -> None:
+def test_services_file_lists_hosts_and_ports(branch: BranchEnvironment) -> None:
     assert f"mysql.internal {DATABASE.port}\n" in services_file(branch)
     assert len(services_file(branch).splitlines()) == 3
 
 
-def test_no_branch_answers_for_the_hosts_of_customers(tmp_path: Path) -> None:
+def test_branch_never_serves_production_domains(tmp_path: Path) -> None:
     project = tmp_path / "project"
     shutil.copytree(collection_root() / "tests" / "applications" / "note", project)
     routes = '"https://shop.example.com/":\n    type: upstream\n    upstream: "note:http"\n'
@@ -60,7 +60,7 @@ def test_no_branch_answers_for_the_hosts_of_customers(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("php", "debian"), [("8.2", "bookworm"), ("8.4", "trixie"), ("8.1", None)])
-def test_an_environment_has_the_debian_of_its_php(tmp_path: Path, php: str, debian: str | None) -> None:
+def test_debian_release_follows_the_php_version(tmp_path: Path, php: str, debian: str | None) -> None:
     project = tmp_path / "project"
     shutil.copytree(collection_root() / "tests" / "applications" / "note", project)
     file = project / ".magento.app.yaml"
@@ -70,22 +70,22 @@ def test_an_environment_has_the_debian_of_its_php(tmp_path: Path, php: str, debi
         if debian:
             assert debian_of(opened.application, {}).name == debian
         else:
-            with pytest.raises(InputError, match=r"php:8\.1, and branch environments have PHP 8\.2 or 8\.4"):
+            with pytest.raises(InputError, match=r"php:8\.1, but branch environments support PHP 8\.2 or 8\.4"):
                 debian_of(opened.application, {})
 
 
-def test_an_application_finds_a_service_in_its_container() -> None:
+def test_relationship_points_to_the_service_container() -> None:
     item = Relationship("database", "it", "mysql", 1)
     assert reach(item, service("mysql")) == ("it.internal", DATABASE.port)
 
 
-def test_sessions_are_kept_and_a_cache_forgets(branch: BranchEnvironment) -> None:
+def test_redis_persists_sessions_and_evicts_cache_entries(branch: BranchEnvironment) -> None:
     assert "appendonly yes" in redis_settings(branch, lasting=True)
     assert "allkeys-lru" in redis_settings(branch, lasting=False)
     assert branch.secrets["redis_password"] in redis_settings(branch, lasting=False)
 
 
-def test_the_rest_of_trivet_sees_one_node(branch: BranchEnvironment) -> None:
+def test_branch_is_an_environment_with_one_node(branch: BranchEnvironment) -> None:
     found = as_environment(branch)
     assert [node.address for node in found.nodes] == [branch.address(1)]
     assert found.domain == branch.host
@@ -93,16 +93,16 @@ def test_the_rest_of_trivet_sees_one_node(branch: BranchEnvironment) -> None:
 
 
 @pytest.mark.parametrize(("kind", "image"), [("mysql", DATABASE), ("redis-persistent", REDIS), ("opensearch", SEARCH)])
-def test_a_service_is_made_of_its_image(kind: str, image: object) -> None:
+def test_service_type_selects_the_image(kind: str, image: object) -> None:
     assert image_of(service(kind)) is image
 
 
-def test_a_service_that_there_is_not_is_named() -> None:
-    with pytest.raises(InputError, match=r"services.yaml: it: Integration has no kafka"):
+def test_rejects_an_unsupported_service() -> None:
+    with pytest.raises(InputError, match=r"services.yaml: it: branch environments do not support kafka"):
         image_of(service("kafka"))
 
 
-def test_traffic_within_a_network_passes_and_between_two_does_not() -> None:
+def test_allows_traffic_within_a_network_but_not_between_networks() -> None:
     assert '"trivet-e7" . "trivet-e7"' in rules()
     assert '"trivet-e7" . "trivet-e8"' not in rules()
     assert rules().index("accept") < rules().index("10.87.0.0/16")

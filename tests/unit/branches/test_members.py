@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The machines of a grid as the first one has them at hand."""
+"""Managing the grid machines from the first one."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from trivet.branches.state import Registry
 from trivet.errors import ChangeHalted
 from trivet.model.grid import FIRST, Machines
 
-# Nobody listens there.
+# Nothing listens at this address.
 GRID = Machines("grid", "127.0.0.1", {"grid-2": "127.0.0.2"})
 
 
-def test_what_waits_for_a_lost_machine_is_refused_at_once(tmp_path: Path) -> None:
+def test_fails_fast_on_an_unreachable_machine(tmp_path: Path) -> None:
     members = Members(GRID, tmp_path)
     one = Registry(tmp_path).new("shop", "main", "shops.example", None, member="grid-2")
     assert members.lost([one]) == {"grid-2"}
-    with pytest.raises(ChangeHalted, match="main lives on grid-2, which does not answer"):
+    with pytest.raises(ChangeHalted, match="main runs on grid-2, which is unreachable"):
         members.need(one)
     one.member = FIRST
     members.need(one)
@@ -42,7 +42,7 @@ def test_an_evacuated_machine_is_remembered(tmp_path: Path) -> None:
     assert members.evacuated() == []
 
 
-def test_an_environment_of_an_earlier_trivet_lives_on_the_first_machine(tmp_path: Path) -> None:
+def test_old_state_file_defaults_to_the_first_machine(tmp_path: Path) -> None:
     registry = Registry(tmp_path)
     one = registry.new("shop", "main", "shops.example", None)
     later = ("member", "replica", "replicated", "replicated_releases")
@@ -52,19 +52,19 @@ def test_an_environment_of_an_earlier_trivet_lives_on_the_first_machine(tmp_path
     assert client(FIRST) == ("incus",)
 
 
-def test_one_machine_alone_has_no_rules_for_others() -> None:
+def test_single_machine_has_no_rules_for_others() -> None:
     assert rules().count("accept") == 4
     assert "ip saddr" not in rules()
 
 
-def test_the_router_alone_asks_applications_of_another_machine() -> None:
+def test_only_the_router_reaches_applications_on_another_machine() -> None:
     lines = [line.strip() for line in rules("192.0.2.1", ["192.0.2.1", "192.0.2.3"]).splitlines()]
     asked = lines.index('ip saddr 192.0.2.1 oifname "trivet-e*" tcp dport 8080 accept')
     assert asked < lines.index('oifname "trivet-e*" reject')
     assert lines.index('iifname "trivet-e*" ip daddr { 192.0.2.1, 192.0.2.3 } reject') > asked
 
 
-def test_code_stays_that_is_used(tmp_path: Path) -> None:
+def test_keeps_releases_in_use(tmp_path: Path) -> None:
     for name in ("served", "old"):
         (tmp_path / name).mkdir()
     host.VERBS["keep"](str(tmp_path), "served")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No more environments are awake than a machine has memory for."""
+"""Running environments are limited to a machine's memory."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ MACHINE_MIB = 4096
 
 
 class Grid(Integration):
-    """A machine of 4 GiB whose containers are figures."""
+    """A fake 4 GiB machine without real containers."""
 
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
@@ -45,7 +45,7 @@ class Grid(Integration):
         return [item.branch for item in self.registry.list() if not item.asleep]
 
     def room(self) -> list[str]:
-        """Have memory for another one; what is told."""
+        """Free memory for another environment, and return the log lines."""
         told: list[str] = []
         self._making.placed(sleep.memory_of(SERVICES.values()), None, told.append, "new")
         return told
@@ -59,17 +59,17 @@ def grid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Grid:
     return made
 
 
-def test_the_one_that_nobody_used_for_longest_sleeps_first(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_pauses_the_longest_idle_environment_first(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
     for branch, seconds in (("a", 4000), ("b", 9000), ("c", 5000)):
         grid.have(branch, seconds)
     asked = {grid.registry.get("shop", "b").host: 10.0}
     monkeypatch.setattr(router, "asked_ago", lambda: asked)
-    assert grid.room() == ["c sleeps: there is no memory for another one beside it"]
+    assert grid.room() == ["paused c to free memory"]
     assert grid.awake() == ["a", "b"]
     assert grid.room() == []
 
 
-def test_one_that_somebody_is_at_stays_awake(grid: Grid) -> None:
+def test_does_not_pause_a_locked_environment(grid: Grid) -> None:
     for branch, seconds in (("a", 4000), ("b", 9000), ("c", 5000)):
         grid.have(branch, seconds)
     grid.busy = {"b"}
@@ -77,21 +77,21 @@ def test_one_that_somebody_is_at_stays_awake(grid: Grid) -> None:
     assert grid.awake() == ["a", "b"]
 
 
-def test_who_has_the_memory_is_named_when_all_are_in_use(grid: Grid) -> None:
+def test_error_lists_the_environments_in_use(grid: Grid) -> None:
     for branch in "abc":
         grid.have(branch, 5)
-    with pytest.raises(InputError, match="in use are shop:a, shop:b, shop:c") as refused:
+    with pytest.raises(InputError, match="in use: shop:a, shop:b, shop:c") as refused:
         grid.room()
-    assert refused.value.next_command == "trivet environment sleep shop:a"
+    assert refused.value.next_command == "trivet environment pause shop:a"
     assert grid.awake() == ["a", "b", "c"]
 
 
-def test_one_alone_may_have_a_machine_that_is_too_small(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_single_environment_may_exceed_the_memory(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(grid.members, "memory", lambda _member: (1024, 500))
     assert grid.room() == []
 
 
-def test_a_machine_that_does_not_say_puts_nobody_to_sleep(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_pauses_nothing_if_memory_is_unknown(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
     made = [grid.have(branch, 9000) for branch in "abcdef"]
     monkeypatch.setattr(grid.members, "memory", lambda _member: (0, 0))
     assert grid.room() == [] and len(grid.awake()) == 6
@@ -99,7 +99,7 @@ def test_a_machine_that_does_not_say_puts_nobody_to_sleep(grid: Grid, monkeypatc
     assert len(fitting(made, 1024, lambda _item: 1000)) == 1
 
 
-def test_a_machine_that_starts_wakes_as_many_as_fit(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_boot_resumes_as_many_as_fit(grid: Grid, monkeypatch: pytest.MonkeyPatch) -> None:
     for number in range(6):
         grid.have(f"b{number}", 1000 * number)
     monkeypatch.setattr(machine, "prepare", lambda *_words: None)
@@ -107,6 +107,6 @@ def test_a_machine_that_starts_wakes_as_many_as_fit(grid: Grid, monkeypatch: pyt
     told: list[str] = []
     assert [item.branch for item in grid.sleeping.wake_all(told.append)] == ["b0", "b1", "b2"]
     assert grid.awake() == ["b0", "b1", "b2"]
-    assert "b5 sleeps: there is no memory for it beside the others" in told
+    assert "paused b5: not enough memory" in told
     assert grid.registry.get("shop", "b5").next_cron > 0
     assert grid.registry.get("shop", "b5").member == FIRST

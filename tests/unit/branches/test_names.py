@@ -23,11 +23,11 @@ def taken(branch: str) -> bool:
 
 
 @given(BRANCHES)
-def test_every_branch_that_git_takes_has_a_label_of_a_host_name(branch: str) -> None:
+def test_every_valid_branch_yields_a_dns_label(branch: str) -> None:
     assume(taken(branch))
     found = environment_id("shop", branch)
     assert LABEL.fullmatch(found)
-    # The name of Incus' project, and the host's first label.
+    # The ID is part of the Incus project name, and the first label of the host name.
     assert len(f"trivet-{found}") <= 63
 
 
@@ -49,11 +49,11 @@ def test_no_two_branches_share_an_environment(one: str, other: str) -> None:
         ("feature/-x", "feature-x"),
     ],
 )
-def test_the_name_is_legible(branch: str, slug: str) -> None:
+def test_id_starts_with_a_readable_slug(branch: str, slug: str) -> None:
     assert re.fullmatch(rf"{re.escape(slug)}-[0-9a-f]{{7}}", environment_id("shop", branch))
 
 
-def test_projects_have_environments_of_their_own() -> None:
+def test_id_differs_between_projects() -> None:
     assert environment_id("shop", "main") != environment_id("outlet", "main")
 
 
@@ -61,16 +61,16 @@ def test_projects_have_environments_of_their_own() -> None:
     "branch",
     ["", "a b", "a..b", "/a", "a/", "a//b", "-a", "a.lock", "a~1", "a^", "a:b", "@", "a@{b", "a\x07", "x" * 201],
 )
-def test_what_git_refuses_is_refused(branch: str) -> None:
-    with pytest.raises(InputError, match="cannot name a branch"):
+def test_rejects_invalid_branch_names(branch: str) -> None:
+    with pytest.raises(InputError, match="is not a valid branch name"):
         environment_id("shop", branch)
 
 
 @pytest.mark.parametrize("project", ["", "Shop", "1shop", "a_b", "a" * 40, "../etc"])
-def test_a_project_is_part_of_names(project: str) -> None:
-    with pytest.raises(InputError, match="cannot name a project"):
+def test_rejects_invalid_project_names(project: str) -> None:
+    with pytest.raises(InputError, match="is not a valid project name"):
         environment_id(project, "main")
 
 
-def test_the_host_is_below_the_domain() -> None:
+def test_host_is_a_subdomain() -> None:
     assert host_name("main-1234567", "shops.example") == "main-1234567.shops.example"

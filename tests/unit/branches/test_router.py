@@ -32,7 +32,7 @@ def folder(tmp_path: Path) -> Path:
 
 
 class Haproxy:
-    """Answers on a socket as the router does, and keeps what it was told."""
+    """A fake HAProxy socket that records the commands it receives."""
 
     def __init__(self, path: Path, answers: dict[str, str]) -> None:
         self.path = path
@@ -72,13 +72,13 @@ def haproxy(tmp_path: Path) -> Iterator[Haproxy]:
     made.close()
 
 
-def test_a_host_leads_to_its_application_or_to_who_wakes_it(registry: Registry) -> None:
+def test_maps_running_and_paused_hosts(registry: Registry) -> None:
     main, feature = registry.get("shop", "main"), registry.get("shop", "feature")
     maps = router.maps_of(registry.list())
     assert maps == {router.AWAKE: {main.host: main.address(1)}, router.ASLEEP: {feature.host: "asleep"}}
 
 
-def test_a_running_router_is_told_a_map_as_a_whole(registry: Registry, folder: Path, haproxy: Haproxy) -> None:
+def test_replaces_a_map_atomically(registry: Registry, folder: Path, haproxy: Haproxy) -> None:
     main = registry.get("shop", "main")
     assert router.lead(registry.list(), folder, haproxy.path)
     path = folder / router.AWAKE
@@ -90,31 +90,31 @@ def test_a_running_router_is_told_a_map_as_a_whole(registry: Registry, folder: P
     ]
 
 
-def test_what_has_not_changed_is_not_told(registry: Registry, folder: Path, haproxy: Haproxy) -> None:
+def test_skips_unchanged_maps(registry: Registry, folder: Path, haproxy: Haproxy) -> None:
     assert router.lead(registry.list(), folder, haproxy.path)
     told = len(haproxy.told)
     assert not router.lead(registry.list(), folder, haproxy.path)
     assert len(haproxy.told) == told
 
 
-def test_a_router_that_refuses_is_an_error(registry: Registry, folder: Path, tmp_path: Path) -> None:
+def test_reports_a_rejected_map(registry: Registry, folder: Path, tmp_path: Path) -> None:
     refusing = Haproxy(tmp_path / "refusing.sock", {"prepare": "Unknown map identifier.\n"})
     with pytest.raises(GridError, match="Unknown map identifier"):
         router.lead(registry.list(), folder, refusing.path)
     refusing.close()
 
 
-def test_one_that_does_not_run_finds_its_files(registry: Registry, folder: Path, tmp_path: Path) -> None:
+def test_writes_map_files_for_a_stopped_router(registry: Registry, folder: Path, tmp_path: Path) -> None:
     assert router.lead(registry.list(), folder, tmp_path / "nothing.sock")
     assert (folder / router.ASLEEP).read_text().endswith(" asleep\n")
 
 
-def test_a_machine_without_a_router_is_left_alone(registry: Registry, tmp_path: Path) -> None:
+def test_does_nothing_without_a_router(registry: Registry, tmp_path: Path) -> None:
     assert not router.lead(registry.list(), tmp_path / "nothing")
     assert not (tmp_path / "nothing").exists()
 
 
-def test_the_router_says_who_was_asked_for(haproxy: Haproxy, tmp_path: Path) -> None:
+def test_reads_recently_requested_hosts(haproxy: Haproxy, tmp_path: Path) -> None:
     assert router.asked_lately(haproxy.path) == {"a.example"}
     assert router.asked_lately(tmp_path / "nothing.sock") is None
     configuration = tmp_path / "haproxy.cfg"
@@ -123,7 +123,7 @@ def test_the_router_says_who_was_asked_for(haproxy: Haproxy, tmp_path: Path) -> 
     assert router.asked_ago(tmp_path / "nothing.sock", configuration) == {}
 
 
-def test_what_nobody_asks_for_may_sleep(registry: Registry) -> None:
+def test_environment_without_requests_is_idle(registry: Registry) -> None:
     main = registry.get("shop", "main")
     assert idle(registry.list(), frozenset(), 1000.0 + 3600, 3600) == [main]
     assert idle(registry.list(), frozenset(), 1000.0 + 3599, 3600) == []
@@ -131,14 +131,14 @@ def test_what_nobody_asks_for_may_sleep(registry: Registry) -> None:
     assert idle(registry.list(), frozenset(), 1000.0 + 9000, 0) == []
 
 
-def test_what_a_cron_woke_may_sleep_at_once(registry: Registry) -> None:
+def test_environment_resumed_for_cron_is_idle_immediately(registry: Registry) -> None:
     main = registry.get("shop", "main")
     main.used = 0.0
     assert idle([main], frozenset(), 1.0, 3600) == idle([main], frozenset(), 1.0, 0) == [main]
     assert idle([main], frozenset({main.host}), 1.0, 0) == []
 
 
-def test_what_sleeps_wakes_for_its_crons_now_and_then(registry: Registry) -> None:
+def test_paused_environment_resumes_periodically_for_cron(registry: Registry) -> None:
     feature = registry.get("shop", "feature")
     assert first_due([feature], {}, 5000.0, 300) is None
     feature.next_cron = 4000.0
@@ -150,7 +150,7 @@ def test_what_sleeps_wakes_for_its_crons_now_and_then(registry: Registry) -> Non
     assert first_due([feature], {}, 4000.0, 300) is None
 
 
-def test_an_environment_answers_for_hosts_below_its_own(registry: Registry) -> None:
+def test_environment_serves_its_subdomains(registry: Registry) -> None:
     main = registry.get("shop", "main")
     assert main.answers(main.host) and main.answers(f"www.{main.host}")
     assert not main.answers(f"x{main.host}") and not main.answers("shops.example")

@@ -17,7 +17,7 @@ def registry(tmp_path: Path) -> Registry:
     return Registry(tmp_path / "environments")
 
 
-def test_every_environment_has_a_network_of_its_own(registry: Registry) -> None:
+def test_each_environment_gets_its_own_subnet(registry: Registry) -> None:
     with ThreadPoolExecutor(max_workers=8) as pool:
         made = list(pool.map(lambda n: registry.new("shop", f"b{n}", "shops.example", None), range(20)))
     assert len({item.index for item in made}) == 20
@@ -25,14 +25,14 @@ def test_every_environment_has_a_network_of_its_own(registry: Registry) -> None:
     assert all(len(item.bridge) <= 15 for item in made)
 
 
-def test_a_network_is_given_again(registry: Registry) -> None:
+def test_reuses_a_freed_subnet(registry: Registry) -> None:
     first = registry.new("shop", "one", "shops.example", None)
     registry.new("shop", "two", "shops.example", None)
     registry.forget(first)
     assert registry.new("shop", "three", "shops.example", None).index == first.index
 
 
-def test_a_copy_has_the_secrets_of_its_parent_and_another_has_its_own(registry: Registry) -> None:
+def test_only_a_copy_shares_the_secrets_of_its_parent(registry: Registry) -> None:
     parent = registry.new("shop", "main", "shops.example", None)
     copy = registry.new("shop", "feature", "shops.example", parent)
     stranger = registry.new("outlet", "main", "shops.example", None)
@@ -40,7 +40,7 @@ def test_a_copy_has_the_secrets_of_its_parent_and_another_has_its_own(registry: 
     assert not set(stranger.secrets.values()) & set(parent.secrets.values())
 
 
-def test_secrets_are_not_told_and_not_readable(registry: Registry) -> None:
+def test_secrets_are_private(registry: Registry) -> None:
     made = registry.new("shop", "main", "shops.example", None)
     told = json.dumps(made.to_dict())
     assert all(secret not in told for secret in made.secrets.values())
@@ -48,7 +48,7 @@ def test_secrets_are_not_told_and_not_readable(registry: Registry) -> None:
     assert [file.stat().st_mode & 0o777 for file in files] == [0o600]
 
 
-def test_what_is_saved_is_found_again(registry: Registry) -> None:
+def test_saved_state_round_trips(registry: Registry) -> None:
     made = registry.new("shop", "feature/x", "shops.example", None)
     assert made.state == MAKING
     made.state, made.release, made.services = ACTIVE, "store-1234567890ab", {"database": "mysql"}
@@ -57,7 +57,7 @@ def test_what_is_saved_is_found_again(registry: Registry) -> None:
     assert registry.list() == [made] and registry.list("outlet") == []
 
 
-def test_one_that_cannot_be_read_hides_no_other(registry: Registry) -> None:
+def test_unreadable_file_does_not_hide_the_others(registry: Registry) -> None:
     one, two = (registry.new("shop", name, "shops.example", None) for name in ("one", "two"))
     path = registry.directory / f"{two.id}.json"
     path.write_text(path.read_text()[:-20])
@@ -68,20 +68,20 @@ def test_one_that_cannot_be_read_hides_no_other(registry: Registry) -> None:
         registry.get("shop", "two")
 
 
-def test_what_a_later_trivet_wrote_is_read(registry: Registry) -> None:
+def test_reads_files_of_a_newer_version(registry: Registry) -> None:
     one = registry.new("shop", "one", "shops.example", None)
     path = registry.directory / f"{one.id}.json"
     path.write_text(json.dumps({**json.loads(path.read_text()), "of_a_later_trivet": 1}))
     assert registry.list() == [one] and not registry.damaged()
 
 
-def test_an_unknown_branch_names_those_that_there_are(registry: Registry) -> None:
+def test_unknown_branch_error_lists_the_available_ones(registry: Registry) -> None:
     registry.new("shop", "main", "shops.example", None)
-    with pytest.raises(InputError, match="shop has no environment nope; there is main"):
+    with pytest.raises(InputError, match="shop has no environment nope; available: main"):
         registry.get("shop", "nope")
 
 
-def test_a_damaged_file_is_named(registry: Registry) -> None:
+def test_error_names_the_damaged_file(registry: Registry) -> None:
     registry.new("shop", "main", "shops.example", None)
     file = next(registry.directory.glob("*.json"))
     file.write_text("{", encoding="utf-8")
@@ -89,7 +89,7 @@ def test_a_damaged_file_is_named(registry: Registry) -> None:
         registry.find("shop", "main")
 
 
-def test_what_is_removed_leaves_no_file_and_lets_one_in_at_a_time(registry: Registry) -> None:
+def test_lock_is_exclusive_and_removal_leaves_no_files(registry: Registry) -> None:
     inside, most = 0, 0
 
     def come_and_go(_number: int) -> None:
