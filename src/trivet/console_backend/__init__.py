@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the console asks: knows who is signed in, checks roles, looks at clusters, and starts activities.
+"""The console backend: authenticates users, checks roles, monitors clusters and starts activities.
 
-It has the rights, and listens on a Unix socket alone. The web process knows only :mod:`trivet.console_backend.wire` of it.
+It holds the privileges, and listens only on a Unix socket. The web process imports only
+:mod:`trivet.console_backend.wire` from it.
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A verb for an environment with its arguments, and the command that it is. Pure."""
+"""A requested action, and its translation into a ``trivet`` command line."""
 
 from __future__ import annotations
 
@@ -12,12 +12,7 @@ from trivet.model.action_table import BRANCH, FORMS, MERGE, VERBS
 
 @dataclass(frozen=True, slots=True)
 class ActionRequest:
-    """What somebody asks for.
-
-    Attributes:
-        name: of the verb.
-        values: checked by its form.
-    """
+    """An action by name, with its target environment and its validated form values."""
 
     name: str
     place: EnvironmentView
@@ -25,44 +20,43 @@ class ActionRequest:
 
     @property
     def form(self) -> Form:
-        """That of the verb."""
         return FORMS[self.name]
 
     @property
     def branches(self) -> list[str]:
-        """All that it changes or copies data from: it takes its role for each."""
-        found = [self.place.branch]
+        """The branches that the action changes or copies data from. The caller needs its role on each."""
+        branches = [self.place.branch]
         if self.name in (BRANCH, MERGE):
-            found += self.values.values()
+            branches += self.values.values()
         if VERBS[self.name].from_parent and self.place.own and self.place.own.parent:
-            found.append(self.place.own.parent)
-        return found
+            branches.append(self.place.own.parent)
+        return branches
 
     @property
     def piped(self) -> str:
-        """What the command gets on standard input."""
+        """The command's standard input."""
         return "".join(self.values[item.name] for item in self.form.arguments if item.piped)
 
     @property
     def what(self) -> str:
-        """In words, without what may be a secret."""
+        """A description of the action that omits values which may be secret."""
         if self.name == BRANCH:
             return f"branch from {self.place.branch}"
-        options, words = self._arguments()
+        options, positional = self._arguments()
         named = [option.removeprefix("--").replace("=", " ", 1) for option in options]
-        verb = "merge into" if self.name == MERGE else self.form.slug.replace("-", " ")
-        return f"{verb} {', '.join([*words, *named])}".strip()
+        action = "merge into" if self.name == MERGE else self.form.slug.replace("-", " ")
+        return f"{action} {', '.join([*positional, *named])}".strip()
 
     def words(self, *more: str) -> list[str]:
-        """The arguments of ``trivet``, with further options. No value can become an option."""
-        place, (options, words) = self.place, self._arguments()
+        """Return the ``trivet`` arguments, with extra options. User values cannot be parsed as options."""
+        environment, (options, positional) = self.place, self._arguments()
         if self.name == BRANCH:
-            words = [f"{place.project}:{words[0]}", place.branch]
-        elif self.name == MERGE and place.own is None:
-            words = [f"{place.project}:{place.branch}", *words]
+            positional = [f"{environment.project}:{positional[0]}", environment.branch]
+        elif self.name == MERGE and environment.own is None:
+            positional = [f"{environment.project}:{environment.branch}", *positional]
         else:
-            words = [place.typed, *words]
-        return [*self.name.split(), *VERBS[self.name].added, *more, *options, "--", *words]
+            positional = [environment.typed, *positional]
+        return [*self.name.split(), *VERBS[self.name].added, *more, *options, "--", *positional]
 
     def _arguments(self) -> tuple[list[str], list[str]]:
         given = [(item, value) for item in self.form.arguments if (value := self.values[item.name]) and not item.piped]

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where the site wants it, what takes an operator takes two: both agree to the same plan.
+"""Optional two-person approval: an operator action runs only after two operators confirm the same plan.
 
-Requests are kept in memory. After a restart of the desk, somebody has to ask again.
+Pending requests are held in memory, and are lost when the console backend restarts.
 """
 
 from __future__ import annotations
@@ -29,14 +29,24 @@ class _Request:
     ends: float
 
     def is_for(self, other: Caller) -> bool:
-        """A name of a key and one of OpenID Connect may be the same human, and a token is none."""
-        alike = bool(other.credential.groups) == bool(self.caller.credential.groups)
-        may = other.may(OPERATOR, self.order.place.project, self.order.place.branch)
-        return may and alike and other.person != self.caller.person and not other.token and time.time() < self.ends
+        """Return whether another caller may approve this request.
+
+        Tokens may not. Both users must have signed in the same way, because an SSH key's name and an OpenID Connect
+        name could belong to one person.
+        """
+        same_sign_in = bool(other.credential.groups) == bool(self.caller.credential.groups)
+        is_operator = other.may(OPERATOR, self.order.place.project, self.order.place.branch)
+        return (
+            is_operator
+            and same_sign_in
+            and other.person != self.caller.person
+            and not other.token
+            and time.time() < self.ends
+        )
 
 
 class Approvals:
-    """The last request of each person."""
+    """The latest pending request of each user."""
 
     def __init__(self, audit: Audit) -> None:
         self._audit = audit
@@ -44,41 +54,41 @@ class Approvals:
         self._requests: dict[str, _Request] = {}
 
     def need(self, caller: Caller, order: ActionRequest, digest: str) -> None:
-        """Return when the order takes no second person, or the caller is that one.
+        """Return if the action needs no approval, or if the caller is the second operator.
 
         Raises:
-            Refused: it waits for one from now on.
+            Refused: The request is now waiting for approval.
         """
         if not caller.settings.approval or VERBS[order.name].role != OPERATOR:
             return
-        what = f"{order.place.branch}: {order.what}"
+        description = f"{order.place.branch}: {order.what}"
         with self._lock:
             for person, request in self._requests.items():
                 if request.digest == digest and request.is_for(caller):
-                    self._audit.note(caller, f"approved for {person}: {what}", order.place.project)
+                    self._audit.note(caller, f"approved for {person}: {description}", order.place.project)
                     self._requests = {name: item for name, item in self._requests.items() if item.digest != digest}
                     return
             self._requests[caller.person] = _Request(caller, order, digest, time.time() + WAIT_SECONDS)
-        self._audit.note(caller, f"asked for approval: {what}", order.place.project)
+        self._audit.note(caller, f"requested approval: {description}", order.place.project)
         raise Refused(
             HTTPStatus.LOCKED,
-            "it waits for a second operator",
-            f"have one open the console within {WAIT_SECONDS // 60} minutes",
+            "this action is waiting for a second operator's approval",
+            f"ask another operator to open the console within {WAIT_SECONDS // 60} minutes",
         )
 
     def waiting(self, caller: Caller) -> Data:
-        """What the caller could approve."""
+        """Return the pending requests that the caller may approve."""
         with self._lock:
-            orders = {person: item.order for person, item in self._requests.items() if item.is_for(caller)}
+            actions = {person: item.order for person, item in self._requests.items() if item.is_for(caller)}
         return {
             "approvals": [
                 {
                     "by": person,
-                    "environment": order.place.id,
-                    "verb": order.form.slug,
-                    "what": order.what,
-                    "arguments": order.values,
+                    "environment": action.place.id,
+                    "verb": action.form.slug,
+                    "what": action.what,
+                    "arguments": action.values,
                 }
-                for person, order in orders.items()
+                for person, action in actions.items()
             ]
         }

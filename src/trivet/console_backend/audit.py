@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who did what, or was refused, and by which token: lines of JSON, a file for each month."""
+"""The audit log of actions and denials, with user and token, as one JSON Lines file per month."""
 
 from __future__ import annotations
 
@@ -14,40 +14,40 @@ from trivet.model.roles import ADMIN
 
 SHOWN = 100
 READ_BYTES = 2**19
-"""Of the end of this month's file, and of the one before."""
+"""How much is read from the end of each of the two latest files."""
 
 
 class Audit:
-    """The files in a folder. Nothing removes them."""
+    """The audit log files in a directory. They are never deleted."""
 
     def __init__(self, folder: Path) -> None:
-        self._folder = folder
+        self._directory = folder
         folder.mkdir(parents=True, exist_ok=True, mode=0o700)
 
     def note(self, caller: Caller, what: str, project: str = "", activity: str = "") -> None:
-        """Keep a line."""
-        who = {"by": caller.person, "token": caller.token}
-        line = json.dumps({"at": time.time(), **who, "what": what, "project": project, "activity": activity})
-        with (self._folder / time.strftime("%Y-%m.jsonl", time.gmtime())).open("a", encoding="ascii") as file:
+        """Append an entry."""
+        actor = {"by": caller.person, "token": caller.token}
+        line = json.dumps({"at": time.time(), **actor, "what": what, "project": project, "activity": activity})
+        with (self._directory / time.strftime("%Y-%m.jsonl", time.gmtime())).open("a", encoding="ascii") as file:
             file.write(line + "\n")
 
     def read(self, caller: Caller) -> Data:
-        """The last lines, the newest first: one's own, and for an admin those of the project and its people."""
-        led = [project for name, project in caller.projects.items() if caller.may(ADMIN, name)]
-        people = {caller.person, *(person for project in led for person in project.pushers)}
+        """Return the latest entries, newest first: the caller's own and, for an admin, those of their projects."""
+        administered = [project for name, project in caller.projects.items() if caller.may(ADMIN, name)]
+        people = {caller.person, *(person for project in administered for person in project.pushers)}
 
-        def seen(line: Data) -> bool:
+        def is_visible(line: Data) -> bool:
             if not line["project"]:
                 return line["by"] in people
             own = line["by"] == caller.person and line["project"] in caller.projects
-            return own or any(project.name == line["project"] for project in led)
+            return own or any(project.name == line["project"] for project in administered)
 
-        found = []
-        for path in sorted(self._folder.glob("*.jsonl"))[-2:]:
+        entries = []
+        for path in sorted(self._directory.glob("*.jsonl"))[-2:]:
             with path.open("rb") as file:
                 file.seek(max(0, path.stat().st_size - READ_BYTES))
                 for text in file:
                     with suppress(ValueError, KeyError, TypeError):
-                        if seen(line := json.loads(text)):
-                            found.append(line)
-        return {"audit": found[::-1][:SHOWN]}
+                        if is_visible(line := json.loads(text)):
+                            entries.append(line)
+        return {"audit": entries[::-1][:SHOWN]}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who asks, and what they may do: the role of the person now, and no more than their token has. Pure."""
+"""The authenticated caller and their permissions: the user's current role, capped by that of their token."""
 
 from __future__ import annotations
 
@@ -15,56 +15,60 @@ from trivet.push.settings import Project, Settings
 
 @dataclass(frozen=True, slots=True)
 class Caller:
-    """Somebody with a session or a token."""
+    """A user who is authenticated by a session or a token."""
 
     credential: Credential
     settings: Settings
 
     @property
     def person(self) -> str:
-        """The name of a key, or an administrator."""
+        """The user's name: that of their SSH key, or an administrator."""
         return from_variable(self.credential.person)
 
     @property
     def token(self) -> str:
-        """The name of the token; empty in a browser."""
+        """The token's name; empty for a browser session."""
         return self.credential.name if self.credential.kind == TOKEN else ""
 
     @property
     def projects(self) -> Mapping[str, Project]:
-        """Those that they see; others are as unknown as none."""
-        everywhere = isinstance(self.person, Administrator)
+        """The projects that the caller can see. All others are treated as nonexistent."""
+        is_administrator = isinstance(self.person, Administrator)
         return {
             name: project
             for name, project in self.settings.projects.items()
-            if (everywhere or self.person in project.pushers or self._of_groups(name))
+            if (is_administrator or self.person in project.pushers or self._of_groups(name))
             and self.credential.project in ("", name)
         }
 
     def role(self, project: str, branch: str = EVERY_BRANCH) -> str:
-        """Their role for a branch of one of their projects."""
-        if given := self._of_groups(project):
-            return max(given, key=ROLES.index)
+        """Return the caller's role on a branch of one of their projects."""
+        if group_roles := self._of_groups(project):
+            return max(group_roles, key=ROLES.index)
         roles = self.projects[project].roles
-        own = OPERATOR if isinstance(self.person, Administrator) else role_of(roles, self.person, branch)
-        return min(own, self.credential.role, key=ROLES.index)
+        user_role = OPERATOR if isinstance(self.person, Administrator) else role_of(roles, self.person, branch)
+        return min(user_role, self.credential.role, key=ROLES.index)
 
     def _of_groups(self, project: str) -> list[str]:
-        known = self.settings.openid.groups if self.settings.openid else {}
-        return [known[group][project] for group in self.credential.groups if project in known.get(group, ())]
+        roles_by_group = self.settings.openid.groups if self.settings.openid else {}
+        return [
+            roles_by_group[group][project]
+            for group in self.credential.groups
+            if project in roles_by_group.get(group, ())
+        ]
 
     def may(self, role: str, project: str, branch: str = EVERY_BRANCH) -> bool:
-        """Whether they have a role, or more."""
+        """Return whether the caller has at least this role."""
         return project in self.projects and suffices(self.role(project, branch), role)
 
     def need(self, role: str, project: str, branch: str) -> None:
-        """Raise :class:`Refused` unless they have a role."""
+        """Raise :class:`Refused` unless the caller has at least this role."""
         if not self.may(role, project, branch):
             who = f"the token {self.token}" if self.token else self.person
-            message = f"{who} is {self.role(project, branch)} of {branch}, and this takes {role}"
+            message = f"{who} has the {self.role(project, branch)} role on {branch}, but this requires {role}"
             raise Refused(HTTPStatus.FORBIDDEN, message, "ask an admin of the project")
 
     def need_browser(self) -> None:
-        """Raise :class:`Refused` for a token: one that leaked must not make others."""
+        """Raise :class:`Refused` for a token, so that a leaked token cannot create more credentials."""
         if self.token:
-            raise Refused(HTTPStatus.FORBIDDEN, "a token cannot do this", "sign in with a browser")
+            raise Refused(HTTPStatus.FORBIDDEN, "this action is not available with a token", "sign in with a browser")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the desk reads of a cluster, as plain data."""
+"""Read a cluster's state as plain data for the console."""
 
 from __future__ import annotations
 
@@ -25,19 +25,19 @@ GLANCE_SECONDS = 3600
 
 
 class ClusterReader(Protocol):
-    """A cluster that is open to be read."""
+    """An open connection for reading a cluster."""
 
     def outdated(self) -> bool:
-        """Whether its inventory has changed."""
+        """Return whether the inventory has changed since the connection was opened."""
 
     def read(self, topic: str) -> Any:
-        """``about``, ``status``, ``runs``, ``releases``, ``backups`` or ``metrics``."""
+        """Read a topic: ``about``, ``status``, ``runs``, ``releases``, ``backups`` or ``metrics``."""
 
     def measured(self, question: str, *arguments: str | int) -> Data:
-        """What a method of :class:`trivet.metrics.read.Reader` says."""
+        """Call the named method of :class:`trivet.metrics.read.Reader`."""
 
     def journal(self, run: str) -> Data:
-        """A run with its lines."""
+        """Return a run with its journal lines."""
 
 
 Open = Callable[[str], AbstractContextManager[ClusterReader]]
@@ -45,18 +45,18 @@ Open = Callable[[str], AbstractContextManager[ClusterReader]]
 
 @contextmanager
 def opened(inventory: str) -> Iterator[ClusterReader]:
-    """A cluster, over connections that stay open."""
+    """Open a cluster over persistent SSH connections."""
     with Nodes(load_environment(inventory)) as nodes:
         yield _OfNodes(nodes)
 
 
 def status_of(verdict: HealthReport) -> Data:
-    """As ``trivet status --json`` has it, and its notes apart."""
+    """Return a health report as in ``trivet status --json``, with its notes under a separate key."""
     return {**verdict.to_dict(), "notes": [asdict(item) for item in verdict.notes]}
 
 
 def shown(variables: Iterable[Variable]) -> list[Data]:
-    """Variables without the values of sensitive ones."""
+    """Return variables for display, with sensitive values removed."""
     return [
         {
             "name": item.name,
@@ -79,8 +79,8 @@ class _OfNodes:
 
     def _last_written(self) -> float:
         inventory = self._environment.inventory
-        folder = inventory if inventory.is_dir() else inventory.parent
-        return max(path.lstat().st_mtime for path in (inventory, *folder.glob("*"), *folder.glob("*_vars/**/*")))
+        directory = inventory if inventory.is_dir() else inventory.parent
+        return max(path.lstat().st_mtime for path in (inventory, *directory.glob("*"), *directory.glob("*_vars/**/*")))
 
     def read(self, topic: str) -> Any:
         readers: dict[str, Callable[[], Any]] = {
@@ -123,8 +123,8 @@ class _OfNodes:
     def _backups(self) -> Data:
         if not self._environment.terms[ENABLED]:
             return {"backups": [], "told": []}
-        found = backups.listed(self._environment)
-        whole = [
+        listing = backups.listed(self._environment)
+        restorable = [
             {
                 "id": item.id,
                 "began": item.began,
@@ -133,7 +133,7 @@ class _OfNodes:
                 "files_bytes": item.files.bytes,
                 "proof": asdict(item.proof) if item.proof else None,
             }
-            for item in reversed(found.backups)
+            for item in reversed(listing.backups)
         ]
-        damaged = (f"backup {name} cannot be restored: {why}" for name, why in found.damaged.items())
-        return {"backups": whole, "told": [*damaged, *found.told]}
+        damaged = (f"backup {name} cannot be restored: {reason}" for name, reason in listing.damaged.items())
+        return {"backups": restorable, "told": [*damaged, *listing.told]}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where a desk stands: on the grid machine for its projects, or on a controller for one environment."""
+"""Console backend configuration: for the projects of a grid machine, or for one environment on a controller."""
 
 from __future__ import annotations
 
@@ -24,16 +24,16 @@ OPENID_SECRET = FILE.with_name("openid-secret")
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """What a desk serves, and where it keeps things.
+    """What a console backend serves, and where it stores its data.
 
     Attributes:
-        address: of the console, as a browser has it.
-        settings: reads the projects and their people as they are now.
-        registry: of branch environments; None on a controller.
-        keys: the authorized keys of the account ``git``; None on a controller.
-        inventory: on a controller, the path of its one environment.
-        scoped: each activity gets a unit of systemd, since the desk's own ends with all its processes.
-        program: the command ``trivet``.
+        address: The console's URL.
+        settings: Reads the current projects and their members.
+        registry: The branch environments; None on a controller.
+        keys: The authorized keys file of the ``git`` account; None on a controller.
+        inventory: On a controller, the inventory path of its only environment.
+        scoped: Run each activity in its own systemd scope, so that it survives a stop of the backend's unit.
+        program: The command line that runs ``trivet``.
     """
 
     address: str
@@ -49,41 +49,36 @@ class Site:
 
     @property
     def sign_in(self) -> str:
-        """The command that prints a link."""
+        """The command that prints a sign-in link."""
         return "trivet console ENV" if self.inventory else f"ssh git@{self.host} console"
 
     @property
     def host(self) -> str:
-        """That of the console's address."""
         return self.address.partition("//")[2].partition(":")[0]
 
     def keys_of(self, person: str) -> list[str]:
-        """Hashes of the SSH keys that somebody has now."""
+        """Return the hashes of a user's current SSH keys."""
         lines = self.keys.read_text(encoding="utf-8").splitlines() if self.keys else []
         return [hashed(line.split()[-2]) for line in lines if line.endswith(f" {person}") and line[0] != "#"]
 
 
 def of_grid() -> Site:
-    """That of this grid machine.
-
-    Raises:
-        InputError: it has no console.
-    """
+    """Return this grid machine's configuration, or raise ``InputError`` if its console is disabled."""
     if not (address := origin(read_settings().console)):
-        raise InputError("this machine has no console: set grid_console: true", CONVERGE)
+        raise InputError("the console is not enabled on this machine: set grid_console: true", CONVERGE)
     registry = Registry(environments_directory())
     return Site(address, state_directory() / ".console", ACTIVITIES, read_settings, registry, KEYS, scoped=True)
 
 
 def of_controller(environment: Environment, port: int) -> Site:
-    """That of ``trivet console ENV``: a project without people, which has this environment alone."""
+    """Return the configuration for ``trivet console ENV``: one project, with one environment and no members."""
     name = re.sub(r"[^A-Za-z0-9._-]+", "-", environment.label).strip("-")
     settings = Settings({name: Project(name, {name: name}, ())}, 0.0)
-    folder = environment_directory(environment.label) / "console"
+    directory = environment_directory(environment.label) / "console"
     return Site(
         f"http://localhost:{port}",
-        folder,
-        folder / "activities",
+        directory,
+        directory / "activities",
         lambda: settings,
         inventory=str(environment.inventory),
     )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Links, sessions, tokens and passkeys: a file for each, named by the hash of its secret."""
+"""Sign-in links, sessions, tokens and passkeys, each stored in a file named after the hash of its secret."""
 
 from __future__ import annotations
 
@@ -19,23 +19,24 @@ LINK_SECONDS = 120
 SESSION_SECONDS = 12 * 3600
 DAY_SECONDS = 86400
 MOST = 50
-"""Of each kind, for a person."""
+"""Maximum number of credentials of each kind per user."""
 SECRET_BYTES = 32
 FORMAT = formats.Format()
 
 
 @dataclass(frozen=True, slots=True)
 class Credential:
-    """What a secret stands for.
+    """The identity and permissions that a secret grants.
 
     Attributes:
-        person: as :func:`trivet.model.roles.to_variable` gives one.
-        keys: hashes of the SSH keys that the person had. It ends when one of them goes: that one may have made it.
-        project: the only one that a token is for.
-        role: the most that it may do, whatever its owner may.
-        created, expires: epoch seconds.
-        public_key, count: of a passkey, and how often it has signed.
-        groups: of somebody who came by OpenID Connect; they give the roles.
+        person: The user, encoded by :func:`trivet.model.roles.to_variable`.
+        keys: Hashes of the user's SSH keys at creation. Removing any of them invalidates the credential, because that
+            key may have created it.
+        project: The project that a token is restricted to.
+        role: The highest role that it grants, whatever its owner's role.
+        created, expires: Epoch seconds.
+        public_key, count: A passkey's public key and signature counter.
+        groups: The OpenID Connect groups that determine the user's roles.
     """
 
     kind: str
@@ -53,55 +54,54 @@ class Credential:
 
 
 def hashed(text: str) -> str:
-    """SHA-256 in hex digits. The secrets are random, so nothing slower is needed."""
+    """Return the SHA-256 hex digest. Secrets are random, so a slow password hash is unnecessary."""
     return hashlib.sha256(text.encode(errors="backslashreplace")).hexdigest()
 
 
 class Credentials:
-    """All of them, in a folder that its owner alone reads."""
+    """The credential files, in a directory that only its owner can read."""
 
     def __init__(self, folder: Path) -> None:
-        self._folder = folder
+        self._directory = folder
         folder.mkdir(parents=True, exist_ok=True, mode=0o700)
 
     def issue(self, draft: Credential, seconds: float, secret: str = "") -> tuple[str, Credential]:
-        """A new one with its secret, which is kept nowhere. A person's oldest of the kind makes room for it."""
+        """Create a credential, and return its secret, which is never stored. At the limit, revoke the user's oldest."""
         for old in self.of(draft.kind, draft.person)[MOST - 1 :]:
             self.revoke(old)
         secret = secret or f"trivet_{secrets.token_urlsafe(SECRET_BYTES)}"
-        made = replace(draft, id=hashed(secret), created=time.time(), expires=time.time() + seconds)
-        self.save(made)
-        return secret, made
+        credential = replace(draft, id=hashed(secret), created=time.time(), expires=time.time() + seconds)
+        self.save(credential)
+        return secret, credential
 
     def save(self, credential: Credential) -> None:
-        """Write its file."""
-        replace_file(self._folder / f"{credential.id}.json", json.dumps(asdict(credential)) + "\n", PRIVATE)
+        replace_file(self._directory / f"{credential.id}.json", json.dumps(asdict(credential)) + "\n", PRIVATE)
 
     def find(self, secret: str) -> Credential | None:
-        """The one of a secret, unless it has ended."""
-        return _read(self._folder / f"{hashed(secret)}.json")
+        """Return the unexpired credential for a secret, if any."""
+        return _read(self._directory / f"{hashed(secret)}.json")
 
     def of(self, kind: str, person: str | None = None) -> list[Credential]:
-        """Those of a kind, of a person or of all; the newest first."""
-        found = (item for path in self._folder.glob("*.json") if (item := _read(path)))
-        chosen = (item for item in found if item.kind == kind and person in (None, item.person))
-        return sorted(chosen, key=lambda item: -item.created)
+        """Return the credentials of a kind, optionally for one user, newest first."""
+        credentials = (item for path in self._directory.glob("*.json") if (item := _read(path)))
+        matching = (item for item in credentials if item.kind == kind and person in (None, item.person))
+        return sorted(matching, key=lambda item: -item.created)
 
     def revoke(self, credential: Credential) -> bool:
-        """End it; whether this call did. Of two at once, one does."""
+        """Delete a credential, and return whether this call did so. Only one of several concurrent calls does."""
         try:
-            (self._folder / f"{credential.id}.json").unlink()
+            (self._directory / f"{credential.id}.json").unlink()
         except FileNotFoundError:
             return False
         return True
 
 
 def _read(path: Path) -> Credential | None:
-    """What a file has. One that has ended is removed; one that cannot be read lets nobody in, and stays."""
+    """Read a credential file. An expired one is deleted; an unreadable one is ignored and kept."""
     try:
-        found = Credential(**formats.known_keys(Credential, FORMAT.checked(json.loads(path.read_bytes()))))
-        if found.expires > time.time():
-            return found
+        credential = Credential(**formats.known_keys(Credential, FORMAT.checked(json.loads(path.read_bytes()))))
+        if credential.expires > time.time():
+            return credential
         path.unlink()
     except (OSError, ValueError, TypeError):
         pass

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From a button or a request to an activity: role, arguments, plan and typed name are checked, in this order."""
+"""Turn an action request into an activity, after checking role, arguments, plan and confirmation, in that order."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ from trivet.model.roles import Administrator
 from trivet.push.activity import RUNNING, Record, new_name
 
 MOST_RUNNING = 10
-"""Activities of one person."""
+"""Maximum number of running activities per user."""
 
 
 class Orders:
-    """Takes them, for each person one after the other."""
+    """Validates and starts actions, one at a time for each user."""
 
     def __init__(self, site: Site, places: Places, history: History, audit: Audit, approvals: Approvals) -> None:
         self._site = site
@@ -41,54 +41,62 @@ class Orders:
         self._turns: dict[str, threading.Lock] = {}
 
     def begin(self, caller: Caller, environment: str, verb: str, values: Data, once: str) -> Data:
-        """Begin an activity, and tell it.
+        """Start an activity, and return its description.
 
         Args:
-            verb: the slug of a form.
-            values: its arguments; and ``digest`` of the plan and ``confirm``, the typed name, where it takes them.
-            once: the same text gives the same activity again, for a day; empty for a new one in any case.
+            verb: The slug of the action's form.
+            values: Its arguments and, where required, the plan's ``digest`` and the typed name in ``confirm``.
+            once: An idempotency key, valid for a day; empty to always start a new activity.
         """
-        given = dict(values)
-        digest, confirm = given.pop("digest", ""), given.pop("confirm", "")
+        arguments = dict(values)
+        digest, confirm = arguments.pop("digest", ""), arguments.pop("confirm", "")
         key = hashed(json.dumps([caller.credential.id, once]))[:32]
-        # Without the text, which is kept nowhere, no sensitive value can be guessed from this.
-        request = f"{key}:{hashed(json.dumps([once, environment, verb, given], sort_keys=True))[:32]}" if once else ""
+        # The idempotency key is never stored, and salts this hash so that sensitive values cannot be guessed from it.
+        request = (
+            f"{key}:{hashed(json.dumps([once, environment, verb, arguments], sort_keys=True))[:32]}" if once else ""
+        )
         with self._turns.setdefault(caller.credential.person, threading.Lock()):
-            own = [item for item in self._history.records() if item.by == caller.person]
-            for earlier in own:
+            activities = [item for item in self._history.records() if item.by == caller.person]
+            for earlier in activities:
                 if once and earlier.request.startswith(key) and time.time() - earlier.began < DAY_SECONDS:
                     if earlier.request != request:
                         raise Refused(
                             HTTPStatus.CONFLICT,
-                            "this form or Idempotency-Key was used for something else",
-                            "send a new one",
+                            "this form or Idempotency-Key was already used for a different request",
+                            "reload the form, or send a new key",
                         )
                     return self._history.one(caller, earlier.id)
-            order = self._checked(caller, self._places.named(caller, environment), verb, given)
-            if sum(item.state == RUNNING for item in own) >= MOST_RUNNING:
-                raise Refused(HTTPStatus.TOO_MANY_REQUESTS, f"{MOST_RUNNING} of your activities run", "wait for one")
-            _need_consent(order, plan_of(self._site.program, caller, order), digest, confirm)
-            self._approvals.need(caller, order, digest)
-            return self._history.one(caller, self._start(caller, order, request))
+            action = self._checked(caller, self._places.named(caller, environment), verb, arguments)
+            if sum(item.state == RUNNING for item in activities) >= MOST_RUNNING:
+                raise Refused(
+                    HTTPStatus.TOO_MANY_REQUESTS,
+                    f"you already have {MOST_RUNNING} running activities",
+                    "wait for one to finish",
+                )
+            _need_consent(action, plan_of(self._site.program, caller, action), digest, confirm)
+            self._approvals.need(caller, action, digest)
+            return self._history.one(caller, self._start(caller, action, request))
 
     def _checked(self, caller: Caller, place: EnvironmentView, slug: str, given: Data) -> ActionRequest:
         names = [name for name, form in FORMS.items() if form.slug == slug]
         if not names:
-            raise Refused(HTTPStatus.NOT_FOUND, f"there is no verb {slug[:40]}", "read /api/v1/openapi.json")
+            raise Refused(HTTPStatus.NOT_FOUND, f"unknown action: {slug[:40]}", "see /api/v1/openapi.json")
         traits = self._places.traits(place)
         name = next((name for name in names if FORMS[name].takes in traits), names[0])
         self._need(caller, name, place.project, [place.branch])
         if FORMS[name].takes not in traits:
-            raise Refused(HTTPStatus.CONFLICT, f"{slug} is not for {place.branch} now: it takes {FORMS[name].takes}")
-        order = ActionRequest(name, place, FORMS[name].checked(given))
-        self._need(caller, name, place.project, order.branches)
+            raise Refused(
+                HTTPStatus.CONFLICT, f"{slug} is not available for {place.branch}: it requires {FORMS[name].takes}"
+            )
+        action = ActionRequest(name, place, FORMS[name].checked(given))
+        self._need(caller, name, place.project, action.branches)
         choices = self._places.choices(caller, place)
-        for item in order.form.arguments:
-            if item.among and order.values[item.name] not in ("", *choices[item.among]):
-                raise InputError(f"{item.name} takes {', '.join(choices[item.among]) or 'nothing now'}")
+        for item in action.form.arguments:
+            if item.among and action.values[item.name] not in ("", *choices[item.among]):
+                raise InputError(f"{item.name} must be one of: {', '.join(choices[item.among]) or '(none available)'}")
         if name == BRANCH:
-            self._refuse_taken(caller, place.project, order.values["name"])
-        return order
+            self._refuse_taken(caller, place.project, action.values["name"])
+        return action
 
     def _need(self, caller: Caller, name: str, project: str, branches: list[str]) -> None:
         try:
@@ -99,23 +107,23 @@ class Orders:
             raise
 
     def _refuse_taken(self, caller: Caller, project: str, branch: str) -> None:
-        """``trivet`` would take the id of any project's environment for that environment."""
+        """Reject a name that is in use. That includes any project's environment IDs, which ``trivet`` also accepts."""
         ids = {item.id for item in self._site.registry.list()} if self._site.registry else set()
         if {branch, environment_id(project, branch)} & ids or branch in caller.projects[project].branches:
-            raise Refused(HTTPStatus.CONFLICT, f"there is an environment {branch}", "choose another name")
+            raise Refused(HTTPStatus.CONFLICT, f"environment {branch} already exists", "choose another name")
 
     def _start(self, caller: Caller, order: ActionRequest, request: str) -> str:
-        place, now = order.place, time.time()
-        branch = order.values["name"] if order.name == BRANCH else place.branch
+        view, now = order.place, time.time()
+        branch = order.values["name"] if order.name == BRANCH else view.branch
         record = Record(
             id=new_name(now),
             kind=order.form.slug,
-            project=place.project,
+            project=view.project,
             branch=branch,
-            environment=environment_id(place.project, branch) if order.name == BRANCH else place.id,
+            environment=environment_id(view.project, branch) if order.name == BRANCH else view.id,
             old="",
             new="",
-            # Git's hook knows no groups. The role was checked here, for each branch of this one command.
+            # The Git hook does not know OpenID Connect groups. The role was already checked for each affected branch.
             by=Administrator(caller.person) if caller.credential.groups else caller.person,
             state=RUNNING,
             began=now,
@@ -123,10 +131,10 @@ class Orders:
             token=caller.token,
             request=request,
         )
-        self._audit.note(caller, f"{branch}: {order.what}", place.project, record.id)
-        words = [*self._site.program, *order.words()]
-        ended = place.watch.refresh if place.watch else lambda: None
-        runner.start(self._site.activities, record, words, order.piped, scoped=self._site.scoped, ended=ended)
+        self._audit.note(caller, f"{branch}: {order.what}", view.project, record.id)
+        command = [*self._site.program, *order.words()]
+        ended = view.watch.refresh if view.watch else lambda: None
+        runner.start(self._site.activities, record, command, order.piped, scoped=self._site.scoped, ended=ended)
         return record.id
 
 
@@ -135,14 +143,17 @@ def _need_consent(order: ActionRequest, plan: Data | None, digest: object, confi
         raise Refused(HTTPStatus.CONFLICT, plan["refusals"][0]["reason"], plan["refusals"][0]["next"], plan)
     if plan and not digest:
         raise Refused(
-            HTTPStatus.PRECONDITION_REQUIRED, "this changes a cluster", "read the plan, and send its digest", plan
+            HTTPStatus.PRECONDITION_REQUIRED,
+            "this action changes a cluster",
+            "review the plan, and send its digest",
+            plan,
         )
     if plan and digest != plan["digest"]:
-        raise Refused(HTTPStatus.PRECONDITION_FAILED, "the plan has changed meanwhile", "read it again", plan)
+        raise Refused(HTTPStatus.PRECONDITION_FAILED, "the plan has changed", "review the new plan", plan)
     if order.form.typed and confirm != order.place.branch:
         raise Refused(
             HTTPStatus.BAD_REQUEST,
-            "this replaces or removes data",
+            "this action replaces or removes data",
             f"confirm it with the name {order.place.branch}",
             plan,
         )

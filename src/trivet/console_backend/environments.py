@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The environments that somebody sees, clusters and branches alike: what each is, has, and offers."""
+"""The clusters and branch environments that a caller can see, with their state and available actions."""
 
 from __future__ import annotations
 
@@ -21,16 +21,16 @@ from trivet.model.action import Trait
 from trivet.model.action_table import FORMS, MERGE, VERBS
 
 STALE_SECONDS = 180.0
-"""A verdict that is older says nothing."""
+"""A health status older than this is treated as unknown."""
 
 
 @dataclass(frozen=True, slots=True)
 class EnvironmentView:
-    """An environment: a cluster with its watcher, or that of a branch.
+    """A cluster (``watch`` is set) or a branch environment (``own`` is set).
 
     Attributes:
-        id: as activities name it.
-        typed: what ``trivet`` takes for it.
+        id: The name that activities use for it.
+        typed: The argument that selects it on the ``trivet`` command line.
     """
 
     id: str
@@ -41,29 +41,29 @@ class EnvironmentView:
     own: BranchEnvironment | None = None
 
     def known(self, topic: str) -> Data:
-        """What was read last of a cluster; nothing of a branch."""
+        """Return a cluster's latest reading of a topic; empty for a branch."""
         return dict(self.watch.last(topic).value or {}) if self.watch else {}
 
     @property
     def runs(self) -> list[Data]:
-        """The last ones of a cluster."""
+        """A cluster's most recent runs."""
         return list(self.watch.last("runs").value or ()) if self.watch else []
 
     @property
     def unfinished(self) -> Data | None:
-        """The rotation that runs, or waits to be gone on with."""
+        """The rollout that is running or waiting to be resumed, if any."""
         return next((run for run in self.runs if run["kind"] in tuple(Kind) and run["state"] not in OVER_STATES), None)
 
 
 class Places:
-    """Those of a site."""
+    """Finds and describes the environments of a site."""
 
     def __init__(self, site: Site, watches: Watches) -> None:
         self._site = site
         self._watches = watches
 
     def all(self, caller: Caller) -> Iterator[EnvironmentView]:
-        """Those of somebody's projects."""
+        """Yield the environments of the caller's projects."""
         for name, project in caller.projects.items():
             for branch, label in project.branches.items():
                 inventory = self._site.inventory or label
@@ -72,36 +72,32 @@ class Places:
                 yield EnvironmentView(item.id, name, item.branch, f"{name}:{item.id}", own=item)
 
     def named(self, caller: Caller, name: str) -> EnvironmentView:
-        """The one of an id, a branch, or PROJECT:BRANCH.
-
-        Raises:
-            Refused: they have none, or several.
-        """
-        every = list(self.all(caller))
-        found = [item for item in every if item.id == name]
-        found = found or [item for item in every if name in (item.branch, f"{item.project}:{item.branch}")]
-        if len(found) > 1:
-            raise Refused(HTTPStatus.CONFLICT, f"several projects have {name}", "name it as PROJECT:BRANCH")
-        if not found:
-            raise Refused(HTTPStatus.NOT_FOUND, f"there is no environment {name[:200]}", "list the environments")
-        return found[0]
+        """Find an environment by ID, branch or PROJECT:BRANCH. Raise ``Refused`` unless exactly one matches."""
+        views = list(self.all(caller))
+        matches = [item for item in views if item.id == name]
+        matches = matches or [item for item in views if name in (item.branch, f"{item.project}:{item.branch}")]
+        if len(matches) > 1:
+            raise Refused(HTTPStatus.CONFLICT, f"{name} exists in several projects", "specify it as PROJECT:BRANCH")
+        if not matches:
+            raise Refused(HTTPStatus.NOT_FOUND, f"environment not found: {name[:200]}", "list the environments")
+        return matches[0]
 
     def traits(self, place: EnvironmentView) -> set[Trait]:
-        """What an environment is and has now."""
-        if own := place.own:
-            active = own.state == ACTIVE
-            has = {
+        """Return the action preconditions that an environment currently meets."""
+        if branch_state := place.own:
+            active = branch_state.state == ACTIVE
+            traits = {
                 **dict.fromkeys((Trait.BRANCH, Trait.GIT, Trait.VARIABLES), True),
                 Trait.ACTIVE: active,
-                Trait.INACTIVE: own.state == INACTIVE,
-                Trait.AWAKE: active and not own.asleep,
-                Trait.ASLEEP: active and own.asleep,
-                Trait.CHILD: active and own.parent is not None,
+                Trait.INACTIVE: branch_state.state == INACTIVE,
+                Trait.AWAKE: active and not branch_state.asleep,
+                Trait.ASLEEP: active and branch_state.asleep,
+                Trait.CHILD: active and branch_state.parent is not None,
             }
         else:
             about = place.known("about")
             machines = about.get("provider", "none") != "none"
-            has = {
+            traits = {
                 Trait.CLUSTER: True,
                 Trait.GIT: not self._site.inventory,
                 Trait.VARIABLES: bool(self._site.inventory),
@@ -110,17 +106,17 @@ class Places:
                 Trait.MACHINES: machines,
                 Trait.UNFINISHED: machines and place.unfinished is not None,
             }
-        return {trait for trait, holds in has.items() if holds}
+        return {trait for trait, is_met in traits.items() if is_met}
 
     def choices(self, caller: Caller, place: EnvironmentView) -> dict[str, list[str]]:
-        """What arguments may be, by their ``among``. Of the branches, the parent is first and clusters are last."""
+        """Return the valid argument values by ``among`` key. Branches list the parent first and clusters last."""
         parent = place.own.parent if place.own else None
         others = [item for item in self.all(caller) if item.project == place.project and item.id != place.id]
         others.sort(key=lambda item: (item.branch != parent, item.own is None))
-        served = [run["what"].rpartition(" ")[2] for run in place.runs if run["state"] == "done"]
+        deployed = [run["what"].rpartition(" ")[2] for run in place.runs if run["state"] == "done"]
         kept = place.known("releases").get("kept", [])
-        # The one that served last is first.
-        instances = [*(name for release in served for name in kept if name.startswith(f"{release}-")), *kept]
+        # Most recently active release first.
+        instances = [*(name for release in deployed for name in kept if name.startswith(f"{release}-")), *kept]
         return {
             "branches": [item.branch for item in others if caller.may(VERBS[MERGE].role, item.project, item.branch)],
             "snapshots": list(place.own.snapshots) if place.own else [],
@@ -130,45 +126,46 @@ class Places:
         }
 
     def listed(self, caller: Caller) -> Data:
-        """Each in a few words."""
-        return {"environments": [_summary(place) for place in self.all(caller)]}
+        """Return a summary of each environment."""
+        return {"environments": [_summary(view) for view in self.all(caller)]}
 
     def described(self, caller: Caller, environment: str) -> Data:
-        """One with all that is known of it, and the verbs that the caller may ask for now."""
-        place = self.named(caller, environment)
-        traits, choices = self.traits(place), self.choices(caller, place)
-        verbs = {
+        """Return an environment's details, and the actions currently available to the caller."""
+        view = self.named(caller, environment)
+        traits, choices = self.traits(view), self.choices(caller, view)
+        actions = {
             form.slug: name
             for name, form in FORMS.items()
             if form.takes in traits
-            and caller.may(VERBS[name].role, place.project, place.branch)
+            and caller.may(VERBS[name].role, view.project, view.branch)
             and all(choices[item.among] for item in form.arguments if item.among and item.required)
         }
-        told = {
-            **_summary(place),
-            "role": caller.role(place.project, place.branch),
-            "remote": f"git@{self._site.host}:{place.project}.git" if Trait.GIT in traits else "",
-            "verbs": verbs,
+        details = {
+            **_summary(view),
+            "role": caller.role(view.project, view.branch),
+            "remote": f"git@{self._site.host}:{view.project}.git" if Trait.GIT in traits else "",
+            "verbs": actions,
             "choices": choices,
-            "variables": self._variables(place)
-            if caller.may(VERBS["variable list"].role, place.project, place.branch)
+            "variables": self._variables(view)
+            if caller.may(VERBS["variable list"].role, view.project, view.branch)
             else None,
         }
-        if place.own:
-            return {**told, "services": place.own.services, "snapshots": place.own.snapshots}
-        assert place.watch is not None
-        status, backups = place.watch.last("status"), place.watch.last("backups")
+        if view.own:
+            return {**details, "services": view.own.services, "snapshots": view.own.snapshots}
+        assert view.watch is not None
+        status, backups = view.watch.last("status"), view.watch.last("backups")
         return {
-            **told,
-            "size": place.known("about").get("size", ""),
+            **details,
+            "size": view.known("about").get("size", ""),
             "machines": Trait.MACHINES in traits,
-            "status": _status(place),
-            "status_error": status.error or ("the last look is too old" if status.at and not _status(place) else ""),
+            "status": _status(view),
+            "status_error": status.error
+            or ("the last health check is out of date" if status.at and not _status(view) else ""),
             "looked": status.at,
-            "looks": place.watch.looks,
-            "backed_up": place.known("about").get("backed_up"),
-            "backups": place.known("backups").get("backups"),
-            "backups_told": [backups.error] if backups.error else place.known("backups").get("told", []),
+            "looks": view.watch.looks,
+            "backed_up": view.known("about").get("backed_up"),
+            "backups": view.known("backups").get("backups"),
+            "backups_told": [backups.error] if backups.error else view.known("backups").get("told", []),
         }
 
     def _variables(self, place: EnvironmentView) -> list[Data]:
@@ -184,15 +181,15 @@ def _status(place: EnvironmentView) -> Data | None:
 
 def _summary(place: EnvironmentView) -> Data:
     names = {"id": place.id, "project": place.project, "branch": place.branch}
-    if own := place.own:
-        state = "asleep" if own.asleep and own.state == ACTIVE else own.state
+    if branch_state := place.own:
+        state = "asleep" if branch_state.asleep and branch_state.state == ACTIVE else branch_state.state
         return {
             **names,
             "cluster": False,
             "state": state,
-            "parent": own.parent,
-            "release": own.release,
-            "host": own.host,
+            "parent": branch_state.parent,
+            "release": branch_state.release,
+            "host": branch_state.host,
         }
     return {
         **names,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two histories as one list: the activities of this machine, and the runs that the nodes remember."""
+"""Merge this machine's activities and the runs journaled on the nodes into one history."""
 
 from __future__ import annotations
 
@@ -14,18 +14,19 @@ from trivet.console_backend.caller import Caller
 from trivet.console_backend.environments import EnvironmentView, Places
 from trivet.console_backend.wire import TAIL, Data, Refused
 from trivet.errors import InputError
+from trivet.model.labels import label
 from trivet.push.activity import RUNNING, Record, find, names
 from trivet.text import visible
 
 SHOWN = 50
 SEARCHED = 2000
-"""Of the newest activities of all projects."""
+"""How many of the newest activities, across all projects, are searched."""
 BETWEEN = "~"
-"""In the id of a run, between its environment and its journal."""
+"""Separates the environment from the journal in a run's ID."""
 
 
 class History:
-    """What was done, for those who may see it."""
+    """The activities and runs that a caller may see."""
 
     def __init__(self, directory: Path, places: Places) -> None:
         self._directory = directory
@@ -33,53 +34,55 @@ class History:
         self._ended: dict[str, Record] = {}
 
     def records(self) -> list[Record]:
-        """The newest activities of this machine. One that has ended is read once."""
-        known = self._ended
-        found = [
+        """Return this machine's newest activities. Finished ones are cached."""
+        cached = self._ended
+        records = [
             item
             for name in names(self._directory)[:SEARCHED]
-            if (item := known.get(name) or find(self._directory, name))
+            if (item := cached.get(name) or find(self._directory, name))
         ]
-        self._ended = {item.id: item for item in found if item.ended is not None}
-        return found
+        self._ended = {item.id: item for item in records if item.ended is not None}
+        return records
 
     def listed(self, caller: Caller, environment: str = "") -> Data:
-        """The last ones, of an environment or of all; the newest first."""
-        places = [self._places.named(caller, environment)] if environment else list(self._places.all(caller))
+        """Return the latest activities of one environment or of all, newest first."""
+        views = [self._places.named(caller, environment)] if environment else list(self._places.all(caller))
         projects = caller.projects
-        mine = (item for item in self.records() if item.project in projects)
-        records = list(islice((item for item in mine if not environment or item.environment == places[0].id), SHOWN))
-        found = [_of_record(item) for item in records]
-        for place in places:
-            found += [_of_run(place, run) for run in place.runs if not any(_made(item, run) for item in records)]
-        return {"activities": sorted(found, key=lambda item: -item["began"])[:SHOWN]}
+        visible_records = (item for item in self.records() if item.project in projects)
+        records = list(
+            islice((item for item in visible_records if not environment or item.environment == views[0].id), SHOWN)
+        )
+        activities = [_of_record(item) for item in records]
+        for view in views:
+            activities += [_of_run(view, run) for run in view.runs if not any(_made(item, run) for item in records)]
+        return {"activities": sorted(activities, key=lambda item: -item["began"])[:SHOWN]}
 
     def one(self, caller: Caller, id: str) -> Data:
-        """An activity or a run."""
+        """Return an activity or a run by ID."""
         return _of_run(*self._run(caller, id)) if BETWEEN in id else _of_record(self._record(caller, id))
 
     def journal(self, caller: Caller, id: str) -> Data:
-        """The lines that the nodes keep of it, which draw its chart; none where it changed no cluster."""
+        """Return the journal lines for an activity's chart; empty if it did not change a cluster."""
         if BETWEEN in id:
-            found = [self._run(caller, id)]
+            matches = [self._run(caller, id)]
         else:
             record = self._record(caller, id)
-            places = (item for item in self._places.all(caller) if item.id == record.environment)
-            found = [(place, run) for place in places for run in place.runs if _made(record, run)]
-        for place, run in found:
-            if place.watch and (read := place.watch.journal(run)):
-                return {"lines": read["lines"], "running": read["state"] == RUNNING}
-        return {"lines": [], "running": bool(found)}
+            views = (item for item in self._places.all(caller) if item.id == record.environment)
+            matches = [(view, run) for view in views for run in view.runs if _made(record, run)]
+        for view, run in matches:
+            if view.watch and (journal := view.watch.journal(run)):
+                return {"lines": journal["lines"], "running": journal["state"] == RUNNING}
+        return {"lines": [], "running": bool(matches)}
 
     def log(self, caller: Caller, id: str, offset: int) -> Data:
-        """A piece of its log: ``lines``, the offsets ``begin`` and ``next``, and whether ``more`` may come."""
+        """Return a log chunk: ``lines``, the offsets ``begin`` and ``next``, and whether ``more`` may follow."""
         if offset < TAIL:
-            raise InputError("an offset is not negative")
+            raise InputError("the offset must not be negative")
         if BETWEEN in id:
-            read, begin = self.journal(caller, id), max(offset, 0)
-            lines = [_in_words(line) for line in read["lines"][begin:]]
-            return {"lines": lines, "begin": begin, "next": begin + len(lines), "more": read["running"]}
-        # The state first: what is written before the end is then read, too.
+            journal, begin = self.journal(caller, id), max(offset, 0)
+            lines = [_in_words(line) for line in journal["lines"][begin:]]
+            return {"lines": lines, "begin": begin, "next": begin + len(lines), "more": journal["running"]}
+        # Read the state before the log, so that no line written just before the end is missed.
         running = self._record(caller, id).state == RUNNING
         path = self._directory / f"{id}.log"
         if not path.is_file():
@@ -88,26 +91,26 @@ class History:
         return {"lines": lines, "begin": begin, "next": end, "more": running or end < path.stat().st_size}
 
     def _record(self, caller: Caller, id: str) -> Record:
-        found = find(self._directory, id)
-        if found is None or found.project not in caller.projects:
+        record = find(self._directory, id)
+        if record is None or record.project not in caller.projects:
             raise _unknown(id)
-        return found
+        return record
 
     def _run(self, caller: Caller, id: str) -> tuple[EnvironmentView, Data]:
         environment, _, journal = id.partition(BETWEEN)
-        place = self._places.named(caller, environment)
-        for run in place.runs:
+        view = self._places.named(caller, environment)
+        for run in view.runs:
             if run["id"] == journal:
-                return place, run
+                return view, run
         raise _unknown(id)
 
 
 def _unknown(id: str) -> Refused:
-    return Refused(HTTPStatus.NOT_FOUND, f"there is no activity {id[:200]}", "list the activities")
+    return Refused(HTTPStatus.NOT_FOUND, f"activity not found: {id[:200]}", "list the activities")
 
 
 def _made(record: Record, run: Data) -> bool:
-    """Whether the command of an activity was the last runner of a run. The ids of processes come again."""
+    """Return whether an activity's command was a run's last owner. Times are compared too, since PIDs are reused."""
     if not record.process or not run["began"] or not run["owner"].endswith(f"@{socket.gethostname()}:{record.process}"):
         return False
     return bool(
@@ -116,9 +119,9 @@ def _made(record: Record, run: Data) -> bool:
 
 
 def _of_record(record: Record) -> Data:
-    kept = ("id", "kind", "project", "branch", "environment", "by", "token", "state", "began", "ended", "verdict")
+    keys = ("id", "kind", "project", "branch", "environment", "by", "token", "state", "began", "ended", "verdict")
     return {
-        **{key: getattr(record, key) for key in kept},
+        **{key: getattr(record, key) for key in keys},
         "what": record.what or f"{record.kind} {record.new[:7]}".strip(),
     }
 
@@ -140,6 +143,10 @@ def _of_run(place: EnvironmentView, run: Data) -> Data:
 
 
 def _in_words(line: Data) -> str:
-    words = [str(line[key]) for key in ("node", "step", "kind", "when", "state", "text", "error") if line.get(key)]
-    took = [f"in {line['seconds']} s"] if line.get("seconds") else []
-    return visible(" ".join([time.strftime("%H:%M:%S ", time.gmtime(line.get("at", 0))), *words, *took]))
+    parts = [
+        label(str(line[key])) if key in ("step", "state") else str(line[key])
+        for key in ("node", "step", "kind", "when", "state", "text", "error")
+        if line.get(key)
+    ]
+    duration = [f"in {line['seconds']} s"] if line.get("seconds") else []
+    return visible(" ".join([time.strftime("%H:%M:%S ", time.gmtime(line.get("at", 0))), *parts, *duration]))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads a log in pieces of whole lines, from an offset that a reader can come back to."""
+"""Read a log in chunks of complete lines, from a resumable offset."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ PIECE_BYTES = 2**19
 
 
 def piece(path: Path, offset: int, *, ended: bool) -> tuple[list[str], int, int]:
-    """Lines that can do nothing to a terminal, with the offsets before and after them.
+    """Return lines with control characters escaped, and the offsets before and after them.
 
     Args:
-        ended: nothing more is written, so that a last line without its end is whole.
+        ended: The log is finished, so a last line without a newline is complete.
     """
     with path.open("rb") as file:
         size = os.fstat(file.fileno()).st_size
         begin = file.seek(max(0, size - PIECE_BYTES) if offset == TAIL else min(offset, size))
         data = file.read(PIECE_BYTES)
-    endless = len(data) == PIECE_BYTES and b"\n" not in data
-    if not (endless or (ended and begin + len(data) >= size)):
+    is_overlong_line = len(data) == PIECE_BYTES and b"\n" not in data
+    if not (is_overlong_line or (ended and begin + len(data) >= size)):
         data = data[: data.rfind(b"\n") + 1]
     end = begin + len(data)
     lines = data.removesuffix(b"\n").split(b"\n") if data else []
@@ -31,5 +31,5 @@ def piece(path: Path, offset: int, *, ended: bool) -> tuple[list[str], int, int]
         dropped = max(len(lines) - TAIL_LINES, 1 if begin and len(lines) > 1 else 0)
         begin += sum(len(line) + 1 for line in lines[:dropped])
         lines = lines[dropped:]
-    # Of a progress bar its last state.
+    # For a progress bar, keep only the text after the last carriage return.
     return [visible(line.rstrip(b"\r").rpartition(b"\r")[2].decode(errors="replace")) for line in lines], begin, end

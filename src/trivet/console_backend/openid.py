@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signing in by OpenID Connect, for people without an SSH key: the flow with a code and PKCE.
+"""OpenID Connect sign-in for users without an SSH key, using the authorization code flow with PKCE.
 
-The browser keeps the verifier in a cookie; state and nonce are hashes of it, so the desk keeps nothing meanwhile.
+The browser stores the verifier in a cookie. State and nonce are hashes of it, so the backend stores nothing.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ CLOCKS_SECONDS = 60
 LARGEST_BYTES = 2**20
 ALGORITHMS = ("RS256", "PS256", "ES256", "EdDSA")
 MARK = "openid:"
-"""Before the name of such a person. No key has such a name, and no administrator."""
+"""Prefix of OpenID Connect user names, so that they cannot match an SSH key's name or an administrator."""
 
 
 class RelyingParty:
-    """The console as a client of the provider that the settings name."""
+    """The OpenID Connect client for the configured provider."""
 
     def __init__(self, door: Authenticator) -> None:
         self._door = door
@@ -40,18 +40,18 @@ class RelyingParty:
         self._discovered: dict[str, Data] = {}
 
     def offered(self) -> Data:
-        """Whether there is a provider."""
+        """Return whether a provider is configured."""
         return {"openid": self._site.settings().openid is not None}
 
     def begin(self) -> Data:
-        """The address that a browser goes to, and the verifier that it keeps."""
-        wanted, provider = self._provider()
+        """Return the authorization URL for the browser, and the verifier that it must store."""
+        config, provider = self._provider()
         verifier = secrets.token_urlsafe(SECRET_BYTES)
         query = {
             "response_type": "code",
-            "client_id": wanted.client,
+            "client_id": config.client,
             "redirect_uri": self._back,
-            "scope": scopes(wanted.scope, provider),
+            "scope": scopes(config.scope, provider),
             "state": hashed(f"state {verifier}"),
             "nonce": hashed(f"nonce {verifier}"),
             "code_challenge": base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).rstrip(b"="),
@@ -61,33 +61,35 @@ class RelyingParty:
         return {"address": f"{address}{'&' if '?' in address else '?'}{urlencode(query)}", "verifier": verifier}
 
     def sign_in(self, code: str, state: str, verifier: str) -> Data:
-        """A session for whom the provider vouches, with those of their groups that have a role."""
-        wanted, provider = self._provider()
+        """Validate the provider's response, and create a session with those of the user's groups that have a role."""
+        config, provider = self._provider()
         if not (code and verifier) or state != hashed(f"state {verifier}"):
-            raise _refused("the provider refused, or this browser did not begin the sign-in")
+            raise _refused("the provider denied the sign-in, or it was not started in this browser")
         try:
-            token = self._exchanged(wanted, provider, code, verifier)
+            token = self._exchanged(config, provider, code, verifier)
             keys = jwt.PyJWKSet.from_dict(_fetched(Request(provider["jwks_uri"])))
-            named = jwt.get_unverified_header(token).get("kid")
+            key_id = jwt.get_unverified_header(token).get("kid")
             claims = jwt.decode(
                 token,
-                (keys[named] if named else keys.keys[0]).key,
+                (keys[key_id] if key_id else keys.keys[0]).key,
                 ALGORITHMS,
                 {"require": ["exp", "iat", "sub", "nonce"]},
-                audience=wanted.client,
-                issuer=wanted.issuer,
+                audience=config.client,
+                issuer=config.issuer,
                 leeway=CLOCKS_SECONDS,
             )
         except (jwt.PyJWTError, KeyError, TypeError) as error:
-            raise _refused(f"the provider's token is not taken: {error}") from error
-        if claims["nonce"] != hashed(f"nonce {verifier}") or claims.get("azp", wanted.client) != wanted.client:
-            raise _refused("the provider's token is for another sign-in")
+            raise _refused(f"the provider's token is invalid: {error}") from error
+        if claims["nonce"] != hashed(f"nonce {verifier}") or claims.get("azp", config.client) != config.client:
+            raise _refused("the provider's token belongs to a different sign-in")
         name = str((claims.get("email_verified") is True and claims.get("email")) or claims["sub"])
-        told = claims.get("groups")
-        groups = [group for group in wanted.groups if isinstance(told, list) and group in told]
+        claimed_groups = claims.get("groups")
+        groups = [group for group in config.groups if isinstance(claimed_groups, list) and group in claimed_groups]
         caller = Caller(Credential(SESSION, MARK + quote(name, safe="@+|")[:255], groups=groups), self._site.settings())
-        if not caller.projects and not isinstance(told, list):
-            raise _refused(f"the provider's token for {caller.person} has no claim `groups`: have it send that list")
+        if not caller.projects and not isinstance(claimed_groups, list):
+            raise _refused(
+                f"the provider's token for {caller.person} has no `groups` claim: configure the provider to send it"
+            )
         if not caller.projects:
             raise _refused(f"no group of {caller.person} has a role")
         return self._door.admit(caller, "OpenID Connect")
@@ -101,19 +103,24 @@ class RelyingParty:
         return str(_fetched(request)["id_token"])
 
     def _provider(self) -> tuple[OpenId, Data]:
-        if (wanted := self._site.settings().openid) is None:
-            raise Refused(HTTPStatus.NOT_FOUND, "this console has no OpenID Connect", self._site.sign_in)
-        if wanted.issuer not in self._discovered:
-            found = _fetched(Request(f"{wanted.issuer.rstrip('/')}/.well-known/openid-configuration"))
-            addresses = (found.get(key) for key in ("issuer", "authorization_endpoint", "token_endpoint", "jwks_uri"))
-            if found.get("issuer") != wanted.issuer or len({str(one).partition(":")[0] for one in addresses}) != 1:
-                raise _refused("the provider names another issuer, or an address without TLS")
-            self._discovered[wanted.issuer] = found
-        return wanted, self._discovered[wanted.issuer]
+        if (config := self._site.settings().openid) is None:
+            raise Refused(HTTPStatus.NOT_FOUND, "OpenID Connect is not configured for this console", self._site.sign_in)
+        if config.issuer not in self._discovered:
+            metadata = _fetched(Request(f"{config.issuer.rstrip('/')}/.well-known/openid-configuration"))
+            addresses = (
+                metadata.get(key) for key in ("issuer", "authorization_endpoint", "token_endpoint", "jwks_uri")
+            )
+            if (
+                metadata.get("issuer") != config.issuer
+                or len({str(address).partition(":")[0] for address in addresses}) != 1
+            ):
+                raise _refused("the provider's configuration has a different issuer, or an endpoint without TLS")
+            self._discovered[config.issuer] = metadata
+        return config, self._discovered[config.issuer]
 
 
 def scopes(configured: str, provider: Data) -> str:
-    """With ``groups`` if the provider advertises it. Dex needs it, and others refuse a scope that they do not know."""
+    """Return the scopes, adding ``groups`` if it is advertised. Dex needs it; others reject unknown scopes."""
     advertised = provider.get("scopes_supported")
     is_added = isinstance(advertised, list) and "groups" in advertised and "groups" not in configured.split()
     return f"{configured} groups" if is_added else configured
@@ -121,11 +128,11 @@ def scopes(configured: str, provider: Data) -> str:
 
 def _fetched(request: Request) -> Data:
     try:
-        with urlopen(request, timeout=ANSWER_SECONDS) as answer:
-            return dict(json.loads(answer.read(LARGEST_BYTES)))
+        with urlopen(request, timeout=ANSWER_SECONDS) as response:
+            return dict(json.loads(response.read(LARGEST_BYTES)))
     except (OSError, ValueError, TypeError) as error:
-        raise _refused(f"{request.full_url} gave no usable answer: {error}") from error
+        raise _refused(f"{request.full_url} did not return a valid response: {error}") from error
 
 
 def _refused(why: str) -> Refused:
-    return Refused(HTTPStatus.FORBIDDEN, why, "sign in again, or have the variables grid_openid_… checked")
+    return Refused(HTTPStatus.FORBIDDEN, why, "sign in again, or ask an operator to check the grid_openid_… variables")

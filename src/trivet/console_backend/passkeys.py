@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signing in without SSH, by WebAuthn. A passkey holds for the console's host alone: its neighbours run any code."""
+"""WebAuthn sign-in. Passkeys are bound to the console's exact host, because sibling hosts run untrusted code."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _VERIFIED = structs.UserVerificationRequirement.REQUIRED
 
 
 class Passkeys:
-    """Both ceremonies. A challenge holds once, for as long as a link."""
+    """Passkey registration and authentication. Challenges are single-use, and expire like sign-in links."""
 
     def __init__(self, door: Authenticator) -> None:
         self._door = door
@@ -35,7 +35,7 @@ class Passkeys:
         self._challenges: dict[bytes, tuple[str, float]] = {}
 
     def offer(self, caller: Caller, name: str) -> Data:
-        """What a browser needs to make one."""
+        """Return the options that a browser needs to create a passkey."""
         self._door.check_new(caller, PASSKEY, name)
         selection = structs.AuthenticatorSelectionCriteria(
             resident_key=structs.ResidentKeyRequirement.REQUIRED, user_verification=_VERIFIED
@@ -47,10 +47,10 @@ class Passkeys:
         return dict(json.loads(webauthn.options_to_json(options)))
 
     def add(self, caller: Caller, name: str, challenge: str, answer: str) -> Data:
-        """Keep the one that it made."""
+        """Verify and store a newly created passkey."""
         self._door.check_new(caller, PASSKEY, name)
         try:
-            made = webauthn.verify_registration_response(
+            registration = webauthn.verify_registration_response(
                 credential=answer,
                 expected_challenge=self._take(challenge, caller.credential.id),
                 expected_rp_id=self._site.host,
@@ -58,24 +58,24 @@ class Passkeys:
                 require_user_verification=True,
             )
         except _UNFIT as error:
-            raise InputError(f"the passkey is not taken: {error}", "add it again") from error
-        handle = f"{PASSKEY}:{bytes_to_base64url(made.credential_id)}"
+            raise InputError(f"the passkey was rejected: {error}", "add it again") from error
+        handle = f"{PASSKEY}:{bytes_to_base64url(registration.credential_id)}"
         if self._door.credentials.find(handle):
-            raise InputError("this passkey is known already")
-        own, key = caller.credential, bytes_to_base64url(made.credential_public_key)
-        draft = Credential(PASSKEY, own.person, own.keys, name, public_key=key, count=made.sign_count)
+            raise InputError("this passkey is already registered")
+        session, key = caller.credential, bytes_to_base64url(registration.credential_public_key)
+        draft = Credential(PASSKEY, session.person, session.keys, name, public_key=key, count=registration.sign_count)
         self._door.credentials.issue(draft, PASSKEY_SECONDS, handle)
         self._door.audit.note(caller, f"added the passkey {name}")
         return {}
 
     def challenge(self) -> Data:
-        """What a browser needs to sign in."""
+        """Return the options that a browser needs to sign in."""
         options = webauthn.generate_authentication_options(rp_id=self._site.host, user_verification=_VERIFIED)
         self._keep(options.challenge, "")
         return dict(json.loads(webauthn.options_to_json(options)))
 
     def sign_in(self, challenge: str, answer: str) -> Data:
-        """A session for whoever signed a challenge."""
+        """Verify a signed challenge, and create a session."""
         try:
             caller = self._door.caller(f"{PASSKEY}:{json.loads(answer)['id']}", (PASSKEY,))
             signed = webauthn.verify_authentication_response(
@@ -88,7 +88,7 @@ class Passkeys:
                 require_user_verification=True,
             )
         except _UNFIT as error:
-            raise Refused(HTTPStatus.UNAUTHORIZED, f"the passkey is not taken: {error}", self._site.sign_in) from error
+            raise Refused(HTTPStatus.UNAUTHORIZED, f"the passkey was rejected: {error}", self._site.sign_in) from error
         self._door.credentials.save(replace(caller.credential, count=signed.new_sign_count))
         return self._door.admit(caller, f"the passkey {caller.credential.name}")
 
@@ -101,7 +101,7 @@ class Passkeys:
     def _take(self, text: str, session: str) -> bytes:
         challenge = base64url_to_bytes(text)
         with self._lock:
-            owner, ends = self._challenges.pop(challenge, ("", 0.0))
-        if owner != session or ends < time.monotonic():
-            raise ValueError("its challenge is used, or too old")
+            owner, expires = self._challenges.pop(challenge, ("", 0.0))
+        if owner != session or expires < time.monotonic():
+            raise ValueError("its challenge was already used or has expired")
         return challenge

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The metrics of a cluster, for who may see them. Paths, statements and errors take the role that logs take."""
+"""Cluster metrics for the console. Request paths, SQL statements and errors need the same role as logs."""
 
 from __future__ import annotations
 
@@ -15,42 +15,42 @@ PRIVATE = ("statements", "errors", "requests")
 
 
 class Performance:
-    """Answers by the watchers."""
+    """Serves metrics through the cluster watchers."""
 
     def __init__(self, places: Places) -> None:
         self._places = places
 
     def glance(self, caller: Caller, environment: str) -> Data:
-        """The last hour as it was seen last. It never waits."""
-        place = self._places.named(caller, environment)
-        seen = place.watch.last("metrics") if place.watch else None
+        """Return the cached metrics of the last hour, without blocking."""
+        view = self._places.named(caller, environment)
+        reading = view.watch.last("metrics") if view.watch else None
         return {
-            "metrics": _for(caller, place, seen.value) if seen and seen.value else None,
-            "metrics_error": seen.error if seen else "",
-            "measured": place.known("about").get("measured"),
+            "metrics": _for(caller, view, reading.value) if reading and reading.value else None,
+            "metrics_error": reading.error if reading else "",
+            "measured": view.known("about").get("measured"),
         }
 
     def metrics(self, caller: Caller, environment: str, since: str, route: str) -> Data:
-        """A period of all routes, or of one."""
+        """Return the metrics of a period, for all routes or for one."""
         if since not in PERIODS:
-            raise InputError(f"since takes {', '.join(PERIODS)}")
-        place = self._places.named(caller, environment)
-        question = ("route", route, PERIODS[since]) if route else ("overview", PERIODS[since])
-        return _for(caller, place, _asked(place, *question))
+            raise InputError(f"since must be one of: {', '.join(PERIODS)}")
+        view = self._places.named(caller, environment)
+        query = ("route", route, PERIODS[since]) if route else ("overview", PERIODS[since])
+        return _for(caller, view, _asked(view, *query))
 
     def request(self, caller: Caller, environment: str, id: str) -> Data:
-        """One request."""
-        place = self._places.named(caller, environment)
-        caller.need(VERBS["logs"].role, place.project, place.branch)
-        return _asked(place, "request", id)
+        """Return the trace of one request."""
+        view = self._places.named(caller, environment)
+        caller.need(VERBS["logs"].role, view.project, view.branch)
+        return _asked(view, "request", id)
 
 
 def _asked(place: EnvironmentView, *question: str | int) -> Data:
     if place.watch is None:
-        raise Refused(HTTPStatus.NOT_FOUND, f"{place.branch} is no cluster, and only clusters record metrics")
+        raise Refused(HTTPStatus.NOT_FOUND, f"{place.branch} is not a cluster, and only clusters record metrics")
     return place.watch.measured(*question)
 
 
 def _for(caller: Caller, place: EnvironmentView, found: Data) -> Data:
-    may = caller.may(VERBS["logs"].role, place.project, place.branch)
-    return {**found, **({} if may else {key: [] for key in PRIVATE if key in found}), "withheld": not may}
+    is_allowed = caller.may(VERBS["logs"].role, place.project, place.branch)
+    return {**found, **({} if is_allowed else {key: [] for key in PRIVATE if key in found}), "withheld": not is_allowed}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the command of an activity, keeps its log and its end. It outlives the desk that started it.
+"""Run an activity's command, and record its log and result. The runner outlives the backend that started it.
 
-The desk locks the log and hands it on as standard error, so there is no moment in which the activity looks dead.
+The backend locks the log and passes it on as standard error, so the activity never appears dead during the handoff.
 """
 
 from __future__ import annotations
@@ -30,15 +30,15 @@ LONGEST_VERDICT = 500
 def start(
     directory: Path, record: Record, words: Sequence[str], piped: str, *, scoped: bool, ended: Callable[[], None]
 ) -> None:
-    """Have a command run as an activity. Returns when the end of this process cannot harm it any more.
+    """Start a command as an activity, and return once it no longer depends on this process.
 
     Args:
-        piped: its standard input, which no disk and no list of processes sees.
-        scoped: in a unit of systemd of its own.
-        ended: called then, if this process still lives.
+        piped: Its standard input, which never appears on disk or in the process list.
+        scoped: Run it in its own systemd scope.
+        on_exit: Called when it exits, if this process is still running.
     """
     scope = ["systemd-run", "--scope", "--quiet", "--collect", f"--unit=trivet-activity-{record.id}"] if scoped else []
-    given = {
+    variables = {
         PERSON_VARIABLE: to_variable(record.by),
         KEPT_VARIABLE: record.id,
         "NO_COLOR": "1",
@@ -54,11 +54,11 @@ def start(
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=log,
-            env={**os.environ, **given},
+            env={**os.environ, **variables},
             start_new_session=True,
         )
     assert process.stdin is not None and process.stdout is not None
-    # If it does not start, its log says why.
+    # If the runner fails to start, the reason is in the log.
     with suppress(BrokenPipeError), process.stdin:
         process.stdin.write(json.dumps(job).encode())
     with process.stdout:
@@ -72,19 +72,19 @@ def start(
 
 
 def complaint(lines: Sequence[str], code: int) -> tuple[str, str | None]:
-    """The message and the next command in the last lines of a ``trivet`` that failed."""
+    """Extract the error message and the next command from the output of a failed ``trivet``."""
 
     def last(mark: str) -> str | None:
         return next((line.removeprefix(mark) for line in reversed(lines) if line.startswith(mark)), None)
 
-    return (last("error: ") or f"it ended with exit code {code}")[:LONGEST_VERDICT], last("  next: ")
+    return (last("error: ") or f"the command exited with code {code}")[:LONGEST_VERDICT], last("  next: ")
 
 
 def main() -> None:
-    """Do the job on standard input."""
+    """Run the job that standard input describes."""
     job = json.load(sys.stdin)
     directory, record = Path(job["directory"]), Record(**job["record"])
-    # When its unit is stopped, the command ends where it is safe, and has to be heard until then.
+    # On SIGTERM the command stops at a safe point, so keep logging its output until it does.
     signal.signal(signal.SIGTERM, lambda number, frame: None)
     last: deque[str] = deque(maxlen=50)
     with os.fdopen(os.memfd_create("input"), "w+b") as piped:
@@ -92,7 +92,7 @@ def main() -> None:
         piped.seek(0)
         command = subprocess.Popen(job["words"], stdin=piped, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     record.process = command.pid
-    # Neither a desk that is gone nor a full disk may break a change off.
+    # Neither a stopped backend nor a full disk may interrupt a change.
     with suppress(OSError):
         save(directory, record)
     with suppress(OSError):

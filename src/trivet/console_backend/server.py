@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The desk on its Unix socket."""
+"""Serve the console backend on a Unix socket."""
 
 from __future__ import annotations
 
@@ -25,16 +25,11 @@ from trivet.errors import InputError, TrivetError
 def serving(
     site: Site, socket: Path, group: str = "", opened: cluster_reader.Open = cluster_reader.opened
 ) -> Iterator[None]:
-    """Answer until the end of the context.
-
-    Args:
-        group: that may ask, beside this user.
-        opened: reads a cluster.
-    """
+    """Serve requests until the context exits. Only this user and ``group`` may connect."""
     watches = Watches(opened)
     socket.unlink(missing_ok=True)
     with _Server(str(socket), _Question) as server:
-        server.desk = ConsoleBackend(site, watches)
+        server.backend = ConsoleBackend(site, watches)
         if group:
             shutil.chown(socket, group=group)
         socket.chmod(0o660 if group else 0o600)
@@ -52,7 +47,7 @@ def serving(
 class _Server(socketserver.ThreadingUnixStreamServer):
     daemon_threads = True
     request_queue_size = 1024
-    desk: ConsoleBackend
+    backend: ConsoleBackend
 
 
 class _Question(socketserver.StreamRequestHandler):
@@ -65,17 +60,17 @@ class _Question(socketserver.StreamRequestHandler):
 
     def _answer(self, line: bytes) -> Data:
         try:
-            return {"answer": checked_call(self.server.desk.answer, _parsed(line))}
+            return {"answer": checked_call(self.server.backend.answer, _parsed(line))}
         except Refused as error:
             refused = error
         except TrivetError as error:
             refused = Refused(HTTPStatus.BAD_REQUEST, error.message, error.next_command)
         except Exception:
-            logging.exception("a question to the desk failed")
+            logging.exception("console backend request failed")
             refused = Refused(
                 HTTPStatus.INTERNAL_SERVER_ERROR,
-                "the desk failed unexpectedly",
-                "read its output: journalctl --unit trivet-desk",
+                "internal error in the console backend",
+                "see its log: journalctl --unit trivet-desk",
             )
         return {"refused": {"status": refused.status, **refused.to_dict()}}
 
@@ -84,4 +79,4 @@ def _parsed(line: bytes) -> Data:
     try:
         return dict(json.loads(line))
     except (ValueError, TypeError, RecursionError) as error:
-        raise InputError("the question is no object of JSON") from error
+        raise InputError("the request is not a valid JSON object") from error

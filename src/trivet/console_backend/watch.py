@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One watcher for each cluster, however many browsers are open: pages show what it saw last."""
+"""Poll each cluster with one watcher, however many browsers are open. Pages show its latest readings."""
 
 from __future__ import annotations
 
@@ -23,23 +23,23 @@ PAUSES_SECONDS: Mapping[str, tuple[float, float]] = {
     "backups": (120, 1800),
     "metrics": (30, 3600),
 }
-"""Between two looks: while somebody watches, and while nobody does."""
+"""Poll intervals by topic: while a page is open, and otherwise."""
 SLOW = ("releases", "backups", "metrics")
-"""Have threads of their own: a store may be silent for minutes."""
+"""Topics that are read in their own threads, because a backup repository may not respond for minutes."""
 WATCHED_SECONDS = 30.0
 JOURNAL_SECONDS = 3.0
 REOPEN_SECONDS = 900.0
-"""After which the inventory is read anew in any case: it may be a cloud's."""
+"""Reload the inventory at least this often, because it may be dynamic."""
 RETRY_SECONDS = 15.0
 TICK_SECONDS = 0.5
 MEASURED_SECONDS = 10.0
-"""For so long an answer about metrics is given again."""
+"""How long the result of a metrics query is cached."""
 TURN_SECONDS = 60.0
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What a look gave, or why it gave nothing; ``at`` is in epoch seconds, 0 before the first."""
+    """The result or error of a poll. ``at`` is in epoch seconds, and 0 before the first poll."""
 
     value: Any = None
     error: str = ""
@@ -47,10 +47,10 @@ class Reading:
 
 
 class Watch:
-    """Looks at a cluster from now on, until it is closed.
+    """Polls a cluster in the background until it is closed.
 
     Attributes:
-        looks: how often it has asked the nodes anything.
+        looks: Number of queries sent to the nodes.
     """
 
     def __init__(self, inventory: str, opened: Open) -> None:
@@ -70,43 +70,39 @@ class Watch:
         self._thread.start()
 
     def last(self, topic: str) -> Reading:
-        """What was seen last; it never waits."""
+        """Return the latest reading of a topic, without blocking."""
         self._asked = time.time()
         return self._readings.get(topic, Reading())
 
     def journal(self, run: Data) -> Data | None:
-        """A listed run with its lines; None until they are read."""
-        known = self._journals.get(run["id"], Reading())
-        settled = known.value and all(known.value[key] == run[key] for key in ("state", "seconds"))
-        if not settled and time.time() - known.at > JOURNAL_SECONDS:
+        """Return a run with its journal lines, or None until they have been read."""
+        cached = self._journals.get(run["id"], Reading())
+        settled = cached.value and all(cached.value[key] == run[key] for key in ("state", "seconds"))
+        if not settled and time.time() - cached.at > JOURNAL_SECONDS:
             self._wanted.add(run["id"])
-        return dict(known.value) if known.value else None
+        return dict(cached.value) if cached.value else None
 
     def measured(self, *question: str | int) -> Data:
-        """Ask about metrics now. One question at a time reaches the nodes, however many browsers ask.
-
-        Raises:
-            TrivetError: there is no answer.
-        """
-        if (sight := self._sight) is None or not self._measuring.acquire(timeout=TURN_SECONDS):
-            raise Refused(HTTPStatus.SERVICE_UNAVAILABLE, "the nodes cannot be asked now", "load the page again")
+        """Run a metrics query. Only one query at a time reaches the nodes, and results are cached briefly."""
+        if (reader := self._sight) is None or not self._measuring.acquire(timeout=TURN_SECONDS):
+            raise Refused(HTTPStatus.SERVICE_UNAVAILABLE, "the nodes cannot be queried right now", "reload the page")
         try:
             self._measured = {
                 key: old for key, old in self._measured.items() if time.time() - old.at < MEASURED_SECONDS
             }
             if question not in self._measured:
                 self.looks += 1
-                self._measured[question] = Reading(sight.measured(str(question[0]), *question[1:]), at=time.time())
+                self._measured[question] = Reading(reader.measured(str(question[0]), *question[1:]), at=time.time())
             return dict(self._measured[question].value)
         finally:
             self._measuring.release()
 
     def refresh(self) -> None:
-        """Something has changed: read the slow topics soon."""
+        """Schedule the slow topics to be read again, after a change."""
         self._outdated.update(SLOW)
 
     def close(self) -> None:
-        """End, and wait a moment for the connections to be closed."""
+        """Stop polling, and wait briefly for the connections to close."""
         self._closed.set()
         self._thread.join(5)
 
@@ -120,20 +116,20 @@ class Watch:
                 self._closed.wait(RETRY_SECONDS)
 
     def _watch(self) -> None:
-        with self._open() as sight:
-            self._readings["about"] = Reading(sight.read("about"), at=time.time())
-            self._sight = sight
+        with self._open() as reader:
+            self._readings["about"] = Reading(reader.read("about"), at=time.time())
+            self._sight = reader
             ends = time.monotonic() + REOPEN_SECONDS
-            while time.monotonic() < ends and not sight.outdated():
-                self._round(sight)
+            while time.monotonic() < ends and not reader.outdated():
+                self._round(reader)
                 if self._closed.wait(TICK_SECONDS):
                     return
 
     def _round(self, sight: ClusterReader) -> None:
         for topic, (watched, idle) in PAUSES_SECONDS.items():
             last = self._readings.get(topic, Reading())
-            pause = watched if time.time() - self._asked < WATCHED_SECONDS else idle
-            if abs(time.time() - last.at) < pause and topic not in self._outdated:
+            interval = watched if time.time() - self._asked < WATCHED_SECONDS else idle
+            if abs(time.time() - last.at) < interval and topic not in self._outdated:
                 continue
             if topic not in SLOW:
                 self._look(sight, topic)
@@ -156,7 +152,7 @@ class Watch:
 
 
 class Watches:
-    """Those of all clusters, by their inventories."""
+    """The watchers of all clusters, by inventory."""
 
     def __init__(self, opened: Open) -> None:
         self._opened = opened
@@ -164,14 +160,14 @@ class Watches:
         self._all: dict[str, Watch] = {}
 
     def of(self, inventory: str) -> Watch:
-        """The watcher of a cluster; it begins when it is first asked for."""
+        """Return a cluster's watcher, starting it on first use."""
         with self._lock:
             if inventory not in self._all:
                 self._all[inventory] = Watch(inventory, self._opened)
             return self._all[inventory]
 
     def close(self) -> None:
-        """End them all."""
+        """Stop all watchers."""
         for watch in list(self._all.values()):
             watch.close()
 
@@ -181,13 +177,13 @@ def _states(runs: Reading) -> dict[str, str]:
 
 
 def _reading(read: Callable[[], Any]) -> Reading:
-    """A look whose failure is shown on the page, and ends no thread."""
+    """Call ``read``, and capture any error for display so that the polling thread survives."""
     try:
         return Reading(read(), "", time.time())
     except TrivetError as error:
         return Reading(None, error.message, time.time())
     except Exception as error:
-        # While Python ends, every look that is under way fails.
+        # Polls in progress always fail during interpreter shutdown.
         if threading.main_thread().is_alive():
-            logging.exception("a look at a cluster failed")
-        return Reading(None, f"unexpected: {type(error).__name__}", time.time())
+            logging.exception("polling a cluster failed")
+        return Reading(None, f"unexpected error: {type(error).__name__}", time.time())

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the web process asks the desk: one line of JSON each way, on a connection of its own."""
+"""The protocol between the web process and the backend: one JSON line each way, on a new connection per request."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ LARGEST_QUESTION_BYTES = 2**20
 LARGEST_ANSWER_BYTES = 2**25
 ANSWER_SECONDS = 500.0
 OPENID_PATH = "/sign-in/openid"
-"""Where a provider sends people back to."""
+"""The OpenID Connect redirect path."""
 PERIODS = {"15m": 900, "1h": 3600, "6h": 6 * 3600, "1d": 86400, "7d": 7 * 86400, "30d": 30 * 86400, "400d": 400 * 86400}
-"""Of metrics, in seconds."""
+"""Metrics periods, in seconds."""
 TAIL, TAIL_LINES = -1, 2000
-"""The offset that asks for the last lines of a log, and how many."""
+"""The offset that requests the end of a log, and the number of lines returned."""
 
 
 class Refused(TrivetError):
-    """The desk does not do it.
+    """The backend rejected a request.
 
     Args:
-        status: of HTTP.
-        plan: that has to be agreed to first.
+        status: The HTTP status code.
+        plan: The plan that must be confirmed first, if any.
     """
 
     def __init__(self, status: int, message: str, next_command: str | None = None, plan: Data | None = None) -> None:
@@ -39,38 +39,38 @@ class Refused(TrivetError):
         self.plan = plan
 
     def to_dict(self) -> Data:
-        """As the REST API tells it."""
+        """Return the error body of the REST API."""
         return {"message": self.message, "next_command": self.next_command} | ({"plan": self.plan} if self.plan else {})
 
 
 def origin(address: str) -> str:
-    """An address or a host as a browser writes it: without the port that goes without saying."""
+    """Normalize a URL or host as a browser does: lower case, without the default HTTPS port."""
     return address.lower().removesuffix(f":{HTTPS_PORT}")
 
 
 async def ask(socket: Path, question: str, secret: str, values: Mapping[str, Any]) -> Data:
-    """The answer of the desk.
+    """Send a request to the backend, and return its response.
 
     Args:
-        secret: of a session or a token. The desk takes no name.
+        secret: A session or token secret. The backend never accepts a user name instead.
 
     Raises:
-        Refused: by the desk, or because it does not answer.
+        Refused: The backend rejected the request, or is not responding.
     """
     try:
         async with asyncio.timeout(ANSWER_SECONDS):
             reader, writer = await asyncio.open_unix_connection(socket, limit=LARGEST_ANSWER_BYTES)
             try:
                 writer.write(json.dumps({"question": question, "secret": secret, "values": values}).encode() + b"\n")
-                said = json.loads(await reader.readline())
+                response = json.loads(await reader.readline())
             finally:
                 writer.close()
     except (OSError, ValueError) as error:
         raise Refused(
             HTTPStatus.SERVICE_UNAVAILABLE,
-            "the desk of the console does not answer; activities go on",
-            "try again; else on the grid machine: systemctl status trivet-desk",
+            "the console backend is not responding; running activities continue",
+            "try again, or run on the grid machine: systemctl status trivet-desk",
         ) from error
-    if "refused" in said:
-        raise Refused(**said["refused"])
-    return dict(said["answer"])
+    if "refused" in response:
+        raise Refused(**response["refused"])
+    return dict(response["answer"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The table of verbs fits the command line."""
+"""The action table matches the command line."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ COMMAND = get_command(app)
 
 
 @pytest.mark.parametrize("name", VERBS)
-def test_the_command_takes_all_that_the_table_gives_it(name: str) -> None:
+def test_command_accepts_the_arguments_from_the_table(name: str) -> None:
     command = COMMAND
     for word in name.split():
         command = command.commands[word]
@@ -33,20 +33,20 @@ def test_the_command_takes_all_that_the_table_gives_it(name: str) -> None:
         )
         taken = command.make_context(name, words[len(name.split()) :]).params
         assert all(values[item.name] in str(taken) for item in form.arguments if not (item.flag or item.piped))
-        assert taken.get("yes", True), "nobody could answer its question"
+        assert taken.get("yes", True), "the command would prompt without a terminal"
 
 
-def test_verbs_of_one_path_have_the_same_arguments() -> None:
+def test_actions_with_the_same_slug_have_the_same_arguments() -> None:
     assert len({(form.slug, form.arguments, form.typed) for form in FORMS.values()}) == len(
         {form.slug for form in FORMS.values()}
     )
 
 
-def test_what_takes_an_operator_has_a_plan_that_a_second_one_can_approve() -> None:
+def test_operator_actions_have_a_plan_to_approve() -> None:
     assert all(FORMS[name].planned for name, verb in VERBS.items() if verb.role == "operator")
 
 
-def test_the_scope_groups_is_requested_where_it_is_advertised() -> None:
+def test_requests_the_groups_scope_if_advertised() -> None:
     assert scopes("openid", {"scopes_supported": ["openid", "groups"]}) == "openid groups"
     assert scopes("groups openid", {"scopes_supported": ["groups"]}) == "groups openid"
     assert scopes("openid", {"scopes_supported": ["openid"]}) == scopes("openid", {}) == "openid"

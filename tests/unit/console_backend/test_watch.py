@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Readers cause no looks, and what fails or hangs hides nothing else."""
+"""Readers trigger no extra polls, and a failing or hanging topic does not block the others."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def until(holds: Callable[[], object]) -> None:
         time.sleep(0.001)
 
 
-def test_many_readers_are_one_look_while_the_store_hangs(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_many_readers_share_one_poll_while_backups_hang(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watch, "TICK_SECONDS", 0.001)
     monkeypatch.setitem(watch.PAUSES_SECONDS, "status", (60, 60))
     sight = Counted()
@@ -54,7 +54,7 @@ def test_many_readers_are_one_look_while_the_store_hangs(monkeypatch: pytest.Mon
         until(lambda: sight.asked["backups"] == 2)
 
 
-def test_an_inventory_that_comes_later_is_told_and_then_read(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reports_a_missing_inventory_and_reads_it_later(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watch, "RETRY_SECONDS", 0.001)
     sight = Counted()
 
