@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Debian's Chromium, and somebody who uses it by mouse or by keyboard alone."""
+"""Helpers that drive Debian's Chromium, by mouse or by keyboard only."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ LOOKS = (("light", WIDE), ("dark", NARROW), ("dark", WIDE), ("light", NARROW))
 
 @contextmanager
 def chromium(hosts: str = "*.localhost", address: str = "127.0.0.1") -> Iterator[Browser]:
-    """A browser that finds these hosts at an address, localhost, and no other."""
+    """Launch a browser that resolves only localhost and ``hosts``."""
     rules = f"--host-resolver-rules=MAP {hosts} {address}, MAP localhost 127.0.0.1, MAP * ~NOTFOUND"
     expect.set_options(timeout=PATIENCE_MS)
     with sync_playwright() as playwright:
@@ -29,7 +29,7 @@ def chromium(hosts: str = "*.localhost", address: str = "127.0.0.1") -> Iterator
 
 
 class Visitor:
-    """Finds things by what they are called, as a reader of the screen does."""
+    """A user who finds elements by their accessible names, as a screen reader does."""
 
     def __init__(self, page: Page, address: str, keyboard: bool) -> None:
         self.page, self.address, self.keyboard = page, address, keyboard
@@ -38,7 +38,7 @@ class Visitor:
         return self.page.goto(self.address + path).status
 
     def press(self, name: str | re.Pattern[str], role: str = "link") -> None:
-        """A link or a button that leads to another page."""
+        """Activate a link or button, and wait for the next page."""
         target = self.page.get_by_role(role, name=name, exact=True).first
         with self.page.expect_navigation():
             if self.keyboard:
@@ -66,7 +66,7 @@ class Visitor:
         raise AssertionError(f"Tab does not reach {target}")
 
     def sees_done(self, seconds: float = 120) -> str:
-        """The log of the activity on this page, once it is done; without a reload."""
+        """Wait, without reloading, until the page's activity succeeds, and return its log."""
         state = self.page.locator("h1 .state")
         expect(state).not_to_have_text("running", timeout=seconds * 1000)
         log = self.page.locator("#log:not([data-more])").text_content()
@@ -74,22 +74,22 @@ class Visitor:
         return log
 
     def inspect(self, name: str) -> None:
-        """No finding of axe-core, and nothing wider than the window.
+        """Assert that axe-core finds no violations and that the page fits the window.
 
-        Where TRIVET_SCREENSHOTS names a folder, in all four looks and with a picture of each.
+        If TRIVET_SCREENSHOTS names a directory, check all four color schemes and sizes, and save a screenshot of each.
         """
-        folder = os.environ.get("TRIVET_SCREENSHOTS")
+        directory = os.environ.get("TRIVET_SCREENSHOTS")
         self.page.evaluate(Axe().axe_script)
-        for scheme, size in LOOKS if folder else LOOKS[:2]:
+        for scheme, size in LOOKS if directory else LOOKS[:2]:
             self.page.emulate_media(color_scheme=scheme)
             self.page.set_viewport_size(size)
-            if folder:
+            if directory:
                 self.page.screenshot(
-                    path=Path(folder) / f"{name}-{scheme}-{size['width']}.png", full_page=True, caret="initial"
+                    path=Path(directory) / f"{name}-{scheme}-{size['width']}.png", full_page=True, caret="initial"
                 )
-            found = self.page.evaluate("axe.run({resultTypes: ['violations']}).then(all => all.violations)")
+            violations = self.page.evaluate("axe.run({resultTypes: ['violations']}).then(all => all.violations)")
             assert not [
-                (name, item["id"], item["nodes"][0]["html"], item["nodes"][0]["failureSummary"]) for item in found
+                (name, item["id"], item["nodes"][0]["html"], item["nodes"][0]["failureSummary"]) for item in violations
             ]
             assert self.page.evaluate("document.documentElement.scrollWidth") <= size["width"], name
         self.page.set_viewport_size(WIDE)
@@ -97,24 +97,24 @@ class Visitor:
 
 @contextmanager
 def visiting(browser: Browser, link: str, *, keyboard: bool = False, **options: Any) -> Iterator[Visitor]:
-    """Signed in by a link. A request to another host, a breach of the policy or an error of a script fails the test."""
+    """Sign in with a link. A request to another host, a CSP violation or a script error fails the test."""
     address = "{}://{}".format(*urlsplit(link)[:2])
-    wrong: list[str] = []
+    errors: list[str] = []
     with browser.new_context(viewport=WIDE, ignore_https_errors=True, reduced_motion="reduce", **options) as context:
         context.set_default_timeout(PATIENCE_MS)
         page = context.new_page()
-        page.on("request", lambda request: request.url.startswith(f"{address}/") or wrong.append(request.url))
-        page.on("console", lambda message: "Content Security Policy" in message.text and wrong.append(message.text))
-        page.on("pageerror", lambda error: wrong.append(str(error)))
+        page.on("request", lambda request: request.url.startswith(f"{address}/") or errors.append(request.url))
+        page.on("console", lambda message: "Content Security Policy" in message.text and errors.append(message.text))
+        page.on("pageerror", lambda error: errors.append(str(error)))
         page.goto(link)
         visitor = Visitor(page, address, keyboard)
         visitor.press("Sign in", "button")
         yield visitor
-    assert not wrong
+    assert not errors
 
 
 def forged(visitor: Visitor, neighbour: str, path: str) -> int:
-    """The status of a form that a page of a neighbour posts to the console. The browser does send the cookie."""
+    """Post a form to the console from a sibling host, and return the status. The browser does send the cookie."""
     page = visitor.page.context.new_page()
     page.goto(neighbour)
     with page.expect_response(visitor.address + path) as answer:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The console without a lab: `bin/test console`."""
+"""Fixtures for the console tests, which need no lab: `bin/test console`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ pytest.register_assert_rewrite("tests.console.browsing")
 
 
 @pytest.fixture(scope="session")
-def standing(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
+def running_stage(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
     stage = Stage(tmp_path_factory.mktemp("stage"), free_port())
     stage.furnish()
     stage.start()
@@ -22,6 +22,6 @@ def standing(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
 
 
 @pytest.fixture
-def stage(standing: Stage) -> Iterator[Stage]:
-    yield standing
-    standing.reset()
+def stage(running_stage: Stage) -> Iterator[Stage]:
+    yield running_stage
+    running_stage.reset()

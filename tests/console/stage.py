@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The real desk, runner and web server in a process of their own; files stand for the nodes and for ``trivet``."""
+"""Run the real backend, runner and web server in a subprocess, with fakes for the nodes and ``trivet``."""
 
 from __future__ import annotations
 
@@ -59,13 +59,13 @@ PLAN = {**plan()["plan"], "refusals": []}
 
 
 class StagedCluster:
-    """Healthy, but for ``staging``, which alone has metrics."""
+    """A fake cluster. Only ``staging`` is unhealthy, and only it has metrics."""
 
     def __init__(self, name: str, site: Site) -> None:
         self.name, self.site = name, site
 
     def running(self) -> list[dict[str, Any]]:
-        """A run for each command that is at this cluster."""
+        """Return a run for each command that is running against this cluster."""
         return [
             {
                 **RUN,
@@ -121,7 +121,7 @@ def free_port() -> int:
 
 
 class Stage:
-    """A console with two projects. Browsers take every host below ``localhost`` for this machine."""
+    """A console with two projects. Browsers resolve every subdomain of ``localhost`` to this machine."""
 
     def __init__(self, folder: Path, port: int) -> None:
         self.folder, self.port, self.script = folder, port, folder / "script"
@@ -207,7 +207,7 @@ class Stage:
         )[0]
 
     def session(self, person: str) -> dict[str, str]:
-        """The headers of somebody's browser."""
+        """Return the request headers of a signed-in user's browser."""
         secret = self.door.credentials.issue(Credential(SESSION, person, self.site.keys_of(person)), 3600)[0]
         return {"Cookie": f"trivet-{self.port}={secret}", "Origin": self.address}
 
@@ -221,7 +221,7 @@ class Stage:
         return answer.status, answer.read().decode()
 
     def api(self, token: str, path: str, body: Any = None, once: str = "") -> tuple[int, Any]:
-        """GET, or with a body POST."""
+        """Send a GET request, or a POST request if there is a body."""
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json", "Idempotency-Key": once}
         sent = json.dumps(body) if isinstance(body, dict) else body
         status, text = self.request("GET" if body is None else "POST", f"/api/v1/{path}", sent, headers)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stands for the command ``trivet``: notes what it was called with, and does what files in a folder say."""
+"""A fake ``trivet`` command that records its calls, and is scripted by files in a directory."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who comes in, and for how long."""
+"""Authentication, and the lifetime of credentials."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from trivet.model.roles import Administrator, to_variable
 TOKEN = {"name": "nightly", "project": "shop", "role": "contributor", "days": "30"}
 
 
-def test_a_link_works_once_and_is_no_session(stage: Stage) -> None:
+def test_link_works_once_and_is_not_a_session(stage: Stage) -> None:
     code = stage.door.link("ben").partition("=")[2]
     assert stage.request("GET", f"/sign-in?code={code}")[0] == 200
     assert stage.api(code, "token")[0] == 401
@@ -33,7 +33,7 @@ def test_a_link_works_once_and_is_no_session(stage: Stage) -> None:
     assert sent(stage.door.credentials.issue(Credential(LINK, "ben"), -1)[0]) == sent(stage.token("ben")) == 401
 
 
-def test_nothing_is_shown_without_a_secret(stage: Stage) -> None:
+def test_requires_authentication(stage: Stage) -> None:
     for path in ("/", "/environments", "/environments/main", "/activities", "/activities/x/log", "/people", "/audit"):
         assert stage.request("GET", path)[0] == 401
     for token in ("", "x", stage.token("ben", seconds=-1), stage.token("eve@example.com"), stage.token("dora")):
@@ -41,7 +41,7 @@ def test_nothing_is_shown_without_a_secret(stage: Stage) -> None:
     assert stage.request("POST", "/api/v1/environments/main/sleep", {}, stage.session("olga"))[0] == 401
 
 
-def test_whose_key_or_role_goes_loses_it_at_once(stage: Stage) -> None:
+def test_removing_a_key_or_role_takes_effect_immediately(stage: Stage) -> None:
     token, browser, keys = stage.token("ben"), stage.session("ben"), stage.site.keys
     keys.write_text(keys.read_text() + "restrict ssh-ed25519 SECOND ben\n")
     projects = {"shop": {**PROJECTS["shop"], "roles": {"ben": {"*": "viewer"}}}}
@@ -74,7 +74,7 @@ def test_a_token_is_shown_once_and_revoked_by_its_owner_or_an_admin(stage: Stage
         {"caller": "olga"},
     ],
 )
-def test_a_token_that_may_not_be_is_refused(stage: Stage, wrong: dict[str, str]) -> None:
+def test_rejects_an_invalid_token_request(stage: Stage, wrong: dict[str, str]) -> None:
     status, page = stage.request("POST", "/people", {**TOKEN, **wrong}, stage.session("ben"))
     assert status == (403 if "role" in wrong else 400) and 'id="secret"' not in page
 
@@ -89,7 +89,7 @@ def test_a_token_that_may_not_be_is_refused(stage: Stage, wrong: dict[str, str])
         ({}, 303),
     ],
 )
-def test_only_its_own_page_signs_out(stage: Stage, headers: dict[str, str], status: int) -> None:
+def test_sign_out_requires_the_same_origin(stage: Stage, headers: dict[str, str], status: int) -> None:
     browser = stage.session("ben")
     assert stage.request("POST", "/sign-out", {}, {**browser, **headers})[0] == status
     assert stage.request("GET", "/audit", None, browser)[0] == (200 if headers else 401)
@@ -99,19 +99,19 @@ def test_only_its_own_page_signs_out(stage: Stage, headers: dict[str, str], stat
     ("question", "values"),
     [("link", {"person": "olga"}), ("who", {"caller": "olga"}), ("log", {"id": 1, "offset": "0"}), ("who", [])],
 )
-def test_the_desk_believes_nothing_of_the_web_process(stage: Stage, question: str, values: Any) -> None:
+def test_backend_validates_requests_from_the_web_process(stage: Stage, question: str, values: Any) -> None:
     with pytest.raises(wire.Refused) as refused:
         asyncio.run(wire.ask(stage.folder / "socket", question, stage.token("vera"), values))
     assert refused.value.status == 400
 
 
-def test_changes_have_a_rate(stage: Stage) -> None:
+def test_changes_are_rate_limited(stage: Stage) -> None:
     token = stage.token(to_variable(Administrator("root@grid")))
     answers = [stage.api(token, "environments/main/nothing", {})[0] for _ in range(CHANGES_A_MINUTE + 1)]
     assert answers == [404] * CHANGES_A_MINUTE + [429]
 
 
-def test_a_credential_of_a_later_trivet_lets_nobody_in_and_stays(stage: Stage) -> None:
+def test_credential_in_a_newer_format_is_rejected_but_kept(stage: Stage) -> None:
     token = stage.token("ben")
     path = stage.site.folder / "credentials" / f"{hashed(token)}.json"
     for more, status in (({"colour": "red"}, 200), ({"format": 2}, 401)):

@@ -30,7 +30,7 @@ def browser() -> Iterator[Browser]:
         yield launched
 
 
-def test_by_keyboard_alone_from_a_branch_to_production(stage: Stage, browser: Browser) -> None:
+def test_branches_and_merges_with_the_keyboard_only(stage: Stage, browser: Browser) -> None:
     (stage.script / "first").write_text(f"\x1b[31m{HOSTILE}\x07\n")
     with visiting(browser, stage.door.link("ben"), keyboard=True) as ben:
         for name in ("Environments", "main", "Branch"):
@@ -47,7 +47,7 @@ def test_by_keyboard_alone_from_a_branch_to_production(stage: Stage, browser: Br
     assert stage.calls()[1]["words"] == ["environment", "merge", "--", f"shop:{stage.id('main')}", "production"]
 
 
-def test_every_page_is_fit_for_everybody(stage: Stage, browser: Browser) -> None:
+def test_every_page_is_accessible(stage: Stage, browser: Browser) -> None:
     pages = {
         "health": "/",
         "broken": "/?environment=staging",
@@ -80,7 +80,7 @@ def test_every_page_is_fit_for_everybody(stage: Stage, browser: Browser) -> None
     assert height <= WIDE["height"]
 
 
-def test_the_slowest_route_says_why_after_one_click(stage: Stage, browser: Browser) -> None:
+def test_slowest_route_links_to_its_profile(stage: Stage, browser: Browser) -> None:
     (stage.script / "first").write_text(f"next: trivet debug trace staging {REQUEST} --flame page.svg\n")
     with visiting(browser, stage.door.link("ben")) as ben:
         ben.press("Performance")
@@ -90,7 +90,7 @@ def test_the_slowest_route_says_why_after_one_click(stage: Stage, browser: Brows
         assert ben.page.inner_text("h1") == "rest/V1/carts/*/totals"
         assert f"{HOSTILE}\nfor Acme\\Feed::load" in ben.page.inner_text("main")
         ben.inspect("route")
-        ben.press("Beside production")
+        ben.press("Compare with production")
         expect(ben.page.locator("svg.flame")).to_have_count(2)
         ben.press("Performance of staging")
         ben.inspect("performance")
@@ -104,7 +104,7 @@ def test_the_slowest_route_says_why_after_one_click(stage: Stage, browser: Brows
     assert stage.calls()[0]["words"] == ["profile", "--", "staging", "/sale.html?a=1"]
 
 
-def test_a_long_log_is_followed_through_the_death_of_the_console(stage: Stage, browser: Browser) -> None:
+def test_log_stream_survives_a_console_restart(stage: Stage, browser: Browser) -> None:
     lines = [f"line {number} of a long log, ü\n" for number in range(50_000)]
     for name, part in (("first", lines[:20_000]), ("second", lines[20_000:40_000]), ("third", lines[40_000:])):
         (stage.script / name).write_text("".join(part))
@@ -123,7 +123,7 @@ def test_a_long_log_is_followed_through_the_death_of_the_console(stage: Stage, b
         (stage.script / "hold-second").unlink()
         expect(olga.page.locator("#stale")).to_be_visible()
         stage.start()
-        expect(olga.page.locator("#chart .block.done")).to_contain_text("hand over")
+        expect(olga.page.locator("#chart .block.done")).to_contain_text("switchover")
         expect(olga.page.locator("#now a")).to_have_text(["production: upscale size 12"])
         (stage.script / "hold-third").unlink()
         assert TAIL_LINES <= olga.sees_done().count("\n") < TAIL_LINES + 100
@@ -134,7 +134,7 @@ def test_a_long_log_is_followed_through_the_death_of_the_console(stage: Stage, b
         assert whole.splitlines(keepends=True) == lines
 
 
-def test_a_neighbour_cannot_post_for_somebody(stage: Stage, browser: Browser, tmp_path: Path) -> None:
+def test_rejects_a_form_post_from_a_sibling_host(stage: Stage, browser: Browser, tmp_path: Path) -> None:
     with (
         ThreadingHTTPServer(("127.0.0.1", 0), partial(SimpleHTTPRequestHandler, directory=tmp_path)) as neighbour,
         visiting(browser, stage.door.link("olga")) as olga,
@@ -145,7 +145,7 @@ def test_a_neighbour_cannot_post_for_somebody(stage: Stage, browser: Browser, tm
     assert status == 403 and not stage.calls()
 
 
-def test_it_works_without_scripts(stage: Stage, browser: Browser) -> None:
+def test_works_without_javascript(stage: Stage, browser: Browser) -> None:
     with visiting(browser, stage.door.link("anna"), java_script_enabled=False) as anna:
         for name in ("Environments", "<b>\"x'", "Delete"):
             anna.press(name)
@@ -158,7 +158,7 @@ def test_it_works_without_scripts(stage: Stage, browser: Browser) -> None:
         assert anna.page.inner_text("h1") == "Delete done"
 
 
-def test_a_passkey_signs_in_until_it_is_revoked_and_its_answer_holds_once(stage: Stage, browser: Browser) -> None:
+def test_passkey_signs_in_until_revoked_and_cannot_be_replayed(stage: Stage, browser: Browser) -> None:
     with visiting(browser, stage.door.link("anna")) as anna:
         tools = anna.page.context.new_cdp_session(anna.page)
         tools.send("WebAuthn.enable")
@@ -167,14 +167,14 @@ def test_a_passkey_signs_in_until_it_is_revoked_and_its_answer_holds_once(stage:
             "WebAuthn.addVirtualAuthenticator", {"options": {"protocol": "ctap2", "transport": "internal", **able}}
         )
         anna.press("People")
-        anna.enter("Name of the passkey", "laptop")
+        anna.enter("Passkey name", "laptop")
         anna.press("Add a passkey", "button")
         anna.press("Sign out", "button")
         with anna.page.expect_request("**/sign-in/passkey") as sent:
             anna.press("Use a passkey", "button")
         assert anna.page.inner_text("h1") == "Your shop is healthy."
         status, page = stage.request("POST", "/sign-in/passkey", sent.value.post_data, {"Origin": stage.address})
-        assert status == 401 and "its challenge is used" in page
+        assert status == 401 and "its challenge was already used" in page
         anna.press("People")
         for name in ("Revoke laptop", "Sign out", "Use a passkey"):
             anna.press(name, "button")

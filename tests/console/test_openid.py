@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signing in by a provider of OpenID Connect, which says what a test wants."""
+"""OpenID Connect sign-in, against a fake provider."""
 
 from __future__ import annotations
 
@@ -59,11 +59,11 @@ class Provider(HTTPServer):
     def sign_in(self, key: Any = KEY, browser: str | None = None, **claims: Any) -> tuple[int, str]:
         _, address, cookie = self.visit("/sign-in/provider")
         query = dict(parse_qsl(urlsplit(address).query))
-        usual = {"iss": self.issuer, "aud": "trivet", "sub": "7", "iat": time.time(), "exp": time.time() + 600}
-        said = {**usual, "nonce": query["nonce"], "groups": ["staff"], **claims}
+        defaults = {"iss": self.issuer, "aud": "trivet", "sub": "7", "iat": time.time(), "exp": time.time() + 600}
+        payload = {**defaults, "nonce": query["nonce"], "groups": ["staff"], **claims}
         self.challenge, self.token = (
             query["code_challenge"],
-            jwt.encode(said, key, "ES256" if key else "none", {"kid": "1"}),
+            jwt.encode(payload, key, "ES256" if key else "none", {"kid": "1"}),
         )
         back = f"{urlsplit(query['redirect_uri']).path}?code=1&state={query['state']}"
         return self.visit(back, cookie if browser is None else browser)[::2]
@@ -78,14 +78,14 @@ def provider(stage: Stage) -> Iterator[Provider]:
 
 
 @pytest.mark.parametrize("name", ["olga", "administrator:root", "root@grid"])
-def test_groups_give_the_role_and_no_name_does(stage: Stage, provider: Provider, name: str) -> None:
+def test_role_comes_from_groups_and_not_from_the_name(stage: Stage, provider: Provider, name: str) -> None:
     secret = provider.sign_in(email=name, email_verified=True)[1].partition("=")[2]
     assert stage.api(secret, "token")[1]["roles"] == {"shop": {"*": "viewer"}}
     stage.settle()
     assert stage.api(secret, "token")[0] == 401
 
 
-def test_a_developer_acts_and_makes_nothing_that_outlives_the_group(stage: Stage, provider: Provider) -> None:
+def test_sso_user_can_run_actions_but_not_create_tokens(stage: Stage, provider: Provider) -> None:
     assert "/sign-in/provider" in stage.request("GET", "/")[1]
     cookie = provider.sign_in(groups=[*GROUPS, "other"], email="not-verified@example.org")[1]
     done = stage.api(cookie.partition("=")[2], "environments/main/redeploy?wait=60", {})[1]
@@ -109,5 +109,5 @@ def test_a_developer_acts_and_makes_nothing_that_outlives_the_group(stage: Stage
         {"groups": "no-staff"},
     ],
 )
-def test_what_is_not_vouched_for_gets_no_session(provider: Provider, wrong: dict[str, Any]) -> None:
+def test_rejects_an_invalid_sign_in(provider: Provider, wrong: dict[str, Any]) -> None:
     assert provider.sign_in(**wrong) == (403, "")

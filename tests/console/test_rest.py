@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Verbs by REST: roles, bad input, plans, repeated requests."""
+"""Actions through the REST API: roles, invalid input, plans and repeated requests."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ from trivet.push.activity import find, names
 SLUGS = sorted({form.slug for form in FORMS.values()})
 
 
-def test_a_branch_is_made_for_the_person_and_names_the_token(stage: Stage) -> None:
+def test_branch_action_records_the_user_and_the_token(stage: Stage) -> None:
     token = stage.token("ben")
-    status, made = stage.api(token, "environments/feature/x/branch?wait=60", {"name": "$(id);ü"})
-    assert (status, made["state"], made["by"], made["token"]) == (202, "done", "ben", "ci")
+    status, activity = stage.api(token, "environments/feature/x/branch?wait=60", {"name": "$(id);ü"})
+    assert (status, activity["state"], activity["by"], activity["token"]) == (202, "done", "ben", "ci")
     assert stage.calls() == [{"words": ["branch", "--", "shop:$(id);ü", "feature/x"], "input": "", "by": "ben"}]
     line = stage.api(stage.token("anna"), "audit")[1]["audit"][0]
-    assert (line["by"], line["token"], line["activity"]) == ("ben", "ci", made["id"])
-    assert made["id"] not in str(stage.api(stage.token("vera"), "audit"))
+    assert (line["by"], line["token"], line["activity"]) == ("ben", "ci", activity["id"])
+    assert activity["id"] not in str(stage.api(stage.token("vera"), "audit"))
     schema = stage.api("", "openapi.json")[1]["components"]["schemas"]["Activity"]["properties"]
-    assert set(made) == set(schema) == set(stage.api(token, f"activities/production~{RUN['id']}")[1])
+    assert set(activity) == set(schema) == set(stage.api(token, f"activities/production~{RUN['id']}")[1])
 
 
-def test_a_viewer_has_no_verb_of_the_description_by_rest_or_by_page(stage: Stage) -> None:
+def test_viewer_cannot_run_any_action(stage: Stage) -> None:
     before, browser = names(stage.site.activities), stage.session("vera")
     paths = [path for path, methods in stage.api("", "openapi.json")[1]["paths"].items() if "post" in methods]
     assert sorted(path.rpartition("/")[2] for path in paths) == SLUGS
@@ -57,7 +57,7 @@ def test_a_viewer_has_no_verb_of_the_description_by_rest_or_by_page(stage: Stage
         ("carl", "operator", "feature/x/sync", {"what": "data", "confirm": "feature/x"}),
     ],
 )
-def test_the_lower_role_of_person_and_token_holds_on_every_branch(
+def test_lower_of_user_and_token_role_applies_on_every_branch(
     stage: Stage, person: str, role: str, path: str, body: Any
 ) -> None:
     token = stage.token(person, role)
@@ -65,7 +65,7 @@ def test_the_lower_role_of_person_and_token_holds_on_every_branch(
     assert stage.api(token, "audit")[1]["audit"][0]["what"].startswith(f"was refused {path.rpartition('/')[2]}")
 
 
-def test_another_project_is_not_there(stage: Stage) -> None:
+def test_other_projects_are_hidden(stage: Stage) -> None:
     theirs = stage.api(stage.token("dora", project="blog"), "environments/drafts/sleep?wait=60", {})[1]["id"]
     token, drafts = stage.token("olga"), stage.id("drafts", "blog")
     for name in ("blog", "blog:drafts", drafts, f"shop:{drafts}"):
@@ -104,17 +104,17 @@ def test_another_project_is_not_there(stage: Stage) -> None:
         ("production/restore", {"everything": "no"}, 400),
     ],
 )
-def test_bad_input_begins_nothing(stage: Stage, path: str, body: Any, status: int) -> None:
+def test_invalid_input_starts_no_activity(stage: Stage, path: str, body: Any, status: int) -> None:
     before = names(stage.site.activities)
-    got, said = stage.api(stage.token("olga"), f"environments/{path}", body)
-    assert (got, set(said)) == (status, {"message", "next_command"})
+    got, response = stage.api(stage.token("olga"), f"environments/{path}", body)
+    assert (got, set(response)) == (status, {"message", "next_command"})
     assert names(stage.site.activities) == before
 
 
-def test_a_cluster_changes_only_by_the_plan_that_was_shown(stage: Stage) -> None:
+def test_cluster_change_requires_the_current_plan_digest(stage: Stage) -> None:
     token, path = stage.token("olga"), "environments/production/upscale?wait=60"
-    status, said = stage.api(token, path, {"size": "12"})
-    agreed = {"size": "12", "digest": said["plan"]["digest"]}
+    status, response = stage.api(token, path, {"size": "12"})
+    agreed = {"size": "12", "digest": response["plan"]["digest"]}
     assert status == 428
     assert stage.api(token, path, {**agreed, "size": "96"})[0] == 412
     for changed, wanted in (
@@ -128,7 +128,7 @@ def test_a_cluster_changes_only_by_the_plan_that_was_shown(stage: Stage) -> None
     assert stage.calls()[0]["words"] == ["upscale", "--yes", "--size=12", "--", "production"]
 
 
-def test_a_commit_after_the_plan_of_a_merge_needs_a_new_one(stage: Stage) -> None:
+def test_new_commit_invalidates_a_merge_plan(stage: Stage) -> None:
     token, path = stage.token("ben"), "environments/main/merge"
     plan = stage.api(token, path, {"target": "production"})[1]["plan"]
     assert [item["what"] for item in plan["subjects"]] == [HOSTILE]
@@ -136,7 +136,7 @@ def test_a_commit_after_the_plan_of_a_merge_needs_a_new_one(stage: Stage) -> Non
     assert stage.api(token, path, {"target": "production", "digest": plan["digest"]})[0] == 412
 
 
-def test_a_repeated_request_is_one_activity(stage: Stage) -> None:
+def test_repeated_request_starts_one_activity(stage: Stage) -> None:
     token, path = stage.token("ben"), "environments/main/snapshot?wait=60"
     with ThreadPoolExecutor(8) as pool:
         ids = set(pool.map(lambda _: stage.api(token, path, {"name": "a"}, "build-7")[1]["id"], range(8)))
@@ -144,7 +144,7 @@ def test_a_repeated_request_is_one_activity(stage: Stage) -> None:
     assert stage.api(token, path, {"name": "b"}, "build-7")[0] == 409
 
 
-def test_no_secret_is_kept_or_told(stage: Stage) -> None:
+def test_secrets_are_neither_stored_nor_returned(stage: Stage) -> None:
     token = stage.token("anna")
     stage.api(token, "environments/main/set-variable?wait=60", {"name": "env:A", "value": "hush\nü", "sensitive": True})
     (call,) = stage.calls()
@@ -152,18 +152,18 @@ def test_no_secret_is_kept_or_told(stage: Stage) -> None:
     files = [*stage.site.folder.glob("*/*"), *stage.site.activities.iterdir()]
     kept = "".join(path.name + path.read_text() for path in files)
     assert "env:A" in kept and "hush" not in kept and token not in kept
-    told = str(stage.api(token, "environments/main"))
-    assert "env:KEY" in told and "s3cret" not in told
-    assert not any(secret in told for secret in stage.registry.get("shop", "main").secrets.values())
+    details = str(stage.api(token, "environments/main"))
+    assert "env:KEY" in details and "s3cret" not in details
+    assert not any(secret in details for secret in stage.registry.get("shop", "main").secrets.values())
 
 
-def test_a_failure_is_told_in_the_words_of_the_command(stage: Stage) -> None:
+def test_failure_reports_the_error_of_the_command(stage: Stage) -> None:
     (stage.script / "fail").touch()
     ended = stage.api(stage.token("ben"), "environments/main/redeploy?wait=60", {})[1]
     assert (ended["state"], ended["verdict"]) == ("failed", "the disk is full")
 
 
-def test_running_activities_have_a_limit_and_a_killed_one_has_failed(stage: Stage) -> None:
+def test_limits_running_activities_and_marks_a_killed_one_failed(stage: Stage) -> None:
     token, hold = stage.token("carl"), Path(stage.script / "hold-first")
     hold.touch()
     killed, *others = (stage.api(token, "environments/feature/x/redeploy", {})[1]["id"] for _ in range(MOST_RUNNING))
@@ -176,7 +176,7 @@ def test_running_activities_have_a_limit_and_a_killed_one_has_failed(stage: Stag
     assert states == ["failed", *["done"] * len(others)]
 
 
-def test_a_viewer_gets_figures_but_no_paths_statements_or_errors(stage: Stage) -> None:
+def test_viewer_sees_metrics_but_no_paths_statements_or_errors(stage: Stage) -> None:
     vera, ben = stage.token("vera"), stage.token("ben")
     for path in ("metrics/staging", "metrics/staging?route=kept&since=7d"):
         (_, viewed), (_, whole) = stage.api(vera, path), stage.api(ben, path)

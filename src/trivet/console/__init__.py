@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The web process of the console: pages, and the REST API. It has no rights and decides nothing: it asks the desk.
+"""The console's unprivileged web process. It serves the pages and the REST API, and leaves decisions to the backend.
 
-``static/htmx.min.js`` is htmx 2.0.11 as its makers ship it, with its licence beside it.
+``static/htmx.min.js`` is an unmodified copy of htmx 2.0.11. Its license is in the same directory.
 """

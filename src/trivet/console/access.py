@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pages of who may come in: signing in and out, people, tokens, passkeys, and the audit."""
+"""Pages for signing in and out, people, tokens, passkeys and the audit log."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ VERIFIER, VERIFIER_SECONDS = "-verifier", 600
 
 
 async def welcome(request: Request, status: int = HTTPStatus.OK, refused: Refused | None = None) -> Response:
-    """The ways in. A link is used by its button: a program that previews it uses nothing."""
+    """Render the sign-in page. A link is consumed only by its button, so link previews do not use it up."""
     code = request.query_params.get("code", "")
     return bare(request, "sign-in", status, code=code, refused=refused, **await ask(request, "ways in"))
 
 
 async def _to_provider(request: Request) -> Response:
-    begun = await ask(request, "provider")
-    there = RedirectResponse(begun["address"], HTTPStatus.SEE_OTHER)
-    return with_cookie(request, there, begun["verifier"], VERIFIER_SECONDS, VERIFIER)
+    authorization = await ask(request, "provider")
+    redirect = RedirectResponse(authorization["address"], HTTPStatus.SEE_OTHER)
+    return with_cookie(request, redirect, authorization["verifier"], VERIFIER_SECONDS, VERIFIER)
 
 
 async def _from_provider(request: Request) -> Response:
-    told = {name: request.query_params.get(name, "") for name in ("code", "state")}
-    session = await ask(request, "sign in by provider", verifier=cookie(request, VERIFIER), **told)
+    parameters = {name: request.query_params.get(name, "") for name in ("code", "state")}
+    session = await ask(request, "sign in by provider", verifier=cookie(request, VERIFIER), **parameters)
     return with_cookie(request, RedirectResponse("/", HTTPStatus.SEE_OTHER), **session)
 
 
@@ -52,10 +52,10 @@ async def _people(request: Request, made: Data | None = None, refused: Refused |
 
 async def _changed(question: str, request: Request) -> Response:
     try:
-        made = await ask(request, question, **await fields(request))
+        result = await ask(request, question, **await fields(request))
     except Refused as refused:
         return await _people(request, refused=refused)
-    return await _people(request, made) if made else RedirectResponse("/people", HTTPStatus.SEE_OTHER)
+    return await _people(request, result) if result else RedirectResponse("/people", HTTPStatus.SEE_OTHER)
 
 
 async def _options(question: str, request: Request) -> Response:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the pages say of the desk's data. Pure, but for the clock."""
+"""Template filters that format the backend's data."""
 
 from __future__ import annotations
 
@@ -19,57 +19,59 @@ _TONES = {
 _SENTENCES = {
     "healthy": "{} is healthy.",
     "busy": "{} is busy.",
-    "broken": "{} needs you.",
-    "unknown": "{} cannot be judged.",
+    "broken": "{} needs attention.",
+    "unknown": "{} is in an unknown state.",
 }
 
 
 def tone(state: str) -> str:
-    """The class that gives a state its colour and its sign."""
+    """Return the CSS class that sets a state's color and symbol."""
     return _TONES.get(state, "warning")
 
 
 def sentence(cluster: Data, subject: str) -> str:
-    """How it stands with a cluster."""
-    return _SENTENCES[cluster["state"]].format(subject) if cluster["looked"] else "Looking at the nodes …"
+    """Return a one-sentence summary of a cluster's health."""
+    return _SENTENCES[cluster["state"]].format(subject) if cluster["looked"] else "Checking the nodes …"
 
 
 def problems(cluster: Data) -> list[Data]:
-    """What is wrong, the broken first; with the ``slug`` of its next command where that is a button."""
-    found = []
+    """Return the unhealthy findings, broken ones first. ``slug`` is the action for the next command, if any."""
+    findings = []
     for item in (cluster["status"] or {}).get("findings", ()):
         command = current_spelling((item["next_command"] or "").removeprefix("trivet "))
         if item["state"] != "healthy":
             slugs = (
                 slug for slug, name in cluster["verbs"].items() if command.startswith(f"{current_spelling(name)} ")
             )
-            found.append({**item, "slug": next(slugs, "")})
-    return sorted(found, key=lambda item: item["state"] != "broken")
+            findings.append({**item, "slug": next(slugs, "")})
+    return sorted(findings, key=lambda item: item["state"] != "broken")
 
 
 def proof(backup: Data) -> str:
-    """The state of a backup."""
+    """Return a backup's verification state."""
     return "not proven" if not backup["proof"] else "proven" if backup["proof"]["good"] else "damaged"
 
 
 def tree(environments: Iterable[Data]) -> list[Data]:
-    """Those of a project, each with its ``children``. Of a circle of parents, one is a root."""
-    every = list(environments)
-    left = {item["id"]: item for item in every}
+    """Arrange a project's environments as a tree with ``children``. In a parent cycle, one becomes a root."""
+    items = list(environments)
+    remaining = {item["id"]: item for item in items}
 
-    def grown(item: Data) -> Data:
-        del left[item["id"]]
+    def subtree(item: Data) -> Data:
+        del remaining[item["id"]]
         return {
             **item,
-            "children": [grown(one) for one in every if one["parent"] == item["branch"] and one["id"] in left],
+            "children": [subtree(one) for one in items if one["parent"] == item["branch"] and one["id"] in remaining],
         }
 
-    branches = {item["branch"] for item in every}
-    return [grown(item) for item in sorted(every, key=lambda item: item["parent"] in branches) if item["id"] in left]
+    branches = {item["branch"] for item in items}
+    return [
+        subtree(item) for item in sorted(items, key=lambda item: item["parent"] in branches) if item["id"] in remaining
+    ]
 
 
 def ago(moment: float) -> str:
-    """How long ago, roughly."""
+    """Format a timestamp as an approximate age."""
     minutes = int(time.time() - moment) // 60
     if minutes < 60:
         return f"{minutes} min ago" if minutes > 0 else "just now"
@@ -77,15 +79,14 @@ def ago(moment: float) -> str:
 
 
 def utc(moment: float) -> str:
-    """A moment to the minute."""
     return time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(moment))
 
 
 def capital(text: str) -> str:
-    """With a capital first letter; names in it stay as they are."""
+    """Capitalize the first letter, and leave the rest unchanged."""
     return text[:1].upper() + text[1:]
 
 
 def segment(text: str) -> str:
-    """As one part of a path."""
+    """Quote text as one URL path segment."""
     return quote(text, safe="")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page of a verb: its form, then its plan, then on to its activity."""
+"""Action pages: show the form, then the plan, then redirect to the activity."""
 
 from __future__ import annotations
 
@@ -17,10 +17,11 @@ from trivet.model.action_table import FORMS
 
 
 async def _form(request: Request, values: Data | None = None, refused: Refused | None = None) -> Response:
-    place = await ask(request, "environment", environment=request.path_params["environment"])
-    if (slug := request.path_params["verb"]) not in place["verbs"]:
+    environment = await ask(request, "environment", environment=request.path_params["environment"])
+    if (slug := request.path_params["verb"]) not in environment["verbs"]:
         raise refused or Refused(
-            HTTPStatus.FORBIDDEN, f"as {place['role']}, you cannot do this to {place['branch']} now"
+            HTTPStatus.FORBIDDEN,
+            f"this action is not currently available to the {environment['role']} role on {environment['branch']}",
         )
     plan = refused.plan if refused else None
     if refused and refused.status == HTTPStatus.PRECONDITION_REQUIRED:
@@ -29,8 +30,8 @@ async def _form(request: Request, values: Data | None = None, refused: Refused |
         request,
         "form",
         refused.status if refused else HTTPStatus.OK,
-        place=place,
-        form=FORMS[place["verbs"][slug]],
+        place=environment,
+        form=FORMS[environment["verbs"][slug]],
         values=values or {},
         plan=plan,
         refused=refused,
@@ -42,10 +43,10 @@ async def _sent(request: Request) -> Response:
     values = await fields(request)
     once = values.pop("once", "")
     try:
-        begun = await ask(request, "begin", values=values, once=once, **request.path_params)
+        activity = await ask(request, "begin", values=values, once=once, **request.path_params)
     except Refused as refused:
         return await _form(request, values, refused)
-    return RedirectResponse(f"/activities/{begun['id']}", HTTPStatus.SEE_OTHER)
+    return RedirectResponse(f"/activities/{activity['id']}", HTTPStatus.SEE_OTHER)
 
 
 ROUTES = [

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What every request passes: branch environments run anybody's code below the same domain, and get the cookie sent."""
+"""Host and origin checks for every request.
+
+Branch environments run untrusted code under the same domain, so browsers attach the console's cookie to their requests.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ HEADERS = {
     "Content-Security-Policy": "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
     "Cross-Origin-Opener-Policy": "same-origin",
     "Cross-Origin-Resource-Policy": "same-origin",
-    # With no-referrer, a browser would send its own forms without their origin.
+    # With no-referrer, browsers would omit the origin from the console's own forms.
     "Referrer-Policy": "same-origin",
     "X-Content-Type-Options": "nosniff",
     "Cache-Control": "no-store",
@@ -24,16 +27,16 @@ HEADERS = {
 
 
 class Guard:
-    """Takes requests for the console's own host, and posts of its own pages."""
+    """Middleware that accepts only the console's own host, and form posts only from its own pages."""
 
     def __init__(self, app: ASGIApp, address: str) -> None:
         self._app = app
         self._address = address
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Answer a request."""
+        """Check a request, and add the security headers to its response."""
 
-        async def sent(message: Message) -> None:
+        async def send_with_headers(message: Message) -> None:
             if message["type"] == "http.response.start":
                 headers = MutableHeaders(scope=message)
                 for name, value in HEADERS.items():
@@ -41,15 +44,17 @@ class Guard:
             await send(message)
 
         refused = self._refusal(scope)
-        await (JSONResponse(refused.to_dict(), refused.status) if refused else self._app)(scope, receive, sent)
+        await (JSONResponse(refused.to_dict(), refused.status) if refused else self._app)(
+            scope, receive, send_with_headers
+        )
 
     def _refusal(self, scope: Scope) -> Refused | None:
-        headers, there = Headers(scope=scope), f"open {self._address}"
+        headers, hint = Headers(scope=scope), f"open {self._address}"
         if origin(headers.get("host", "")) != self._address.partition("//")[2]:
-            return Refused(HTTPStatus.MISDIRECTED_REQUEST, "this is not the host of the console", there)
-        # The API takes no cookie, so no page can speak for somebody there.
+            return Refused(HTTPStatus.MISDIRECTED_REQUEST, "the Host header does not match the console's address", hint)
+        # The API ignores cookies, so it is not exposed to cross-site request forgery.
         if scope["method"] in ("GET", "HEAD") or scope["path"].startswith(f"{API}/"):
             return None
         if headers.get("origin") != self._address or headers.get("sec-fetch-site", "same-origin") != "same-origin":
-            return Refused(HTTPStatus.FORBIDDEN, "this was not sent by a page of the console", there)
+            return Refused(HTTPStatus.FORBIDDEN, "the request did not come from a console page", hint)
         return None

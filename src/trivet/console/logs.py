@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The log of an activity: as a file, and followed by server-sent events. The file is the truth; a stream follows it."""
+"""Serve an activity's log file as a download, or follow it as server-sent events."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from trivet.console_backend.wire import Data, Refused
 
 POLL_SECONDS = 0.4
 LIFE_SECONDS = 15.0
-"""The router ends a quiet connection."""
+"""Keep-alive interval, because the router closes idle connections."""
 
 
 async def _piece(request: Request, offset: int) -> Data:
@@ -25,7 +25,7 @@ async def _piece(request: Request, offset: int) -> Data:
 
 
 async def whole(request: Request) -> Response:
-    """All that it has told until now."""
+    """Stream the log as written so far."""
 
     async def text(piece: Data) -> AsyncIterator[str]:
         while piece["lines"]:
@@ -36,12 +36,12 @@ async def whole(request: Request) -> Response:
 
 
 async def followed(request: Request) -> Response:
-    """Events ``lines``, each with the offset after it as its id, and at last ``end``."""
+    """Stream ``lines`` events, each with the next offset as its ID, and a final ``end`` event."""
     offset = number(request.headers.get("last-event-id") or request.query_params.get("offset", "0"), "offset")
 
     async def events(piece: Data) -> AsyncIterator[str]:
-        alive = 0.0
-        # Without an `end`, the reader comes back and is told why.
+        next_keep_alive = 0.0
+        # Without an `end` event the client reconnects, and then receives the error.
         with suppress(Refused):
             while True:
                 if piece["lines"]:
@@ -49,8 +49,8 @@ async def followed(request: Request) -> Response:
                 if not piece["more"]:
                     yield "event: end\ndata: {}\n\n"
                     return
-                if time.monotonic() > alive:
-                    alive = time.monotonic() + LIFE_SECONDS
+                if time.monotonic() > next_keep_alive:
+                    next_keep_alive = time.monotonic() + LIFE_SECONDS
                     yield ": alive\n\n"
                 await asyncio.sleep(POLL_SECONDS / 4 if piece["lines"] else POLL_SECONDS)
                 piece = await _piece(request, piece["next"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The description of the REST API, made of the table of verbs. Pure."""
+"""Generate the OpenAPI description of the REST API from the action table."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from trivet.model.deprecated_commands import current_spelling
 from trivet.version import trivet_version
 
 LONGEST_WAIT_SECONDS = 500
-"""Below the router's patience."""
+"""Must be shorter than the router's timeout."""
 JSON = "application/json"
 _TEXT: Data = {"type": "string"}
 _PARAMETERS: dict[str, Data] = {
-    "environment": {"description": "Its id, its branch, or PROJECT:BRANCH.", "schema": _TEXT},
-    "id": {"description": "Of an activity.", "schema": _TEXT},
+    "environment": {"description": "The environment's ID, its branch, or PROJECT:BRANCH.", "schema": _TEXT},
+    "id": {"description": "The activity's ID.", "schema": _TEXT},
     "wait": {
-        "description": "Seconds to wait for the end of the activity. Look at its state then.",
+        "description": "Seconds to wait for the activity to finish. Check its state in the response.",
         "schema": {"type": "integer", "minimum": 0, "maximum": LONGEST_WAIT_SECONDS},
     },
-    "since": {"description": "How far back; by default 1h.", "schema": {**_TEXT, "enum": list(PERIODS)}},
+    "since": {"description": "The period to cover. Defaults to 1h.", "schema": {**_TEXT, "enum": list(PERIODS)}},
     "route": {"description": "Only this route, with its profile and its slow requests.", "schema": _TEXT},
-    "offset": {"description": "The id of the last event that you got.", "schema": {"type": "integer", "minimum": 0}},
-    "Idempotency-Key": {"description": "The same key gives the same activity, for a day.", "schema": _TEXT},
+    "offset": {"description": "The ID of the last event received.", "schema": {"type": "integer", "minimum": 0}},
+    "Idempotency-Key": {"description": "Repeating a key within a day returns the same activity.", "schema": _TEXT},
 }
 _SCHEMAS = {
     "Object": {"type": "object"},
@@ -38,7 +38,7 @@ _SCHEMAS = {
             **dict.fromkeys(
                 ("id", "kind", "what", "project", "branch", "environment", "by", "token", "verdict"), _TEXT
             ),
-            "state": {**_TEXT, "description": "running or done; anything else is no success."},
+            "state": {**_TEXT, "description": "running or done. Any other value means that it did not succeed."},
             "began": {"type": "number", "description": "Epoch seconds."},
             "ended": {"type": ["number", "null"]},
         },
@@ -57,7 +57,7 @@ _SCHEMAS = {
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """A path that takes GET."""
+    """A GET endpoint."""
 
     path: str
     summary: str
@@ -67,7 +67,7 @@ class Reading:
 
 
 def document(readings: Iterable[Reading]) -> Data:
-    """OpenAPI 3.1."""
+    """Return the OpenAPI 3.1 document."""
     paths = {item.path.replace(":path", ""): {"get": _reading(item)} for item in readings}
     for form in FORMS.values():
         paths[f"/environments/{{environment}}/{form.slug}"] = {"post": _verb(form.slug)}
@@ -94,29 +94,39 @@ def _reading(item: Reading) -> Data:
     return {
         "summary": item.summary,
         "parameters": [*_parameters("path", *re.findall(r"\{(\w+)", item.path)), *_parameters("query", *item.query)],
-        "responses": {"200": _answer(item.summary, item.schema, item.media), "default": _answer("Refused")},
+        "responses": {
+            "200": _answer(item.summary, item.schema, item.media),
+            "default": _answer("The request was rejected"),
+        },
     }
 
 
 def _verb(slug: str) -> Data:
-    """A branch and a cluster may each have a command for it, with the same arguments."""
+    """Describe an action's POST endpoint. Branches and clusters may use different commands with the same arguments."""
     forms = {name: form for name, form in FORMS.items() if form.slug == slug}
     first = next(iter(forms.values()))
     properties = {item.name: _property(item) for item in first.arguments}
     required = [item.name for item in first.arguments if item.required]
-    responses = {"202": _answer("It has begun", "Activity"), "default": _answer("Refused; nothing was touched")}
+    responses = {
+        "202": _answer("The activity has started", "Activity"),
+        "default": _answer("The request was rejected; nothing was changed"),
+    }
     if any(form.planned for form in forms.values()):
-        properties["digest"] = {**_TEXT, "description": "Of the plan, where it changes a cluster."}
-        responses |= {"428": _answer("The plan: ask again with its digest"), "412": _answer("The plan has changed")}
+        properties["digest"] = {**_TEXT, "description": "The plan's digest. Required to change a cluster."}
+        responses |= {
+            "428": _answer("Review the plan, and repeat the request with its digest"),
+            "412": _answer("The plan has changed"),
+        }
     if first.typed:
-        properties["confirm"] = {**_TEXT, "description": "The branch of the environment."}
+        properties["confirm"] = {**_TEXT, "description": "The environment's branch name, as confirmation."}
         required.append("confirm")
     body = {"schema": {"type": "object", "properties": properties, "required": required, "additionalProperties": False}}
     return {
         "operationId": slug,
         "summary": first.title,
         "description": "\n\n".join(
-            f"{form.summary} Runs `trivet {current_spelling(name)}`. Takes the role {VERBS[name].role}, and {form.takes}."
+            f"{form.summary} Runs `trivet {current_spelling(name)}`. "
+            f"Requires the {VERBS[name].role} role, and {form.takes}."
             for name, form in forms.items()
         ),
         "parameters": [
@@ -131,7 +141,7 @@ def _verb(slug: str) -> Data:
 
 def _property(item: Argument) -> Data:
     among = f" One of the environment's choices.{item.among}." if item.among else ""
-    told = {"title": item.label, "description": f"{item.help}{among}".strip()}
+    schema = {"title": item.label, "description": f"{item.help}{among}".strip()}
     if item.flag:
-        return {**told, "type": "boolean"}
-    return {**told, **_TEXT, **({"enum": list(item.choices)} if item.choices else {"maxLength": item.longest})}
+        return {**schema, "type": "boolean"}
+    return {**schema, **_TEXT, **({"enum": list(item.choices)} if item.choices else {"maxLength": item.longest})}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pages that show environments and activities."""
+"""Pages for environments and activities."""
 
 from __future__ import annotations
 
@@ -24,20 +24,20 @@ REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-a
 
 
 async def chosen_cluster(request: Request) -> Data:
-    """All ``clusters``, and as ``place`` the one that the query names; else production."""
+    """Return all ``clusters``, and as ``place`` the one that the query selects, by default production."""
     clusters = [item for item in (await ask(request, "environments"))["environments"] if item["cluster"]]
     clusters.sort(key=lambda item: item["branch"] != "production")
     chosen = request.query_params.get("environment") or clusters[0]["id"]
-    found = await ask(request, "environment", environment=chosen)
-    if not found["cluster"]:
-        raise Refused(HTTPStatus.NOT_FOUND, f"{found['branch']} is no cluster")
-    return {"clusters": clusters, "place": found}
+    environment = await ask(request, "environment", environment=chosen)
+    if not environment["cluster"]:
+        raise Refused(HTTPStatus.NOT_FOUND, f"{environment['branch']} is not a cluster")
+    return {"clusters": clusters, "place": environment}
 
 
 async def _of_cluster(name: str, request: Request) -> Response:
     chosen, question = await chosen_cluster(request), {"changes": "activities", "health": "glance"}.get(name)
-    own = await ask(request, question, environment=chosen["place"]["id"]) if question else {}
-    return await page(request, name, **chosen, **own)
+    values = await ask(request, question, environment=chosen["place"]["id"]) if question else {}
+    return await page(request, name, **chosen, **values)
 
 
 async def _environments(request: Request) -> Response:
@@ -45,8 +45,10 @@ async def _environments(request: Request) -> Response:
 
 
 async def _environment(request: Request) -> Response:
-    found = await ask(request, "environment", **request.path_params)
-    return await page(request, "environment", place=found, **await ask(request, "activities", **request.path_params))
+    environment = await ask(request, "environment", **request.path_params)
+    return await page(
+        request, "environment", place=environment, **await ask(request, "activities", **request.path_params)
+    )
 
 
 async def _activities(request: Request) -> Response:
@@ -54,26 +56,30 @@ async def _activities(request: Request) -> Response:
 
 
 async def _activity(request: Request) -> Response:
-    found = await ask(request, "activity", **request.path_params)
+    activity = await ask(request, "activity", **request.path_params)
     journal = await ask(request, "journal", **request.path_params)
     change = read_change(journal["lines"])
     chart = Markup(render_chart(change, time.time() if journal["running"] else None)) if change.attempts else ""
-    # A page that refreshes itself keeps its log, which has a stream of its own.
+    # A refresh omits the log, which has its own event stream.
     log = None if "hx-request" in request.headers else await ask(request, "log", offset=TAIL, **request.path_params)
-    there = any(item["id"] == found["environment"] for item in (await ask(request, "environments"))["environments"])
-    profiled = await _profiled(request) if (found["kind"], found["state"]) == ("profile", "done") else ""
-    return await page(request, "activity", activity=found, chart=chart, log=log, there=there, profiled=profiled)
+    environment_exists = any(
+        item["id"] == activity["environment"] for item in (await ask(request, "environments"))["environments"]
+    )
+    request_id = await _profiled(request) if (activity["kind"], activity["state"]) == ("profile", "done") else ""
+    return await page(
+        request, "activity", activity=activity, chart=chart, log=log, there=environment_exists, profiled=request_id
+    )
 
 
 async def _profiled(request: Request) -> str:
-    """The id of the request that ``trivet debug profile`` has made; its last line names it."""
+    """Return the ID of the request that ``trivet debug profile`` sent, from the last line of its log."""
     lines = (await ask(request, "log", offset=TAIL, **request.path_params))["lines"]
     return "".join(re.findall(r"trivet debug trace \S+ ([0-9a-f]{32})\b", "\n".join(lines))[-1:])
 
 
 async def _report(request: Request) -> Response:
     if not (lines := (await ask(request, "journal", **request.path_params))["lines"]):
-        raise Refused(HTTPStatus.NOT_FOUND, "there is no journal of this activity yet", "load the page again")
+        raise Refused(HTTPStatus.NOT_FOUND, "this activity has no journal yet", "reload the page")
     return HTMLResponse(render(read_change(lines), None), headers={"Content-Security-Policy": REPORT_POLICY})
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pages that tell how fast a cluster is, and why."""
+"""Pages for a cluster's metrics, routes and request traces."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ async def _performance(request: Request) -> Response:
 
 async def _request(request: Request) -> Response:
     chosen = await chosen_cluster(request)
-    asked = request.query_params.get("id", "").strip()
-    found = await ask(request, "request", environment=chosen["place"]["id"], id=asked)
-    return await page(request, "request", **chosen, found=found)
+    request_id = request.query_params.get("id", "").strip()
+    trace = await ask(request, "request", environment=chosen["place"]["id"], id=request_id)
+    return await page(request, "request", **chosen, found=trace)
 
 
 ROUTES = [Route("/performance", _performance), Route("/performance/request", _request)]

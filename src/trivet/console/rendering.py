@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes pages of templates, in which all text is escaped; and has the files that they load."""
+"""Render the auto-escaped templates, and serve static files."""
 
 from __future__ import annotations
 
@@ -26,6 +26,7 @@ from trivet.metrics import formatting as figures
 from trivet.metrics import plot
 from trivet.metrics.flame import flame_graph
 from trivet.model.action_table import FORMS
+from trivet.model.labels import label
 from trivet.model.roles import ROLES
 
 _TYPES = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
@@ -33,10 +34,10 @@ _TYPES = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 
 @cache
 def _files() -> Mapping[str, bytes]:
-    own = {
+    files = {
         path.name: path.read_bytes() for path in Path(__file__).with_name("static").iterdir() if path.suffix in _TYPES
     }
-    return {**own, "report.css": styles().encode()}
+    return {**files, "report.css": styles().encode()}
 
 
 @cache
@@ -45,7 +46,7 @@ def _address_of(name: str) -> str:
 
 
 async def static(request: Request) -> Response:
-    """A file. Its address changes with its content, so browsers keep it."""
+    """Serve a static file. Its URL includes a content hash, so browsers can cache it indefinitely."""
     if (name := request.path_params["name"]) not in _files():
         raise HTTPException(HTTPStatus.NOT_FOUND)
     return Response(
@@ -55,8 +56,8 @@ async def static(request: Request) -> Response:
 
 @cache
 def templates() -> Environment:
-    """All of them, compiled. A new version of Trivet may take their files away."""
-    made = Environment(
+    """Compile all templates up front, because a Trivet upgrade may remove their files."""
+    environment = Environment(
         loader=PackageLoader("trivet.console"),
         autoescape=True,
         undefined=StrictUndefined,
@@ -64,26 +65,27 @@ def templates() -> Environment:
         lstrip_blocks=True,
         auto_reload=False,
     )
-    of_states = (formatting.tone, formatting.sentence, formatting.problems, formatting.proof, formatting.tree)
-    of_texts = (formatting.ago, formatting.utc, formatting.capital, formatting.segment, duration)
-    made.filters.update({function.__name__: function for function in (*of_states, *of_texts)})
-    of_figures = (figures.amount, figures.period, figures.route_cells, figures.statement_told, plot.plot)
-    made.filters.update({function.__name__: function for function in of_figures})
-    made.filters["flame"] = lambda stacks, width: Markup(flame_graph(stacks, width))
-    made.globals.update(PLOT=plot, ROUTE_COLUMNS=figures.ROUTE_COLUMNS)
-    made.globals.update(static=_address_of, FORMS=FORMS, ROLES=ROLES, TAIL_LINES=TAIL_LINES)
-    for name in made.list_templates():
-        made.get_template(name)
-    return made
+    state_filters = (formatting.tone, formatting.sentence, formatting.problems, formatting.proof, formatting.tree)
+    text_filters = (formatting.ago, formatting.utc, formatting.capital, formatting.segment, duration)
+    environment.filters.update({function.__name__: function for function in (*state_filters, *text_filters)})
+    metric_filters = (figures.amount, figures.period, figures.route_cells, figures.statement_told, plot.plot)
+    environment.filters.update({function.__name__: function for function in metric_filters})
+    environment.filters["label"] = label
+    environment.filters["flame"] = lambda stacks, width: Markup(flame_graph(stacks, width))
+    environment.globals.update(PLOT=plot, ROUTE_COLUMNS=figures.ROUTE_COLUMNS)
+    environment.globals.update(static=_address_of, FORMS=FORMS, ROLES=ROLES, TAIL_LINES=TAIL_LINES)
+    for name in environment.list_templates():
+        environment.get_template(name)
+    return environment
 
 
 def bare(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: Any) -> Response:
-    """A page that asks the desk nothing."""
+    """Render a page without calling the backend."""
     template = templates().get_template(f"{name}.html.j2")
     return HTMLResponse(template.render(values, url=request.url, on_grid=on_grid(request)), status)
 
 
 async def page(request: Request, name: str, status: int = HTTPStatus.OK, /, **values: Any) -> Response:
-    """A page in its frame: who is signed in, what runs now, and what waits for them."""
-    who, recent, waiting = await asyncio.gather(*(ask(request, one) for one in ("who", "activities", "approvals")))
+    """Render a page with the shared layout: the current user, running activities and pending approvals."""
+    who, recent, waiting = await asyncio.gather(*(ask(request, query) for query in ("who", "activities", "approvals")))
     return bare(request, name, status, who=who, recent=recent["activities"], **waiting, **values)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The REST API: the desk's answers as JSON, for a token."""
+"""The REST API, which returns the backend's responses as JSON to callers with a token."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ async def _activities(request: Request) -> Response:
 
 
 async def _metrics(request: Request) -> Response:
-    asked = {"since": request.query_params.get("since", "1h"), "route": request.query_params.get("route", "")}
-    return JSONResponse(await ask(request, "metrics", **request.path_params, **asked))
+    query = {"since": request.query_params.get("since", "1h"), "route": request.query_params.get("route", "")}
+    return JSONResponse(await ask(request, "metrics", **request.path_params, **query))
 
 
 def _deadline(request: Request) -> float:
@@ -55,9 +55,11 @@ async def _activity(request: Request) -> Response:
 
 async def _begin(request: Request) -> Response:
     deadline, once = _deadline(request), request.headers.get("idempotency-key", "")
-    begun = await ask(request, "begin", values=await fields(request), once=once, **request.path_params)
+    activity = await ask(request, "begin", values=await fields(request), once=once, **request.path_params)
     return JSONResponse(
-        await _waited(request, begun, deadline), HTTPStatus.ACCEPTED, {"Location": f"{API}/activities/{begun['id']}"}
+        await _waited(request, activity, deadline),
+        HTTPStatus.ACCEPTED,
+        {"Location": f"{API}/activities/{activity['id']}"},
     )
 
 
@@ -66,19 +68,21 @@ async def _openapi(request: Request) -> Response:
 
 
 READINGS: dict[Reading, Callable[[Request], Awaitable[Response]]] = {
-    Reading("/token", "Whose token this is, its roles and its end"): partial(_passed, "who"),
-    Reading("/audit", "Who did what, or was refused"): partial(_passed, "audit"),
-    Reading("/environments", "Clusters and branch environments"): partial(_passed, "environments"),
-    Reading("/environments/{environment:path}", "One with its status, backups, variables and verbs"): partial(
-        _passed, "environment"
-    ),
+    Reading("/token", "Show the token's owner, roles and expiry"): partial(_passed, "who"),
+    Reading("/audit", "List audit log entries"): partial(_passed, "audit"),
+    Reading("/environments", "List clusters and branch environments"): partial(_passed, "environments"),
     Reading(
-        "/metrics/{environment}", "Charts, routes, statements and errors of a cluster", ("since", "route")
+        "/environments/{environment:path}", "Show an environment's status, backups, variables and actions"
+    ): partial(_passed, "environment"),
+    Reading(
+        "/metrics/{environment}", "Show a cluster's charts, routes, statements and errors", ("since", "route")
     ): _metrics,
-    Reading("/activities", "The last activities", ("environment",)): _activities,
-    Reading("/activities/{id}", "One activity", ("wait",), schema="Activity"): _activity,
-    Reading("/activities/{id}/log", "Its log until now", media="text/plain"): logs.whole,
-    Reading("/activities/{id}/events", "Its log, followed to its end", ("offset",), "text/event-stream"): logs.followed,
+    Reading("/activities", "List recent activities", ("environment",)): _activities,
+    Reading("/activities/{id}", "Show an activity", ("wait",), schema="Activity"): _activity,
+    Reading("/activities/{id}/log", "Download an activity's log", media="text/plain"): logs.whole,
+    Reading(
+        "/activities/{id}/events", "Follow an activity's log until it ends", ("offset",), "text/event-stream"
+    ): logs.followed,
 }
 ROUTES = [
     *(Route(f"{API}{reading.path}", answer) for reading, answer in READINGS.items()),

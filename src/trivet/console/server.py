@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The web server, on this machine itself. A service of the grid machine runs it with PORT ADDRESS SOCKET."""
+"""The web server, which listens on loopback. The grid machine's service runs it with PORT ADDRESS SOCKET."""
 
 from __future__ import annotations
 
@@ -23,37 +23,28 @@ from trivet.errors import InputError
 
 MOST_CONNECTIONS = 400
 ENDING_SECONDS = 2
-"""A log that is followed would hold up the end for ever."""
+"""Shutdown timeout. An open log stream would otherwise block the shutdown forever."""
 
 
 def listening(port: int) -> socket.socket:
-    """A port of this machine itself.
-
-    Raises:
-        InputError: it is taken.
-    """
+    """Listen on a loopback port, or raise ``InputError`` if it is unavailable."""
     try:
         listener = socket.create_server(("127.0.0.1", port))
     except OSError as error:
-        raise InputError(f"port {port} cannot be used: {error.strerror}", "choose another one by --port") from error
-    # Else the body of an answer waits 40 ms behind its head.
+        raise InputError(f"cannot listen on port {port}: {error.strerror}", "choose another with --port") from error
+    # Otherwise a response's body is sent 40 ms after its headers.
     listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return listener
 
 
 def serve(listener: socket.socket, address: str, desk: Path) -> None:
-    """Serve until SIGINT or SIGTERM.
-
-    Args:
-        address: of the console, as a browser has it.
-        desk: its socket.
-    """
+    """Serve the console at the URL ``address`` until SIGINT or SIGTERM."""
     routes = [*pages.ROUTES, *performance.ROUTES, *forms.ROUTES, *access.ROUTES, *rest.ROUTES]
     routes.append(Route("/static/{name}", rendering.static))
     app = Starlette(routes=routes, exception_handlers={Refused: _refused, HTTPException: _refused})
     app.state.address, app.state.socket = address, desk
     rendering.templates()
-    # No log of requests: that of a link has its secret.
+    # The access log is disabled, because sign-in links contain a secret.
     settings = uvicorn.Config(
         Guard(app, address),
         log_level="warning",
@@ -70,10 +61,12 @@ def serve(listener: socket.socket, address: str, desk: Path) -> None:
 async def _refused(request: Request, error: Exception) -> Response:
     refused = Refused(error.status_code, error.detail.lower()) if isinstance(error, HTTPException) else error
     assert isinstance(refused, Refused)
-    unknown = refused.status == HTTPStatus.UNAUTHORIZED
+    is_unauthorized = refused.status == HTTPStatus.UNAUTHORIZED
     if is_api(request):
-        return JSONResponse(refused.to_dict(), refused.status, {"WWW-Authenticate": "Bearer"} if unknown else None)
-    if unknown:
+        return JSONResponse(
+            refused.to_dict(), refused.status, {"WWW-Authenticate": "Bearer"} if is_unauthorized else None
+        )
+    if is_unauthorized:
         return await access.welcome(request, refused.status, refused if request.method == "POST" else None)
     return rendering.bare(request, "refused", refused.status, refused=refused)
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Keeps the live parts of a page current. Without it, a reload does. */
+/* Refreshes the live parts of a page. Without JavaScript, users reload the page instead. */
 const parts = document.querySelectorAll("[hx-swap-oob]");
 const shown = new Map([...parts].map((part) => [part.id, part.innerHTML]));
 
-// What has not changed stays, and so does what somebody has selected.
+// Skip parts that are unchanged or that contain the user's selection.
 document.addEventListener("htmx:oobBeforeSwap", ({ detail }) => {
   const fresh = detail.fragment.firstElementChild.innerHTML;
   const selected = !getSelection().isCollapsed && getSelection().containsNode(detail.target, true);
@@ -18,6 +18,6 @@ document.addEventListener("htmx:afterRequest", ({ detail }) => {
   document.getElementById("stale").hidden = Boolean(detail.successful);
 });
 
-// A plan asks the nodes, which takes a while.
+// Show a spinner, because planning queries the nodes and takes a while.
 document.addEventListener("submit", (event) => event.defaultPrevented || event.submitter?.classList.add("waits"));
 addEventListener("pageshow", () => document.querySelector(".waits")?.classList.remove("waits"));

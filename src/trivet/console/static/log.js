@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Follows a log. Lines are only appended, so a selection stays; the oldest go, so the page stays quick. */
+/* Follows a log. Appending lines preserves the selection, and dropping the oldest keeps the page fast. */
 const log = document.getElementById("log");
-const most = Number(log.dataset.most);
+const maxLines = Number(log.dataset.most);
 let offset = log.dataset.offset;
 let count = Number(log.firstElementChild.dataset.lines);
 
 function append(lines) {
   const follows = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
   for (let begin = 0; begin < lines.length; begin += 100) {
-    const some = lines.slice(begin, begin + 100);
+    const batch = lines.slice(begin, begin + 100);
     const block = document.createElement("span");
-    block.textContent = some.join("\n") + "\n";
-    block.dataset.lines = some.length;
+    block.textContent = batch.join("\n") + "\n";
+    block.dataset.lines = batch.length;
     log.append(block);
   }
   count += lines.length;
-  while (count - log.firstElementChild.dataset.lines >= most) {
+  while (count - log.firstElementChild.dataset.lines >= maxLines) {
     count -= log.firstElementChild.dataset.lines;
     log.firstElementChild.remove();
     document.getElementById("cut").hidden = false;
@@ -34,7 +34,7 @@ function follow() {
     delete log.dataset.more;
     htmx.trigger("#refresh", "now");
   });
-  // A browser gives up for good when the router answers in the place of a console that restarts.
+  // Reconnect manually: browsers stop retrying if the router returns an error while the console restarts.
   events.addEventListener("error", () => {
     events.close();
     setTimeout(follow, 1000);
