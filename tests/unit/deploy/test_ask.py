@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether requests wait for a deploy hook."""
+"""Deciding whether requests are held during the deploy hook."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ DATABASE, SETTINGS = "php bin/magento setup:db:status", "php bin/magento app:con
 
 
 class Asked:
-    """Nodes that answer each question with an exit code: the release that serves with those of ``serving``."""
+    """Nodes that return an exit code for each check. The active release returns ``serving``."""
 
     def __init__(self, codes: Mapping[str, int], changed: Sequence[str] = (), serving: int = 0) -> None:
         self._codes = codes
@@ -45,48 +45,50 @@ class Asked:
 
 def ask(codes: Mapping[str, int], hold: str = "auto", before: str | None = "shop-1", **said: Any) -> tuple[bool, str]:
     nodes = Asked(codes, **said)
-    return DeploySteps(environment(), cast(Nodes, nodes), "me", lambda _node, _text: None).ask("shop-2", hold, before)[
-        :2
-    ]
+    return DeploySteps(environment(), cast(Nodes, nodes), "me", lambda _node, _text: None).check_migrations(
+        "shop-2", hold, before
+    )[:2]
 
 
-def test_a_release_that_needs_no_change_does_not_wait() -> None:
+def test_no_hold_without_changes() -> None:
     assert ask({**MAGENTO, SETTINGS: 0})[0] is False
     assert ask({**MAGENTO, DATABASE: 0, SETTINGS: 0}, changed=["Shop_New"])[0] is False
 
 
-def test_a_database_that_is_never_as_declared_does_not_make_anybody_wait() -> None:
+def test_no_hold_if_db_status_always_differs_but_the_schema_is_unchanged() -> None:
     assert ask({**MAGENTO, DATABASE: 2, SETTINGS: 0})[0] is False
 
 
-def test_what_the_serving_release_is_told_as_well_is_not_the_new_one_s() -> None:
+def test_no_hold_if_the_active_release_reports_the_same_settings_change() -> None:
     assert ask({**MAGENTO, SETTINGS: 2}, serving=2)[0] is False
     assert ask({**MAGENTO, SETTINGS: 2}, serving=0)[0] is True
 
 
-def test_a_release_that_changes_the_database_waits_and_says_for_what() -> None:
+def test_holds_for_database_changes_and_names_the_modules() -> None:
     modules = [f"Shop_Module{number}" for number in range(7)]
     is_held, why = ask({**MAGENTO, DATABASE: 2}, changed=modules)
     assert is_held
     assert why == f"the database changes for {', '.join(modules[:5])} and 2 more"
 
 
-def test_an_answer_that_is_none_halts_the_deploy() -> None:
-    with pytest.raises(ChangeHalted, match="status code 1"):
+def test_unexpected_exit_code_halts_the_deploy() -> None:
+    with pytest.raises(ChangeHalted, match="exited with code 1"):
         ask({**MAGENTO, DATABASE: 1}, changed=["Shop_New"])
 
 
-def test_a_first_release_is_not_asked() -> None:
-    assert ask(MAGENTO, before=None) == (True, "it is the first release here")
+def test_first_release_is_not_checked() -> None:
+    assert ask(MAGENTO, before=None) == (True, "this is the first release")
 
 
-def test_what_the_project_says_is_not_asked() -> None:
+def test_explicit_hold_setting_skips_the_check() -> None:
     assert ask({}, hold="never")[0] is False
     assert ask({}, hold="always")[0] is True
     assert ask({"bin/ask": 2}, hold="bin/ask", before=None)[0] is True
 
 
-def test_magento_is_asked_with_the_modules_of_the_new_release() -> None:
+def test_checks_magento_with_the_new_releases_modules() -> None:
     nodes = Asked({**MAGENTO, DATABASE: 0, SETTINGS: 0})
-    DeploySteps(environment(), cast(Nodes, nodes), "me", lambda _node, _text: None).ask("shop-2", "auto", "shop-1")
+    DeploySteps(environment(), cast(Nodes, nodes), "me", lambda _node, _text: None).check_migrations(
+        "shop-2", "auto", "shop-1"
+    )
     assert all(list(command[6:8]) == ["--built", "app/etc/config.php"] for command in nodes.commands)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the applications of a project run with when they go live together."""
+"""The configuration of a project's applications when they are deployed together."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ def relationships(variables: Mapping[str, str]) -> dict[str, Any]:
     return found
 
 
-def test_each_application_has_its_own(together: Composed) -> None:
+def test_each_application_has_its_own_instance(together: Composed) -> None:
     shop, api = together.instance.together
     assert (shop.application, api.application) == ("shop", "api")
     assert shop.address != api.address and shop.name != api.name and shop.release != api.release
@@ -97,13 +97,13 @@ def test_each_application_has_its_own(together: Composed) -> None:
     assert "pm = ondemand" in api.files["php-fpm.conf"] and "pm = " not in shop.files["php-fpm.conf"]
 
 
-def test_an_application_finds_the_other_one(together: Composed) -> None:
+def test_application_can_reach_the_other_one(together: Composed) -> None:
     shop, api = together.instance.together
     found = relationships(shop.environment)["prices"][0]
     assert (found["host"], found["scheme"], found["service"]) == (api.address, "http", "api")
 
 
-def test_hosts_and_paths_lead_to_the_application_of_their_route(together: Composed) -> None:
+def test_routes_lead_to_their_application(together: Composed) -> None:
     sites = together.instance.sites
     assert set(sites) == {DOMAIN, f"api.{DOMAIN}"}
     own = sites[DOMAIN]
@@ -111,7 +111,7 @@ def test_hosts_and_paths_lead_to_the_application_of_their_route(together: Compos
     assert "http://trivet_shop;" not in sites[f"api.{DOMAIN}"]
 
 
-def test_a_change_of_one_makes_another_instance_of_all(together: Composed, tmp_path: Path) -> None:
+def test_changing_one_application_creates_a_new_main_instance(together: Composed, tmp_path: Path) -> None:
     (tmp_path / "api/.magento.app.yaml").write_text(API.replace("tick.php", "tock.php"), encoding="utf-8")
     project = check(tmp_path, environment="test", domains=[DOMAIN])
     applications = {item.name: item for item in project.applications}
@@ -121,7 +121,7 @@ def test_a_change_of_one_makes_another_instance_of_all(together: Composed, tmp_p
     assert other.instance.beside[0].name != together.instance.beside[0].name
 
 
-def test_hooks_know_a_lasting_secret_and_the_mail_server(together: Composed, tmp_path: Path) -> None:
+def test_hooks_get_a_stable_secret_and_the_mail_server(together: Composed, tmp_path: Path) -> None:
     project = check(tmp_path, environment="test", domains=[DOMAIN])
     here = environment()
 
@@ -136,7 +136,7 @@ def test_hooks_know_a_lasting_secret_and_the_mail_server(together: Composed, tmp
     assert given(trivet_secrets={"application_key": "z", "redis_password": "y"})["PLATFORM_PROJECT_ENTROPY"] != entropy
 
 
-def test_only_behind_the_cache_a_magento_is_told_to_purge(together: Composed, tmp_path: Path) -> None:
+def test_magento_purges_only_when_the_cache_is_enabled(together: Composed, tmp_path: Path) -> None:
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/magento").touch()
     project = check(tmp_path, environment="test", domains=[DOMAIN])
@@ -162,7 +162,7 @@ def test_only_behind_the_cache_a_magento_is_told_to_purge(together: Composed, tm
             composed(True, {f"env:{name}": value})
 
 
-def test_a_magento_alone_finds_its_variables_in_env(together: Composed, tmp_path: Path) -> None:
+def test_only_magento_gets_its_variables_in_env(together: Composed, tmp_path: Path) -> None:
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/magento").touch()
     project = check(tmp_path, environment="test", domains=[DOMAIN])

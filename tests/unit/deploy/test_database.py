@@ -15,25 +15,25 @@ def service(**configuration: object) -> Service:
     return Service("mysql", "mysql", "10.11", 2048, ("mysql",), dict(configuration), 1)
 
 
-def test_the_first_database_has_the_application_s_name() -> None:
+def test_first_database_is_named_after_the_application() -> None:
     assert database_name("shop", "mysql", "main") == "shop"
     assert database_name("shop", "mysql", "quote") == "shop_quote"
     assert database_name("my-shop", "reports", "main") == "my_shop_reports"
 
 
-def test_a_name_that_mariadb_cannot_have_is_refused() -> None:
+def test_rejects_a_name_that_is_invalid_in_mariadb() -> None:
     with pytest.raises(InputError, match="too long"):
         database_name("shop", "mysql", "x" * 64)
 
 
-def test_passwords_follow_from_the_key_and_the_account_alone() -> None:
+def test_passwords_depend_only_on_key_and_account() -> None:
     one = password("key", "shop", "mysql", "admin")
     assert one == password("key", "shop", "mysql", "admin")
     assert len({one, password("key", "shop", "mysql", "reader"), password("other", "shop", "mysql", "admin")}) == 3
     assert len(one) >= 40 and "'" not in one
 
 
-def test_rights_are_those_of_the_endpoint() -> None:
+def test_privileges_match_the_endpoint() -> None:
     given = service(
         schemas=["main", "quote"],
         endpoints={"reader": {"default_schema": "main", "privileges": {"main": "ro", "quote": "rw"}}},
@@ -43,7 +43,7 @@ def test_rights_are_those_of_the_endpoint() -> None:
     assert rights_of(service(), "mysql") == {"main": "admin"}
 
 
-def test_what_an_account_may_do_is_given_before_anything_is_taken() -> None:
+def test_grants_before_revoking() -> None:
     rights = {"shop": "ro", "shop_quote": "rw", "shop_main": "admin"}
     script = accounts_script([Account(user_name("shop", "mysql", "reader"), "secret", rights)])
     lines = [line.strip() for line in script.splitlines()]
@@ -58,8 +58,8 @@ def test_what_an_account_may_do_is_given_before_anything_is_taken() -> None:
     assert "REVOKE ALL PRIVILEGES ON `shop" not in script
 
 
-def test_what_is_there_already_is_only_looked_at() -> None:
-    """A statement that changes nothing is replicated all the same, and fails commits of customers."""
+def test_existing_objects_cause_no_writes() -> None:
+    """Even a no-op statement is replicated, and aborts concurrent commits."""
     rights = {"shop": "admin", "shop_quote": "rw"}
     script = accounts_script([Account("app_shop_mysql_mysql", "secret", rights)])
     pieces = [piece.strip() for piece in script.split("//") if piece.strip()]

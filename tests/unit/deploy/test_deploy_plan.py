@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is left of a deploy that was broken off, and whether it may be undone."""
+"""The remaining steps of an interrupted deploy, and whether it can be undone."""
 
 from __future__ import annotations
 
@@ -40,11 +40,11 @@ PLAN = DeployPlan(
 REACHED = st.tuples(st.sampled_from(DEPLOY_STEPS), st.booleans()).filter(
     lambda reached: reached[1] or reached[0] not in (DeployStep.HOLD, DeployStep.RELEASE)
 )
-"""A step, and whether requests were to wait: without that two steps are never begun."""
+"""A step and whether requests are held. Without a hold, two of the steps never start."""
 
 
 def lines_until(step: DeployStep, held: bool, *, ended: bool) -> list[dict[str, Any]]:
-    """A journal whose runner died in a step, or just after it."""
+    """Return the journal of a runner that died during a step or just after it."""
     lines: list[dict[str, Any]] = [{"kind": "plan"}]
     for each in DEPLOY_STEPS:
         if each in (DeployStep.HOLD, DeployStep.RELEASE) and not held:
@@ -60,30 +60,30 @@ def lines_until(step: DeployStep, held: bool, *, ended: bool) -> list[dict[str, 
     return lines
 
 
-def test_a_plan_survives_its_journal() -> None:
+def test_plan_round_trips_through_the_journal() -> None:
     assert DeployPlan.from_dict(PLAN.to_dict()) == PLAN
 
 
 @given(REACHED, st.booleans())
-def test_whoever_goes_on_does_every_step_that_is_left(reached: tuple[DeployStep, bool], ended: bool) -> None:
+def test_resume_runs_every_remaining_step(reached: tuple[DeployStep, bool], ended: bool) -> None:
     step, held = reached
     standing = DeployProgress.of(lines_until(step, held, ended=ended))
     left = standing.remaining(DEPLOY_STEPS)
     assert set(DEPLOY_STEPS) - standing.ended <= set(left) | {DeployStep.HOLD, DeployStep.RELEASE}
-    # Requests that were let go when the runner died wait again before the schema or the switch is touched.
+    # The hold ends when the runner dies, so it is repeated before any schema change or switch.
     if held and DEPLOY_STEPS.index(DeployStep.HOLD) < DEPLOY_STEPS.index(step) < DEPLOY_STEPS.index(DeployStep.RELEASE):
         assert left[0] is DeployStep.HOLD
     assert left.count(DeployStep.HOLD) <= 1
 
 
 @given(REACHED, st.booleans())
-def test_it_may_be_undone_until_a_node_may_have_taken_it(reached: tuple[DeployStep, bool], ended: bool) -> None:
+def test_can_be_undone_until_the_record_step(reached: tuple[DeployStep, bool], ended: bool) -> None:
     step, held = reached
     standing = DeployProgress.of(lines_until(step, held, ended=ended))
     assert standing.may_be_undone == (DEPLOY_STEPS.index(step) < DEPLOY_STEPS.index(DeployStep.RECORD))
 
 
-def test_a_rollback_asks_nothing_and_runs_no_hook() -> None:
+def test_rollback_has_no_migration_check_or_hook() -> None:
     assert not {DeployStep.HOOK, DeployStep.ASK, DeployStep.HOLD, DeployStep.POST_DEPLOY, DeployStep.SHIP} & set(
         ROLLBACK_STEPS
     )
@@ -91,36 +91,36 @@ def test_a_rollback_asks_nothing_and_runs_no_hook() -> None:
     assert tuple(step for step in DEPLOY_STEPS if step in ROLLBACK_STEPS) == ROLLBACK_STEPS
 
 
-def test_another_change_that_is_not_over_refuses() -> None:
+def test_unfinished_change_refuses_a_deploy() -> None:
     done = {"state": "done", "change": {"summary": "restart"}, "owner": "anna"}
     halted = {"state": "halted", "change": {"summary": "resize to size 12", "kind": "resize"}, "owner": "anna"}
     assert other_change("production", [done]) == ()
     (refusal,) = other_change("production", [halted, done])
-    assert "resize to size 12 by anna is not over" in refusal.reason
+    assert "resize to size 12 by anna is unfinished" in refusal.reason
     assert refusal.next_command == "trivet rollout status production"
     deploy = {"state": "running", "change": PLAN.to_dict()["change"], "owner": "anna"}
     assert other_change("production", [deploy])[0].next_command == "trivet deploy production --resume"
 
 
-def test_kinds_of_change_are_told_apart() -> None:
+def test_distinguishes_kinds_of_change() -> None:
     assert {DEPLOY, ROLLBACK} == {"deploy", "rollback"}
     assert PLAN.purpose == "deploy of shop-0123456789ab"
 
 
-def test_a_release_that_would_not_find_its_data_is_refused() -> None:
+def test_refuses_a_release_that_would_orphan_data() -> None:
     serving = Data("shop", frozenset({"shop", "shop_extra"}), frozenset({"/srv/shared/files/var"}))
     more = Data("shop", serving.databases | {"shop_more"}, serving.mounts | {"/srv/shared/media"})
     assert left_behind("production", serving, serving) == left_behind("production", serving, more) == ()
     (refusal,) = left_behind("production", serving, Data("store", frozenset({"store"}), serving.mounts))
-    assert "application shop is called store now" in refusal.reason
+    assert "application shop was renamed to store" in refusal.reason
     assert refusal.reason.endswith("database shop, database shop_extra")
     (refusal,) = left_behind("production", serving, Data("shop", serving.databases, frozenset({"/srv/shared/other"})))
-    assert "names have changed" in refusal.reason and "folder /srv/shared/files/var" in refusal.reason
-    assert refusal.next_command == "give back the name, or: trivet deploy production DIR --leave-data"
+    assert "names have changed" in refusal.reason and "directory /srv/shared/files/var" in refusal.reason
+    assert refusal.next_command == "restore the old name, or run: trivet deploy production DIR --leave-data"
 
 
-def test_a_node_of_an_earlier_trivet_is_converged_first() -> None:
-    """Its agent would not know a step in the middle of the deploy."""
+def test_outdated_agent_requires_a_converge() -> None:
+    """An old agent would fail on an unknown step in the middle of the deploy."""
     listed = {"prod-1": {"steps": STEPS}, "prod-2": {"releases": []}}
     (refusal,) = earlier_agents("production", listed)
     assert refusal.reason.startswith("prod-2: ")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A runner is killed in any step of a deploy, any number of times: who goes on comes to the same end."""
+"""A deploy reaches the same final state however often, and in whichever step, its runner is killed."""
 
 from __future__ import annotations
 
@@ -22,14 +22,15 @@ from trivet.changes.run.lease import HeldLease
 from trivet.changes.run.steps import StepContext
 from trivet.changes.run.stop import StopRequest
 from trivet.errors import ChangeHalted, ChangeStopped
+from trivet.model.labels import label
 
 
 class Killed(BaseException):
-    """kill -9: nothing of the program runs after it."""
+    """Simulates SIGKILL of the runner."""
 
 
 class World:
-    """What the nodes have, as the steps change it."""
+    """The state of the nodes, as changed by the steps."""
 
     def __init__(self, hold: bool) -> None:
         self.asks_for_hold = hold
@@ -46,7 +47,7 @@ class World:
         return lambda *_args, **_options: self._do(name)
 
     def hook(self, _instance: str, hook: str, _node: str) -> float:
-        """The deploy hook changes the schema, the other does not."""
+        """Only the deploy hook changes the schema."""
         if hook == "deploy":
             self.hooked_while_held.append(self.held)
         self._do(f"{hook} hook")
@@ -58,7 +59,7 @@ class World:
             return []
         if name == "prepare":
             self.prepared = True
-        elif name == "ask":
+        elif name == "check_migrations":
             return Decision(self.asks_for_hold, "so it is", static=True, extends="extend" not in self.done)
         elif name == "extend":
             assert not self.crons and "deploy hook" not in self.done
@@ -68,9 +69,9 @@ class World:
             return 0
         elif name == "release":
             self.held = False
-        elif name == "rest":
+        elif name == "stop_workers":
             self.crons = False
-        elif name == "work":
+        elif name == "start_workers":
             self.crons = True
         elif name == "record":
             self.recorded = PLAN.instance
@@ -84,12 +85,12 @@ class World:
         return {}
 
     def expire(self) -> None:
-        """The agents end a hold that nobody renews."""
+        """Expire the hold, as the agents do when it is not renewed."""
         self.held = False
 
 
 class Lines:
-    """A journal in memory; writing the line of a step may be the last thing that its runner does."""
+    """An in-memory journal that can kill the runner right after a step's line is written."""
 
     def __init__(self) -> None:
         self.lines: list[dict[str, Any]] = [{"kind": "plan"}]
@@ -105,11 +106,11 @@ class Lines:
 
 class Held:
     def check(self) -> None:
-        """It is ours."""
+        """Never fail."""
 
 
 def run(world: World, journal: Lines, stop: StopRequest | None = None) -> DeployRun:
-    """One runner: begins, or goes on from the journal."""
+    """Run one runner, which starts the deploy or resumes it from the journal."""
     under_way = StepContext(cast(HeldLease, Held()), cast(Journal, journal), unheard, stop or StopRequest())
     standing = DeployProgress.of(journal.lines)
     fake = cast(DeploySteps, world)
@@ -122,7 +123,7 @@ def run(world: World, journal: Lines, stop: StopRequest | None = None) -> Deploy
 
 
 class Composed:
-    """Stands for what was composed and built."""
+    """Placeholder for the configuration and the release."""
 
     beside = ()
 
@@ -137,7 +138,7 @@ MOMENTS = st.lists(
 
 
 @given(st.booleans(), MOMENTS)
-def test_every_killed_runner_s_work_is_gone_on_with(hold: bool, moments: list[tuple[str, str]]) -> None:
+def test_every_killed_deploy_can_be_resumed(hold: bool, moments: list[tuple[str, str]]) -> None:
     world, journal = World(hold), Lines()
     for moment in moments:
         journal.killed_at = moment
@@ -160,7 +161,7 @@ def test_every_killed_runner_s_work_is_gone_on_with(hold: bool, moments: list[tu
 
 
 @pytest.mark.parametrize("step", [step for step in DeployStep if step not in (DeployStep.SWITCH, DeployStep.RELEASE)])
-def test_a_wish_to_stop_is_heeded_before_every_step_but_the_switch(step: DeployStep) -> None:
+def test_stop_request_is_honoured_before_every_step_except_the_switch(step: DeployStep) -> None:
     world, journal, stop = World(hold=True), Lines(), StopRequest()
     original = journal.write
 
@@ -173,11 +174,11 @@ def test_a_wish_to_stop_is_heeded_before_every_step_but_the_switch(step: DeployS
     journal.write = write  # type: ignore[method-assign]
     if step is DEPLOY_STEPS[0]:
         stop.by = "SIGINT"
-    with pytest.raises(ChangeStopped, match=f"before {step}"):
+    with pytest.raises(ChangeStopped, match=f"before the {label(step)} step"):
         run(world, journal, stop)
 
 
-def test_a_failed_post_deploy_hook_is_told_and_the_release_is_live() -> None:
+def test_failed_post_deploy_hook_is_reported_and_release_stays_active() -> None:
     class Failing(World):
         def _do(self, name: str) -> Any:
             if name == "post_deploy hook":
@@ -190,7 +191,7 @@ def test_a_failed_post_deploy_hook_is_told_and_the_release_is_live() -> None:
     assert world.serving == PLAN.instance and world.crons
 
 
-def test_requests_that_do_not_end_take_the_deploy_back_before_the_hook() -> None:
+def test_requests_still_in_flight_fail_the_deploy_before_the_hook() -> None:
     class Slow(World):
         def _do(self, name: str) -> Any:
             return 3 if name == "hold" else super()._do(name)

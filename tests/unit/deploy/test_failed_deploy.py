@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What becomes of a deploy that fails: undone, or left alone."""
+"""Whether a failed deploy is undone or left halted."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from trivet.errors import ChangeHalted, LeaseHeld
 
 @pytest.fixture
 def world(monkeypatch: pytest.MonkeyPatch) -> World:
-    """The nodes, which every ``Steps`` is about."""
+    """The fake nodes, shared by every ``DeploySteps``."""
     made = World(hold=True)
     monkeypatch.setattr(runner, "DeploySteps", lambda *_arguments: made)
     return made
@@ -33,9 +33,9 @@ def failed(error: BaseException, *, held: bool, beyond_return: bool) -> Lines:
     return journal
 
 
-def test_what_no_customer_has_seen_is_undone(world: World) -> None:
+def test_undoes_a_deploy_that_users_have_not_seen(world: World) -> None:
     journal = failed(ChangeHalted("the deploy hook failed"), held=True, beyond_return=False)
-    assert world.done == ["release", "discard", "work", "visit"]
+    assert world.done == ["release", "discard", "start_workers", "request_pages"]
     assert journal.lines[-1] == {"kind": "run failed", "error": "the deploy hook failed", "by": journal.lines[-1]["by"]}
 
 
@@ -43,7 +43,7 @@ def test_what_no_customer_has_seen_is_undone(world: World) -> None:
     ("error", "beyond_return"),
     [(LeaseHeld("the lease is another one's"), False), (ChangeHalted("nginx refuses"), True)],
 )
-def test_without_the_lease_and_after_the_record_nothing_is_undone(
+def test_undoes_nothing_without_the_lease_or_after_the_record_step(
     world: World, error: Exception, beyond_return: bool
 ) -> None:
     journal = failed(error, held=True, beyond_return=beyond_return)

@@ -53,7 +53,7 @@ def test_every_problem_is_reported_at_once_with_its_remedy(tmp_path):
     assert "Magento 2.4.7-p7 needs php:8.3" in errors and "add `php_source: sury` to the inventory" in errors
     assert 'Debian 12 with `database_series: "10.11"`' in errors and "magento_allow_unlisted_database: true" in errors
     assert "no credentials for repo.magento.com" in errors and "build:COMPOSER_AUTH" in errors
-    assert "supports OpenSearch 2, and test has 3" in messages(project.warnings)
+    assert "supports OpenSearch 2, but test has 3" in messages(project.warnings)
 
 
 def test_the_deploy_refuses_what_the_check_refuses(tmp_path):
@@ -127,7 +127,7 @@ def test_a_php_that_the_lock_file_excludes_is_refused(tmp_path):
     assert "Composer will not install on PHP 8.4" in messages(checked(tmp_path, **AUTH).errors)
 
 
-def test_what_only_the_configuration_shows_is_refused_too(tmp_path):
+def test_refuses_errors_found_only_while_composing(tmp_path):
     variables = {**AUTH["trivet_variables"], "env:MAGENTO_DC__OVERRIDE": "no json"}
     project = checked(shop(tmp_path), cache_enabled=True, trivet_variables=variables)
     assert "MAGENTO_DC__OVERRIDE" in messages(project.errors)

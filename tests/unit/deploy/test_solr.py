@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Solr in the files of a project: its cores, its relationships, and what is refused."""
+"""Solr in a project's files: cores, relationships and validation."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_the_relationship_leads_to_its_core(tmp_path: Path, configuration: str, 
     assert list(made.cores["solr"][core]["files"]) == files
 
 
-def test_a_release_goes_live_again_without_the_repository(tmp_path: Path) -> None:
+def test_release_can_be_redeployed_without_the_repository(tmp_path: Path) -> None:
     found = project(tmp_path / "shop", TWO)
     keep_project(Tree(tmp_path / "shop", None), found, replace(release("shop"), directory=tmp_path))
     cores = composed(tmp_path / PROJECT, check(tmp_path / PROJECT)).cores
@@ -73,17 +73,17 @@ def test_a_release_goes_live_again_without_the_repository(tmp_path: Path) -> Non
     ("configuration", "key", "words"),
     [
         ("{core_config: one}", "core_config", "!archive"),
-        ("{core_config: !archive two}", "core_config", "there is no .magento/two/solrconfig.xml"),
-        ("{core_config: !archive ../..}", "core_config", "leads out"),
-        ("{core_config: !archive one, cores: {a: {}}}", "core_config", "beside `cores`"),
-        ("{cores: {a/b: {}}}", "cores.a/b", "cannot name a core"),
+        ("{core_config: !archive two}", "core_config", ".magento/two/solrconfig.xml does not exist"),
+        ("{core_config: !archive ../..}", "core_config", "outside the repository"),
+        ("{core_config: !archive one, cores: {a: {}}}", "core_config", "cannot be used with `cores`"),
+        ("{cores: {a/b: {}}}", "cores.a/b", "not a valid core name"),
         ("{cores: {a: {}, b: {}}}", "cores", "add `endpoints`"),
         ("{cores: {main: {}}, endpoints: {solr: {core: mian}}}", "endpoints.solr.core", "`main`"),
         ("{cores: {a: {core_properties: dataDir=/tmp}}}", "cores.a.core_properties", "`dataDir`"),
-        ("{cores: {a: {core_properties: configSet=x}}}", "cores.a.core_properties", "no configset `x`"),
+        ("{cores: {a: {core_properties: configSet=x}}}", "cores.a.core_properties", "unknown configset `x`"),
     ],
 )
-def test_what_is_wrong_counts_once_somebody_relates_to_it(
+def test_errors_count_only_for_a_service_with_a_relationship(
     tmp_path: Path, configuration: str, key: str, words: str
 ) -> None:
     (error,) = project(tmp_path, configuration).errors
@@ -91,19 +91,19 @@ def test_what_is_wrong_counts_once_somebody_relates_to_it(
     assert project(tmp_path, configuration, related="").ok
 
 
-def test_a_link_brings_no_file_from_outside(tmp_path: Path) -> None:
+def test_symlink_cannot_include_a_file_outside_the_project(tmp_path: Path) -> None:
     (tmp_path / "private").touch()
     (tmp_path / "shop/.magento/one").mkdir(parents=True)
     (tmp_path / "shop/.magento/one/words.txt").symlink_to(tmp_path / "private")
     (error,) = project(tmp_path / "shop", "{core_config: !archive one}").errors
-    assert ".magento/one/words.txt is a link" in error.message
+    assert ".magento/one/words.txt does not link to a file in the repository" in error.message
 
 
-def test_a_deploy_is_refused_where_the_nodes_cannot_serve_it(tmp_path: Path) -> None:
-    with pytest.raises(InputError, match="search is a Solr, and test has none"):
+def test_refuses_a_deploy_that_the_nodes_cannot_serve(tmp_path: Path) -> None:
+    with pytest.raises(InputError, match="search needs Solr, but test has none"):
         composed(tmp_path, project(tmp_path, "{}"), enabled=False)
     both = "a: 'solr:solr', b: 'more:solr'"
-    with pytest.raises(InputError, match="solr has a core collection1 too"):
+    with pytest.raises(InputError, match="solr also has a core collection1"):
         composed(tmp_path, project(tmp_path, "{}", both, "more: {type: 'solr:9.6'}"))
-    with pytest.raises(InputError, match=r"solr:10\.0, and test has solr 9\."):
+    with pytest.raises(InputError, match=r"solr:10\.0, but test has solr 9\."):
         composed(tmp_path, project(tmp_path, "{}", both, "more: {type: 'solr:10.0'}"))

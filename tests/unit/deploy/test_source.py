@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A release that was built goes live again by the files of its project that were kept beside it."""
+"""A built release is redeployed from the project files saved with it."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def release(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Release:
         return store.publish(folder, "store-000000000001", manifest)
 
 
-def test_a_release_goes_live_by_the_files_of_its_last_build(release: Release, tmp_path: Path) -> None:
+def test_release_uses_the_files_of_its_last_build(release: Release, tmp_path: Path) -> None:
     shop = Path(shutil.copytree(shop_directory(), tmp_path / "shop"))
     (shop / "php.ini").write_text("memory_limit = 1G\n")
     keep_project(Tree(shop, None), check(shop), release)
@@ -50,16 +50,16 @@ def test_a_release_goes_live_by_the_files_of_its_last_build(release: Release, tm
         assert json.dumps(again.project.to_dict()) == before
 
 
-def test_one_whose_project_is_not_known_is_refused(release: Release) -> None:
-    with pytest.raises(InputError, match="has no files of its project"):
+def test_refuses_a_release_without_project_files(release: Release) -> None:
+    with pytest.raises(InputError, match="has no project files"):
         Source.built(release.name)
 
 
-def test_a_repository_that_cannot_be_read_is_not_one_without_the_commit(
+def test_unreadable_repository_is_not_reported_as_a_missing_commit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    with pytest.raises(InputError, match="v1 is neither a folder nor a commit"):
+    with pytest.raises(InputError, match="v1 is neither a directory nor a commit"):
         Source.named("v1")
     subprocess.run(["git", "init", "--quiet"], check=True)
     (tmp_path / ".git" / "config").write_text("[core")

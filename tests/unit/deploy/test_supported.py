@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the Magento in an archive takes the MariaDB of an environment."""
+"""Whether the Magento in an archive supports the environment's MariaDB."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from trivet.release.build import Release
 
 
 def release(folder: Path, files: dict[str, str]) -> Release:
-    """A release whose archive has these files, and a package that composer found in the repository."""
+    """Return a release whose archive has these files, and a package symlinked from the repository."""
     code = written(folder / "app", files)
     (code / "vendor/acme").mkdir(parents=True, exist_ok=True)
     (code / "vendor/acme/module-database").symlink_to("../../packages/database")
@@ -28,7 +28,7 @@ def release(folder: Path, files: dict[str, str]) -> Release:
 SHOP = {"init/app/etc/di.xml": di(OLD), "vendor/composer/autoload_files.php": LISTED, "pub/index.php": "<?php"}
 
 
-def test_an_archive_is_compared(tmp_path: Path) -> None:
+def test_checks_the_archive(tmp_path: Path) -> None:
     with pytest.raises(InputError, match=r"production has MariaDB 11\.8"):
         check_database(release(tmp_path, SHOP), terms_of({}), "production")
 

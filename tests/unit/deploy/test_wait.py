@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The wait is told before it begins, and a short hold stays short."""
+"""A hold's duration is estimated in advance, and a short hold stays short."""
 
 from __future__ import annotations
 
@@ -19,19 +19,21 @@ def journal(before="shop-1", tables=0.0, **seconds):
     return {"change": change, "result": {"steps": seconds, "table_seconds": tables}}
 
 
-def test_the_last_wait_counts_without_its_tables():
+def test_estimate_uses_the_last_hold_without_its_table_changes():
     failed = {**journal(), "result": None}
     history = [failed, journal(hook=9), journal(ship=99, hold=1, hook=70, warm=5, tables=40), journal(hold=1, hook=5)]
-    assert expectation(history, "auto", 12.0).startswith("expect them to wait about 47 s, 12 s of them for tables")
+    assert expectation(history, "auto", 12.0).startswith(
+        "expect requests to be held for about 47 s (12 s for table changes)"
+    )
     assert expectation(history, "auto", 400.0).endswith("a request gets 503 after 300 s")
 
 
-def test_an_installation_says_nothing_of_an_upgrade():
+def test_first_installation_is_not_used_for_estimates():
     assert expectation([journal(before=None, hold=1, hook=200)], "auto", 0.1) == ""
 
 
 class Agents:
-    """So many requests are in flight at each hold; the first node writes down what it is asked."""
+    """Agents with a given number of requests in flight at each hold. The first node's commands are recorded."""
 
     def __init__(self, in_flight, triggers=0, refuses=False):
         self.in_flight, self.triggers, self.refuses, self.done = iter(in_flight), triggers, refuses, []
@@ -60,16 +62,16 @@ def no_pause(monkeypatch):
     monkeypatch.setattr(steps, "LULL_SECONDS", (0, 0, 0))
 
 
-def test_nobody_waits_for_a_slow_page_of_somebody_else():
+def test_slow_request_releases_the_short_hold_and_retries():
     assert Agents([1, 0]).extend() == "hold release hold extend release follow-up"
 
 
-def test_triggers_learn_of_new_columns_in_a_hold_of_their_own():
+def test_triggers_are_updated_in_a_separate_hold():
     assert Agents([0, 0], triggers=1).extend() == "hold extend release follow-up hold extend release"
 
 
 @pytest.mark.parametrize(("in_flight", "why"), [([2, 2, 2], "2 requests were still in flight"), ([0], "Row size")])
-def test_requests_go_on_when_nothing_can_be_added(in_flight, why):
+def test_releases_requests_when_the_schema_change_fails(in_flight, why):
     agents = Agents(in_flight, refuses=True)
     with pytest.raises(ChangeHalted, match=why):
         agents.extend()

@@ -119,9 +119,9 @@ def test_the_expected_rows_are_a_lower_bound(text, rows):
         (lzma.compress(b"DO 1"), "xz"),
         (tarfile.TarInfo("old.sql").tobuf(), "tar archive"),
         ("DO 1".encode("utf-16"), "UTF-16"),
-        (b"USE `main`;\nUSE `mysql`;\n", "line 2: it has several databases"),
-        (b"CREATE TABLE a.t (i INT);\nCREATE TABLE b.t (i INT);", "line 2: it has several databases"),
-        (b"-- MySQL dump 10.13\n-- Dump completed\n-- MySQL dump 10.13\nDO 1;\n", "ends in line 4"),
+        (b"USE `main`;\nUSE `mysql`;\n", "line 2: the dump has several databases"),
+        (b"CREATE TABLE a.t (i INT);\nCREATE TABLE b.t (i INT);", "line 2: the dump has several databases"),
+        (b"-- MySQL dump 10.13\n-- Dump completed\n-- MySQL dump 10.13\nDO 1;\n", "ends at line 4"),
         (b"DO 1;\nDELETE FROM item", "starts in line 2"),
         (b"DO 'open;\n", "starts in line 1"),
         (b"DO 1;\n/* open", "starts in line 2"),
@@ -130,17 +130,17 @@ def test_the_expected_rows_are_a_lower_bound(text, rows):
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_what_cannot_be_loaded_is_named(text, why):
+def test_error_names_why_a_dump_cannot_be_loaded(text, why):
     with pytest.raises(InputError, match=rf"old\.sql.*{why}"):
         read(text)
 
 
 @pytest.mark.parametrize("path", [path for path in DUMPS if path.stem != "dbeaver"], ids=lambda path: path.stem)
-def test_a_dump_is_refused_wherever_it_is_cut_among_its_tables(path):
+def test_rejects_a_dump_truncated_anywhere_among_its_tables(path):
     text = path.read_bytes()
     assert read(text, Trickle)[0] == read(text)[0] and read(text)[1].is_verifiable
     for end in range(text.index(b"CREATE TABLE"), text.rindex(b"store_id"), 13):
-        with pytest.raises(InputError, match="is cut off"):
+        with pytest.raises(InputError, match="is truncated"):
             read(text[:end])
 
 

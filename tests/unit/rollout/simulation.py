@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A simulated cluster of three nodes, whose runner can die before or after any single act.
+"""A simulated three-node cluster whose runner can be killed before or after any single action.
 
-Only what the engine talks to is simulated; the engine, the journal's merging and the progress are the real ones.
+The engine, journal merging and progress tracking are real. Only what the engine calls is simulated.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ SERVICES = ("web", "database", "files")
 
 
 class Killed(BaseException):
-    """The runner got signal 9."""
+    """Simulates SIGKILL of the runner."""
 
 
 @dataclass
@@ -53,9 +53,9 @@ class Machine:
 
 @dataclass
 class World:
-    """The cluster itself, which outlives its runners.
+    """The cluster's state, which outlives its runners.
 
-    `fails` maps (node, step) to the error that its next attempt raises. `acts` logs everything that was done.
+    `fails` maps (node, step) to the error that its next attempt raises. `acts` logs every action.
     """
 
     machines: dict[str, Machine] = field(default_factory=lambda: {name: Machine() for name in NAMES})
@@ -87,7 +87,7 @@ class World:
         self.least_serving = min(self.least_serving, sum(machine.serves for machine in self.machines.values()))
 
     def shape(self) -> dict[str, Any]:
-        """What must be the same however the way there was."""
+        """Return the state that must be the same after any sequence of interruptions."""
         return {
             "machines": {
                 name: (m.size, m.configured_for, m.powered, m.drained, frozenset(m.services), m.patched, m.release)
@@ -101,7 +101,7 @@ class World:
 
 
 class Handle:
-    """What one runner has of the world. `kill_at`: number of the act at which it dies, before or after its effect."""
+    """One runner's connection to the cluster. It dies at action number `kill_at`, before or after its effect."""
 
     def __init__(self, world: World, kill_at: int | None = None, after: bool = False) -> None:
         self.world = world
@@ -123,7 +123,7 @@ class Handle:
         return None
 
     def act(self, what: str, effect: Callable[[], None]) -> None:
-        """One act that is done wholly or not at all."""
+        """Run one atomic action."""
         if self.dead:
             raise Killed
         self.count += 1
@@ -228,13 +228,13 @@ class Handle:
     def lose_lease(self) -> None:
         self._lease_lost = True
 
-    # The lease that is held:
+    # Implements the held lease.
     def check_lease(self) -> None:
         if self._lease_lost:
             raise LeaseHeld("the lease could not be renewed")
 
     def view(self, recent: bool = False) -> View:
-        """A recent one is as old as it gets: whatever has happened since the last look is not in it."""
+        """With `recent`, return the last state seen, however stale it is."""
         if not recent or self._seen is None:
             self._seen = self._look()
         return self._seen
@@ -286,14 +286,14 @@ class Handle:
 
 
 class HeldLease:
-    """Gives the engine a `check` of its own name."""
+    """Exposes the handle's `check_lease` as `check`."""
 
     def __init__(self, handle: Handle) -> None:
         self.check = handle.check_lease
 
 
 class SimulatedSteps:
-    """Each step as single acts, harmless when repeated, as the real ones are."""
+    """Each step as a sequence of idempotent actions, like the real steps."""
 
     def __init__(self, handle: Handle, name: str, change: Change) -> None:
         self._handle = handle
@@ -312,7 +312,7 @@ class SimulatedSteps:
         if after:
             after(self._world)
         if step is Step.SOAK:
-            # It ends with a look at everything.
+            # The step ends with a full health check.
             self._handle.view()
 
     def _act(self, what: str, effect: Callable[[], None]) -> None:
@@ -341,9 +341,9 @@ class SimulatedSteps:
                 self._act("address", lambda home=home, other=other: self._world.homes.update({home: other}))
 
     def _stop(self) -> None:
-        assert self._machine.drained, "customers are on a node that is stopped"
+        assert self._machine.drained, "a node is stopped while it receives traffic"
         assert self._world.writer != self._name, "the writer is stopped"
-        assert self._name not in self._world.homes.values(), "a gateway address is cut off"
+        assert self._name not in self._world.homes.values(), "a gateway address is dropped"
         for service in SERVICES:
             self._act(f"stop {service}", lambda service=service: self._machine.services.discard(service))
 
@@ -357,11 +357,11 @@ class SimulatedSteps:
         self.power_on()
 
     def _patch(self) -> None:
-        assert not self._machine.services, "packages are upgraded under running services"
+        assert not self._machine.services, "packages are upgraded while services run"
         self._set("patched", True)
 
     def _upgrade(self) -> None:
-        assert not self._machine.services, "Debian is upgraded under running services"
+        assert not self._machine.services, "Debian is upgraded while services run"
         self._set("release", self._change.release)
         self._power_off()
         self.power_on()
@@ -372,7 +372,7 @@ class SimulatedSteps:
         self.power_on()
 
     def _power_off(self) -> None:
-        assert not self._machine.services or not self._machine.powered, "the machine is cut off under its services"
+        assert not self._machine.services or not self._machine.powered, "the machine is powered off while services run"
         self._set("powered", False)
 
     def power_on(self) -> None:
@@ -391,7 +391,7 @@ class SimulatedSteps:
             raise ChangeHalted(f"{self._name} is not healthy")
 
     def _undrain(self) -> None:
-        assert self._machine.services == set(SERVICES), "customers are sent to a node that does not serve"
+        assert self._machine.services == set(SERVICES), "traffic is sent to a node that is not ready"
         self._set("drained", False)
         self._act("home", lambda: self._world.homes.update({self._name: self._name}))
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A change is refused while a node has another agent than the runner's."""
+"""A rollout is refused while a node's agent differs from the controller's."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ ROOT = Path(trivet.node.agent.__file__).parents[2]
 
 
 class Answering:
-    """Nodes that say what their agent's archive starts with."""
+    """Nodes that return their agent archive's ``__main__.py``."""
 
     def __init__(self, *results: RemoteResult) -> None:
         self.environment = environment()
@@ -39,7 +39,7 @@ def found(*results: RemoteResult) -> tuple[str, ...]:
     return foreign_agents(cast("Nodes", Answering(*results)))
 
 
-def test_another_agent_and_none_are_foreign_and_a_silent_node_is_not() -> None:
+def test_reports_different_and_missing_agents_but_not_unreachable_nodes() -> None:
     same = RemoteResult("node-1", 0, f"{archive.starter(ROOT)}\n", "")
     other = RemoteResult("node-2", 0, archive.STARTER.format(key="0" * 16), "")
     none = RemoteResult("node-3", 1, "", "No such file or directory")
@@ -47,7 +47,7 @@ def test_another_agent_and_none_are_foreign_and_a_silent_node_is_not() -> None:
     assert found(same, other, none, silent) == ("node-2", "node-3")
 
 
-def test_the_question_reads_what_the_archive_starts_with(tmp_path: Path) -> None:
+def test_query_prints_the_archive_main_module(tmp_path: Path) -> None:
     path = tmp_path / "agent.pyz"
     path.write_bytes(archive.build(ROOT))
     question = READ.replace(str(AGENT_ARCHIVE.default), str(path))
@@ -56,14 +56,14 @@ def test_the_question_reads_what_the_archive_starts_with(tmp_path: Path) -> None
     assert zipfile.ZipFile(path).testzip() is None
 
 
-def test_a_change_is_refused_before_anything_is_touched() -> None:
+def test_different_agent_refuses_the_change_up_front() -> None:
     plan: Any = Rotations(environment(), connect=Handle(World(foreign_agents=("node-2",)))).plan(change_of(Kind.RESIZE))
     (refusal,) = plan.refusals
-    assert "the agent of node-2" in refusal.reason
+    assert "the agent on node-2" in refusal.reason
     assert refusal.next_command.startswith("trivet converge ")
 
 
-def test_a_node_that_is_replaced_needs_no_agent() -> None:
+def test_replaced_node_needs_no_agent() -> None:
     plan: Any = Rotations(environment(), connect=Handle(World(foreign_agents=("node-2",)))).plan(
         change_of(Kind.REPLACE, ("node-2",))
     )

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The waits for a balancer, against one that is slow, deaf or out of reach, by a clock that only sleeps move."""
+"""Waiting for a load balancer that is slow, misconfigured or unreachable, on a fake clock."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 
 
 @pytest.mark.parametrize(("out_after", "reloaded_after"), [(5, 55), (45, 74), (80, 110)])
-def test_kept_connections_are_ended_after_the_checks_and_a_quiet_time(
+def test_closes_keepalive_connections_after_checks_and_quiet_period(
     world: World, out_after: int, reloaded_after: int
 ) -> None:
     world.uses((0, out_after))
@@ -83,52 +83,50 @@ def test_kept_connections_are_ended_after_the_checks_and_a_quiet_time(
     assert world.reloaded == [pytest.approx(reloaded_after + 1, abs=1)]
 
 
-def test_a_balancer_that_ignores_the_health_page_halts_the_change(world: World) -> None:
+def test_halts_if_balancer_ignores_the_health_page(world: World) -> None:
     with pytest.raises(ChangeHalted, match="still sends connections to node-1") as halted:
         world.turn.leave(FIRST)
     assert "/health on port 10081" in str(halted.value.next_command) and world.reloaded == []
 
 
-def test_connections_that_stay_halt_it_too(world: World) -> None:
+def test_halts_if_connections_stay_open(world: World) -> None:
     world.uses(NEVER)
     world.says["connections"] = 2
-    with pytest.raises(ChangeHalted, match="2 connections of the balancer did not end within 50 s"):
+    with pytest.raises(ChangeHalted, match="2 connections from the balancer did not close within 50 s"):
         world.turn.leave(FIRST)
 
 
-def test_a_node_without_haproxy_has_nothing_to_leave(world: World) -> None:
+def test_skips_a_node_without_haproxy(world: World) -> None:
     world.says["running"] = False
     world.turn.leave(FIRST)
     assert (world.now, world.reloaded) == (0, [])
 
 
 @pytest.mark.parametrize(("back_after", "waited"), [(1, 57), (90, 93)])
-def test_a_node_is_back_after_the_checks_and_a_connection_by_each_port(
-    world: World, back_after: int, waited: int
-) -> None:
+def test_node_is_back_after_checks_and_a_connection_on_each_port(world: World, back_after: int, waited: int) -> None:
     world.uses((back_after, math.inf), ports=["443"])
     world.turn.wait_back(FIRST)
     assert world.now == pytest.approx(waited, abs=2)
 
 
-def test_no_node_is_drained_while_another_is_out_of_the_balancer(world: World) -> None:
+def test_refuses_to_drain_while_another_node_is_out_of_the_balancer(world: World) -> None:
     world.turn.check_others(FIRST)
     assert world.now == balancer.LOOK_SECONDS
     world.uses(NEVER, "node-3", ["443"])
-    with pytest.raises(ChangeHalted, match="has sent node-3 no connection of port 443 for 55 s"):
+    with pytest.raises(ChangeHalted, match="sent node-3 no connection on port 443 for 55 s"):
         world.turn.check_others(FIRST)
 
 
-def test_without_customers_and_a_way_to_the_balancer_its_checks_must_do(world: World) -> None:
+def test_relies_on_health_checks_if_balancer_is_unreachable_and_idle(world: World) -> None:
     world.is_reached = False
     world.turn.wait_back(FIRST)
-    assert "not reached from here" in world.told[-1]
+    assert "unreachable from the controller" in world.told[-1]
     world.says["checked_seconds"] = None
-    with pytest.raises(ChangeHalted, match="no connection of port 80 and 443"):
+    with pytest.raises(ChangeHalted, match="no connection on port 80 and 443"):
         world.turn.wait_back(FIRST)
 
 
-def test_the_plan_tells_the_waits_and_no_address() -> None:
+def test_plan_describes_the_waits_instead_of_an_address() -> None:
     nodes = ordered({"node-1": Roles(balanced=True)})
     told = Plan("test", change_of(Kind.RESTART), nodes, words=words_of(Balancer((), (), Checks(5, 2, 4)))).to_dict()
     steps = {step["step"]: step["what"] for step in told["steps"]}

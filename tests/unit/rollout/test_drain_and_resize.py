@@ -19,7 +19,7 @@ NODE = "node-2"
 
 
 class Agents:
-    """A proxy has requests on the node until that is drained. The ``busy`` proxy has them after that too."""
+    """Proxies have requests on the node until it is drained. The ``busy`` proxy still has them afterwards."""
 
     def __init__(self, busy="", reported=""):
         self.busy, self.reported, self.drained = busy, reported, set()

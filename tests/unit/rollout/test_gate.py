@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long the gate waits: long for what is busy, short for what is broken, also on the node that is drained."""
+"""The readiness check waits long for busy services and briefly for broken ones, even on the drained node."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ BUSY_THERE = Finding("database", NODE, State.BUSY, "gets a whole copy")
 
 
 class Clock:
-    """Time passes only while somebody waits."""
+    """A fake clock that advances only on sleep."""
 
     def __init__(self) -> None:
         self.now = 1000.0
@@ -38,7 +38,7 @@ class Clock:
 
 
 class FakeNodes:
-    """Agents that do all they are told, and when they were told to keep the drain."""
+    """Agents that accept every command and record when the drain is renewed."""
 
     def __init__(self, clock: Clock) -> None:
         self.clock = clock
@@ -56,10 +56,10 @@ def gate(
     well_after: float = 10**9,
     looks: list[bool] | None = None,
 ) -> tuple[float, FakeNodes]:
-    """Pass the gate while these are found; the seconds that it took.
+    """Run the readiness check with these findings and return its duration.
 
     Args:
-        looks: is given, of each look, whether every node was asked everything.
+        looks: receives, for each health check, whether it was a full one.
     """
     clock = Clock()
     nodes = FakeNodes(clock)
@@ -73,24 +73,24 @@ def gate(
         left = findings if clock.now - began < well_after else ()
         return HealthReport("test", NAMES, (), (DRAINED, *left))
 
-    monkeypatch.setattr(NodeSteps, "_look", look)
+    monkeypatch.setattr(NodeSteps, "_health_report", look)
     described = environment()
     taken = NodeSteps(described, nodes, None, described.node(NODE), change_of(Kind.RESIZE), "us", print)  # type: ignore[arg-type]
     try:
-        taken.gate()
+        taken.check_readiness()
     finally:
         nodes.clock = clock
     return clock.now - began, nodes
 
 
-def test_the_own_drain_alone_does_not_keep_the_node_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_own_drain_does_not_fail_the_check(monkeypatch: pytest.MonkeyPatch) -> None:
     assert gate(monkeypatch)[0] == 0.0
 
 
 @pytest.mark.parametrize(
     ("finding", "seconds"), [(BROKEN_THERE, BROKEN_SECONDS), (BUSY_THERE, GATE_SECONDS)], ids=["broken", "busy"]
 )
-def test_what_is_broken_on_the_drained_node_is_waited_for_less_than_what_is_busy(
+def test_broken_service_times_out_sooner_than_busy_one(
     finding: Finding, seconds: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     passed, _ = gate(monkeypatch, finding, well_after=seconds - 5)
@@ -100,7 +100,7 @@ def test_what_is_broken_on_the_drained_node_is_waited_for_less_than_what_is_busy
     assert finding.reason in raised.value.message
 
 
-def test_what_lets_the_node_in_was_seen_from_all_sides(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_a_full_health_check_admits_the_node(monkeypatch: pytest.MonkeyPatch) -> None:
     looks: list[bool] = []
     gate(monkeypatch, looks=looks)
     assert looks == [True]
@@ -109,18 +109,18 @@ def test_what_lets_the_node_in_was_seen_from_all_sides(monkeypatch: pytest.Monke
     assert looks == [True, False, False, False, False, True]
 
 
-def test_a_long_gate_keeps_the_drain_from_expiring(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_long_check_renews_the_drain(monkeypatch: pytest.MonkeyPatch) -> None:
     passed, nodes = gate(monkeypatch, BUSY_THERE, well_after=GATE_SECONDS - 10)
     looked = [1000.0, *nodes.drained_at, 1000.0 + passed]
     assert max(later - earlier for earlier, later in pairwise(looked)) < DRAIN_EXPIRES_SECONDS / 10
 
 
-def test_the_node_does_not_wait_for_its_search_engine(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ignores_the_nodes_own_search_engine(monkeypatch: pytest.MonkeyPatch) -> None:
     starting = Finding("search", NODE, State.BUSY, "opensearch is activating")
     missed = Finding("search", None, State.BUSY, "the cluster should have 3 nodes")
     assert gate(monkeypatch, starting, missed)[0] == 0.0
 
 
-def test_it_waits_for_the_search_engine_of_another_node(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waits_for_another_nodes_search_engine(monkeypatch: pytest.MonkeyPatch) -> None:
     starting = Finding("search", "node-1", State.BUSY, "opensearch is activating")
     assert gate(monkeypatch, starting, well_after=9.0)[0] >= 9.0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Moving gateway addresses: who is asked what, in which order, and what a run that was broken off has left."""
+"""Moving gateway addresses: the order of agent commands, and cleanup after an interrupted run."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ from trivet.model import Environment, Node
 
 
 class Ring:
-    """Three nodes whose agents do what they are told about one address, and what they were told.
+    """Three agents that manage one address and record their commands.
 
     Args:
-        refuses: words of a question that fails.
+        refuses: a command that fails.
     """
 
     def __init__(self, held: str, forwards: Iterable[str] = (), refuses: str = "") -> None:
@@ -79,7 +79,7 @@ class Ring:
 
 
 class Later:
-    """What is done in a thread, at the moment when its result is asked for."""
+    """A fake future that runs its function when the result is requested."""
 
     def __init__(self, act: Callable[[], None]) -> None:
         self.result = act
@@ -87,7 +87,7 @@ class Later:
 
 @pytest.fixture
 def moving(monkeypatch: pytest.MonkeyPatch) -> Any:
-    """Makes the move of a ring, whose clock stands unless somebody waits; what is for later is done when asked for."""
+    """Return a factory for a GatewayMove with a fake clock and deferred background work."""
 
     def made(ring: Ring) -> GatewayMove:
         monkeypatch.setattr(gateway_move, "time", ring)
@@ -97,7 +97,7 @@ def moving(monkeypatch: pytest.MonkeyPatch) -> Any:
     return made
 
 
-def test_an_address_goes_only_when_nobody_is_cut_off_and_everybody_may_take_it_afterwards(moving: Any) -> None:
+def test_moves_address_after_connections_close_and_leaves_all_nodes_eligible(moving: Any) -> None:
     ring = Ring(held=NAMES[1])
     old, new, other = ring.environment.nodes[1], ring.environment.nodes[2], ring.environment.nodes[0]
     move = moving(ring)
@@ -113,14 +113,14 @@ def test_an_address_goes_only_when_nobody_is_cut_off_and_everybody_may_take_it_a
         f"{old.name} allow",
         f"{other.name} allow",
     ]
-    assert ring.forwards == {old.name}, "who has not learnt of the new holder yet is still forwarded"
+    assert ring.forwards == {old.name}, "peers with stale ARP entries are still forwarded"
     assert ring.now == 1000.0
     move.settle(old)
     assert ring.now == 1000.0 + ANNOUNCED_SECONDS
     assert ring.forwards == set()
 
 
-def test_nobody_waits_for_what_has_passed_meanwhile(moving: Any) -> None:
+def test_elapsed_time_counts_toward_the_forwarding_period(moving: Any) -> None:
     ring = Ring(held=NAMES[1])
     move = moving(ring)
     move.move(ring.address, *ring.environment.nodes[1:])
@@ -129,14 +129,14 @@ def test_nobody_waits_for_what_has_passed_meanwhile(moving: Any) -> None:
     assert ring.now == 1000.0 + 10 * ANNOUNCED_SECONDS
 
 
-def test_an_address_comes_home_from_wherever_it_is_and_nobody_forwards_it(moving: Any) -> None:
+def test_address_returns_home_and_forwarding_is_removed(moving: Any) -> None:
     ring = Ring(held=NAMES[2], forwards=[NAMES[0]])
     moving(ring).come_home(ring.environment.nodes[1])
     assert ring.held == NAMES[1]
     assert ring.forwards == set()
 
 
-def test_what_a_killed_run_has_left_is_found_though_the_address_is_home(moving: Any) -> None:
+def test_cleans_up_after_a_killed_run_even_if_address_is_home(moving: Any) -> None:
     ring = Ring(held=NAMES[1], forwards=[NAMES[2]])
     ring.releases = {NAMES[0]}
     moving(ring).come_home(ring.environment.nodes[1])
@@ -144,7 +144,7 @@ def test_what_a_killed_run_has_left_is_found_though_the_address_is_home(moving: 
     assert ring.now == 1000.0, "it was moved long ago"
 
 
-def test_a_forward_ends_by_itself_while_its_runner_waits_for_something_else(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_forwarding_ends_in_the_background(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(gateway_move, "ANNOUNCED_SECONDS", 0.05)
     ring = Ring(held=NAMES[1])
     move = GatewayMove(ring, "us", lambda _words: None)  # type: ignore[arg-type]
@@ -157,7 +157,7 @@ def test_a_forward_ends_by_itself_while_its_runner_waits_for_something_else(monk
     move.settle(ring.environment.nodes[1])
 
 
-def test_two_addresses_of_a_node_end_each_by_itself(moving: Any) -> None:
+def test_forwarding_of_two_addresses_ends_separately(moving: Any) -> None:
     ring = Ring(held=NAMES[1])
     first, second = ring.environment.gateways[1], ring.environment.gateways[0]
     move = moving(ring)
@@ -168,7 +168,7 @@ def test_two_addresses_of_a_node_end_each_by_itself(moving: Any) -> None:
     assert ring.asked == [("gateway", "end", word) for word in (first, second, "all")]
 
 
-def test_a_forward_that_does_not_end_is_an_error_of_whoever_relies_on_it(moving: Any) -> None:
+def test_settle_raises_if_forwarding_cannot_be_removed(moving: Any) -> None:
     ring = Ring(held=NAMES[1], refuses=f"{NAMES[1]} end")
     move = moving(ring)
     move.move(ring.address, *ring.environment.nodes[1:])
@@ -176,7 +176,7 @@ def test_a_forward_that_does_not_end_is_an_error_of_whoever_relies_on_it(moving:
         move.settle(ring.environment.nodes[1])
 
 
-def test_an_address_that_no_node_holds_is_not_moved(moving: Any) -> None:
+def test_does_not_move_an_address_that_no_node_holds(moving: Any) -> None:
     ring = Ring(held="")
     with pytest.raises(ChangeHalted, match="is held by no node"):
         moving(ring).come_home(ring.environment.nodes[1])
@@ -184,7 +184,7 @@ def test_an_address_that_no_node_holds_is_not_moved(moving: Any) -> None:
 
 
 @pytest.mark.parametrize("step", ["forward", "connections"])
-def test_an_address_that_cannot_go_yet_stays_and_its_connections_with_it(step: str, moving: Any) -> None:
+def test_failed_move_leaves_address_and_connections_in_place(step: str, moving: Any) -> None:
     ring = Ring(held=NAMES[1], refuses=f"{NAMES[1]} {step}")
     with pytest.raises(ChangeHalted, match=f"stays on {NAMES[1]}"):
         moving(ring).move(ring.address, *ring.environment.nodes[1:])
@@ -198,13 +198,13 @@ def test_an_address_that_cannot_go_yet_stays_and_its_connections_with_it(step: s
     ]
 
 
-def test_everybody_may_take_an_address_that_did_not_arrive(moving: Any) -> None:
+def test_all_nodes_stay_eligible_if_address_does_not_arrive(moving: Any) -> None:
     ring = Ring(held=NAMES[1], refuses=f"{NAMES[2]} take")
-    with pytest.raises(ChangeHalted, match=f"did not come to {NAMES[2]}"):
+    with pytest.raises(ChangeHalted, match=f"did not move to {NAMES[2]}"):
         moving(ring).move(ring.address, *ring.environment.nodes[1:])
     assert ring.told[-2:] == [f"{NAMES[1]} allow", f"{NAMES[0]} allow"]
 
 
-def test_the_runner_waits_longer_than_an_idle_connection_stays_open() -> None:
+def test_connection_timeout_exceeds_haproxy_idle_timeout() -> None:
     defaults = Path(__file__).resolve().parents[3] / "roles/haproxy/defaults/main.yml"
     assert yaml.safe_load(defaults.read_text())["haproxy_keep_alive_timeout_seconds"] < CONNECTIONS_SECONDS

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node's agents are told when its roles move, in order."""
+"""The agent commands of a switchover, in order."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ IMPORTS: dict[str, Any] = {**NOBODY, "staying": 2, "newest": 9, "present": [CONS
 
 
 class Agents:
-    """The agents; ``roles`` is what Redis of the second node says of each instance.
+    """Fake agents. ``roles`` is the role of each Redis instance on the second node.
 
     Args:
-        clients: the answers about clients of the database, one for each question; nobody is there after that.
-        in_flight: what the proxies say at each wait for what is in flight.
-        kept: the writer that the proxies have after each release, whatever they were told; then what they were told.
-        releases: the Debian of nodes.
-        consumers: how many queue consumers run on the first node.
+        clients: one response per query about database clients; afterwards there are no clients.
+        in_flight: the proxies' response to each wait for connections in flight.
+        kept: the writer that the proxies revert to after each release; afterwards they keep the requested one.
+        releases: each node's Debian release.
+        consumers: the number of queue consumers on the first node.
     """
 
     def __init__(
@@ -65,7 +65,7 @@ class Agents:
         self.alone: list[str] = []
 
     def recent(self) -> SimpleNamespace:
-        """The last look at the nodes."""
+        """Return the cached health check."""
         said = {name: IdentityFacts(settings={"base_debian_release": has}) for name, has in self.releases.items()}
         return SimpleNamespace(facts={name: SimpleNamespace(identity=identity) for name, identity in said.items()})
 
@@ -107,7 +107,7 @@ class Agents:
 
 
 class Priorities(OwnCores):
-    """Notes among what the agents are told while the runner waits for no node's cores."""
+    """Records in the command log when the runner has normal priority."""
 
     def __init__(self, told: list[str]) -> None:
         self.told = told
@@ -145,7 +145,7 @@ def replica_of(number: int) -> tuple[str, str]:
     return "slave", environment().nodes[number - 1].address
 
 
-def test_sentinel_chooses_before_the_clients_are_held(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sentinel_chooses_before_clients_are_held(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents({"session": ("master", ""), "cache": replica_of(1)})
     hand_over(monkeypatch, agents)
     told = [words for words in agents.told if "cache" not in words]
@@ -160,14 +160,14 @@ def test_sentinel_chooses_before_the_clients_are_held(monkeypatch: pytest.Monkey
     ]
 
 
-def test_nobody_is_held_when_sentinel_does_not_choose(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nothing_is_held_if_sentinel_cannot_choose(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents({"session": ("master", ""), "cache": replica_of(1)}, refused="redis nominate")
     with pytest.raises(RemoteError):
         hand_over(monkeypatch, agents)
     assert not any(words.startswith("proxy hold") for words in agents.told)
 
 
-def test_clients_are_let_go_when_the_hand_over_fails(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_releases_clients_when_switchover_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents({"session": ("master", ""), "cache": replica_of(1)}, refused="redis failover")
     with pytest.raises(RemoteError):
         hand_over(monkeypatch, agents)
@@ -177,7 +177,7 @@ def test_clients_are_let_go_when_the_hand_over_fails(monkeypatch: pytest.MonkeyP
     ]
 
 
-def test_a_hand_over_that_was_broken_off_comes_to_its_end(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_completes_an_interrupted_switchover(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents({"session": replica_of(3), "cache": replica_of(1)})
     hand_over(monkeypatch, agents)
     assert sorted(agents.told) == [
@@ -186,7 +186,7 @@ def test_a_hand_over_that_was_broken_off_comes_to_its_end(monkeypatch: pytest.Mo
     ]
 
 
-def test_a_primary_that_a_drained_node_got_is_handed_over_before_its_services_stop(
+def test_switches_over_a_primary_promoted_during_the_drain(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     agents = Agents({"session": replica_of(1), "cache": ("master", "")})
@@ -195,7 +195,7 @@ def test_a_primary_that_a_drained_node_got_is_handed_over_before_its_services_st
     assert not any("session" in words for words in agents.told)
 
 
-def test_a_drained_node_whose_redis_says_nothing_is_left_to_the_playbook(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_leaves_an_unresponsive_redis_to_the_playbook(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents({}, refused="redis status")
     stop(monkeypatch, agents)
     assert agents.told[-1] == "play rotation/stop.yml"
@@ -210,7 +210,7 @@ def test_a_node_with_the_only_copy_of_an_index_is_not_stopped(monkeypatch: pytes
     assert "play rotation/stop.yml" not in agents.told
 
 
-def test_a_node_whose_search_engine_does_not_answer_is_stopped_all_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_stops_a_node_whose_search_engine_is_unresponsive(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents({"session": replica_of(1), "cache": replica_of(1)}, refused="search spread")
     stop(monkeypatch, agents)
     assert agents.told[-1] == "play rotation/stop.yml"
@@ -223,7 +223,7 @@ def of_the_writer(agents: Agents) -> list[str]:
     return [words for words in agents.told if "redis" not in words and "runner" not in words]
 
 
-def test_idle_clients_of_the_writer_are_closed_once_new_ones_wait(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_closes_idle_writer_clients_during_the_hold(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents(REPLICAS, writer="node-2", clients=[CONSUMERS])
     hand_over(monkeypatch, agents)
     told = of_the_writer(agents)
@@ -236,21 +236,21 @@ def test_idle_clients_of_the_writer_are_closed_once_new_ones_wait(monkeypatch: p
     ]
 
 
-def test_consumers_that_hold_a_lock_end_right_before_new_connections_wait(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_stops_consumers_with_locks_just_before_the_hold(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents(REPLICAS, writer="node-2", clients=[SINGLETONS], consumers=1)
     hand_over(monkeypatch, agents)
     assert of_the_writer(agents)[:2] == ["release end-consumers", "proxy hold db_writer"]
     assert agents.writer == "node-1"
 
 
-def test_who_holds_a_lock_and_is_no_consumer_would_be_cut(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_other_lock_holders_block_the_switchover(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents(REPLICAS, writer="node-2", clients=[SINGLETONS])
-    with pytest.raises(ChangeHalted, match=r"would cut shop from node-1 .*: holds the lock"):
+    with pytest.raises(ChangeHalted, match=r"would disconnect shop from node-1 .*: holds the lock"):
         hand_over(monkeypatch, agents)
     assert agents.writer == "node-2"
 
 
-def test_the_writer_goes_to_a_node_of_the_older_debian_while_there_is_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_prefers_a_writer_on_the_older_debian_release(monkeypatch: pytest.MonkeyPatch) -> None:
     mixed = {"node-1": "trixie", "node-2": "bookworm", "node-3": "bookworm"}
     agents = Agents(REPLICAS, writer="node-2", releases=mixed)
     hand_over(monkeypatch, agents)
@@ -258,15 +258,17 @@ def test_the_writer_goes_to_a_node_of_the_older_debian_while_there_is_one(monkey
 
 
 @pytest.mark.parametrize("writer", ["node-1", "node-2"])
-def test_who_would_be_cut_is_named_before_anything_is_touched(monkeypatch: pytest.MonkeyPatch, writer: str) -> None:
+def test_names_blocking_clients_before_changing_anything(monkeypatch: pytest.MonkeyPatch, writer: str) -> None:
     agents = Agents(REPLICAS, writer=writer, clients=[IMPORTS])
-    with pytest.raises(ChangeHalted, match=r"would cut shop from node-3 \(connection 9\): in a transaction") as halted:
+    with pytest.raises(
+        ChangeHalted, match=r"would disconnect shop from node-3 \(connection 9\): in a transaction"
+    ) as halted:
         hand_over(monkeypatch, agents)
     assert CONSUMER not in halted.value.message
     assert agents.told == []
 
 
-def test_a_request_that_outlasts_the_hold_has_its_time_before_the_next(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_retries_when_a_request_outlasts_the_hold(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents(REPLICAS, writer="node-2", in_flight=[1, 0])
     hand_over(monkeypatch, agents)
     told = of_the_writer(agents)
@@ -276,14 +278,14 @@ def test_a_request_that_outlasts_the_hold_has_its_time_before_the_next(monkeypat
     ]
 
 
-def test_who_is_in_flight_at_every_try_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_names_clients_that_are_in_flight_at_every_attempt(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents(REPLICAS, writer="node-2", clients=[CONSUMERS] * 6, in_flight=[2, 2, 2])
-    with pytest.raises(ChangeHalted, match=r"2 connections of db_writer did not end within 4 s: shop from node-1"):
+    with pytest.raises(ChangeHalted, match=r"2 connections to db_writer did not finish within 4 s: shop from node-1"):
         hand_over(monkeypatch, agents)
     assert not any(words.startswith("database applied") for words in agents.told)
 
 
-def test_only_a_drain_that_waits_in_vain_closes_idle_clients(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_drain_closes_idle_clients_only_after_a_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(steps_module, "provider_for", lambda *_args: None)
     agents = Agents(REPLICAS, clients=[CONSUMERS])
     waits = iter([False, True])
@@ -307,7 +309,7 @@ def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(turn, "LOOK_SECONDS", 0.0)
 
 
-def test_a_writer_that_the_proxies_went_back_to_is_handed_over_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_repeats_switchover_when_proxies_revert(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents(REPLICAS, writer="node-2", kept=["node-2"])
     hand_over(monkeypatch, agents)
     told = of_the_writer(agents)
@@ -320,7 +322,7 @@ def test_a_writer_that_the_proxies_went_back_to_is_handed_over_again(monkeypatch
     assert agents.writer == "node-1"
 
 
-def test_a_writer_that_the_proxies_always_go_back_to_stays(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_halts_when_proxies_keep_reverting(monkeypatch: pytest.MonkeyPatch) -> None:
     agents = Agents(REPLICAS, writer="node-2", kept=turn.MOVES * ["node-2"])
-    with pytest.raises(ChangeHalted, match="went back to node-2 as the writer 3 times"):
+    with pytest.raises(ChangeHalted, match="reverted to node-2 as the writer 3 times"):
         hand_over(monkeypatch, agents)

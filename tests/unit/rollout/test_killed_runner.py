@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""kill -9 of the runner at every act of every step, then resume, rollback or abort: the same end as without it.
+"""Kill the runner at every action of every step, then resume, roll back or abort, and check the final state.
 
-An act is anything that changes the cluster or one node's copy of the journal. Each is tried twice: killed just before
-and just after its effect. Whoever goes on may be at another machine, which has no copy of the journal.
+An action is anything that changes the cluster or one node's copy of the journal. The runner is killed both just before
+and just after each. The next runner may be on another machine, without a local copy of the journal.
 """
 
 from __future__ import annotations
@@ -32,14 +32,14 @@ def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     monkeypatch.setattr(engine, "SETTLE_SECONDS", -1.0)
     monkeypatch.setattr(engine, "LOOK_SECONDS", 0.0)
-    # As in life, no two runs have one process: their journals would have one name.
+    # Give each run its own pid, as in production, so that journal names are unique.
     numbers = itertools.count()
     monkeypatch.setattr(rotations_module, "run_owner", lambda: f"operator@laptop:{next(numbers)}")
 
 
 @functools.cache
 def acts_of(kind: Kind) -> int:
-    """How many acts an undisturbed change has."""
+    """Return the number of actions in an uninterrupted change."""
     handle = Handle(World())
     Rotations(environment(), connect=handle).apply(change_of(kind))
     return handle.count
@@ -59,13 +59,13 @@ def begin(world: World, change: Change, kill_at: int, after: bool) -> None:
 
 
 def finish(world: World, verb: str, change: Change) -> None:
-    """Do a verb until it is done; a change of which no line reached a node never began, and is made anew."""
+    """Repeat an action until it completes. A change whose journal reached no node is started again."""
     rotations = Rotations(environment(), connect=Handle(world))
     try:
         getattr(rotations, verb)()
     except InputError as error:
-        assert "no change that was broken off" in error.message
-        world.lease = None  # It expires: nobody renews it.
+        assert "no interrupted change" in error.message
+        world.lease = None  # Expired.
         if verb == "resume" and world.shape() != undisturbed(change.kind):
             rotations.apply(change)
 
@@ -82,7 +82,7 @@ def check_healthy(world: World) -> None:
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
 @pytest.mark.parametrize("kind", list(Kind))
-def test_resumed_after_a_kill_at_every_act_it_ends_like_an_undisturbed_run(kind: Kind, after: bool) -> None:
+def test_resume_after_any_kill_matches_an_uninterrupted_run(kind: Kind, after: bool) -> None:
     for kill_at in range(1, acts_of(kind) + 1):
         world = World()
         begin(world, change_of(kind), kill_at, after)
@@ -92,7 +92,7 @@ def test_resumed_after_a_kill_at_every_act_it_ends_like_an_undisturbed_run(kind:
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
-def test_rolled_back_after_a_kill_at_every_act_nothing_has_changed(after: bool) -> None:
+def test_rollback_after_any_kill_restores_the_initial_state(after: bool) -> None:
     for kill_at in range(1, acts_of(Kind.RESIZE) + 1):
         world = World()
         begin(world, change_of(Kind.RESIZE), kill_at, after)
@@ -113,7 +113,7 @@ def halted_at(step: Step) -> World:
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
 @pytest.mark.parametrize("step", [Step.DRAIN, Step.STOP, Step.RESIZE, Step.START, Step.GATE, Step.UNDRAIN, Step.SOAK])
-def test_a_rollback_that_is_killed_at_any_act_goes_on_to_the_former_size(step: Step, after: bool) -> None:
+def test_killed_rollback_resumes_to_the_previous_size(step: Step, after: bool) -> None:
     handle = Handle(halted_at(step))
     Rotations(environment(), connect=handle).rollback()
     for kill_at in range(1, handle.count + 1):
@@ -125,14 +125,14 @@ def test_a_rollback_that_is_killed_at_any_act_goes_on_to_the_former_size(step: S
         try:
             rotations.resume() if begun else rotations.rollback()
         except InputError as error:
-            assert "no change that was broken off" in error.message
-            world.lease = None  # It expires: nobody renews it.
+            assert "no interrupted change" in error.message
+            world.lease = None  # Expired.
         check_healthy(world)
         assert {machine.size for machine in world.machines.values()} == {"6"}, f"killed at act {kill_at}"
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
-def test_aborted_after_a_kill_at_every_act_every_node_serves_at_some_size(after: bool) -> None:
+def test_abort_after_any_kill_leaves_every_node_serving(after: bool) -> None:
     for kill_at in range(1, acts_of(Kind.RESIZE) + 1):
         world = World()
         begin(world, change_of(Kind.RESIZE), kill_at, after)
@@ -145,9 +145,9 @@ def test_aborted_after_a_kill_at_every_act_every_node_serves_at_some_size(after:
     kind=st.sampled_from(list(Kind)),
     kills=st.lists(st.tuples(st.integers(1, 150), st.booleans(), st.booleans()), min_size=1, max_size=5),
 )
-# The last line of a change on one node only, and that node is the first that the next change replaces.
+# The last journal line is on only one node, which is the first that the next change replaces.
 @example(kind=Kind.REPLACE, kills=[(2, False, False), (80, False, False), (1, False, False), (2, False, False)])
-def test_resumed_after_many_kills_from_any_machine_it_ends_the_same(
+def test_resume_after_many_kills_from_any_machine(
     kind: Kind, kills: list[tuple[int, bool, bool]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     world = World()
@@ -162,7 +162,7 @@ def test_resumed_after_many_kills_from_any_machine_it_ends_the_same(
         except Killed:
             verb = "resume"
         except InputError:
-            # No line reached a node. The lease of the dead run expires, and the change is made anew.
+            # No line reached a node. The dead run's lease expires, and the change starts again.
             verb, world.lease = "apply", None
         assert world.least_serving >= 2
     if world.shape() != undisturbed(kind) or Rotations(environment(), connect=Handle(world)).status().get("state") in (

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which looks are made anew, and which are those of a moment ago."""
+"""When a health check is cached, and when a new one runs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from trivet.changes.rollout.status_cache import RECENT_SECONDS, StatusCache
 
 
 class World:
-    """Counts looks, on a clock of its own; each takes a second."""
+    """Counts health checks on a fake clock. Each takes one second."""
 
     def __init__(self) -> None:
         self.now = 0.0
@@ -40,12 +40,12 @@ def made_looks() -> Any:
     return StatusCache(None)  # type: ignore[arg-type]
 
 
-def test_a_look_is_always_a_new_one(world: World) -> None:
+def test_explicit_check_is_never_cached(world: World) -> None:
     looks = made_looks()
     assert [looks.look(), looks.look()] == [1, 2]
 
 
-def test_a_recent_look_is_the_last_one_of_everything(world: World) -> None:
+def test_recent_returns_the_last_full_check(world: World) -> None:
     looks = made_looks()
     assert looks.recent() == 1
     assert looks.look() == 2
@@ -54,7 +54,7 @@ def test_a_recent_look_is_the_last_one_of_everything(world: World) -> None:
     assert world.made == [True, True, False]
 
 
-def test_a_recent_look_began_a_moment_ago_or_is_made_anew(world: World) -> None:
+def test_recent_runs_a_new_check_when_the_cache_is_stale(world: World) -> None:
     looks = made_looks()
     looks.look()
     world.now = RECENT_SECONDS - 0.1

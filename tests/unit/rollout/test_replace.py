@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps that give a node a new machine, or new packages: what is done to the machine, and what is kept."""
+"""The steps that replace, patch or resize a node's machine."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ from trivet.machines.remote.result import UNREACHABLE_EXIT_CODE, RemoteResult
 from trivet.model import Environment, Node
 from trivet.model.size import size_named
 
-# SSH goes by a name; the other nodes know the address.
+# SSH connects by host name; the other nodes use the address.
 NODE = Node("node-2", 2, "192.0.2.12", {"ansible_host": "node-2.example"})
 
 
 @dataclass
 class World:
-    """The machine of the node, and what was done to it. `answer`: the address that the provider gives a new one.
+    """The node's machine and a log of actions on it. `answer` is the address that a new machine gets.
 
-    `set_up`: exit code of the question whether it has anything of Trivet.
+    `set_up` is the exit code of the test for an existing Trivet installation.
     """
 
     answer: str = NODE.address
@@ -119,17 +119,17 @@ def apply(world: World, change: Change, step: Step) -> None:
 @pytest.mark.parametrize(
     ("newest", "restarted"), [("6.1.0-1", []), ("6.1.0-2", ["stop node-2", "hang up on node-2", "start node-2"])]
 )
-def test_a_kernel_that_was_upgraded_is_booted(
+def test_reboots_after_a_kernel_upgrade(
     newest: str, restarted: list[str], world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Plain Debian asks nobody for it."""
+    """Plain Debian does not flag that a reboot is required."""
     monkeypatch.setattr(steps, "look_at", lambda *_: Machine(kernel="6.1.0-1", newest_kernel=newest))
     apply(world, Change(Kind.PATCH, (NODE.name,)), Step.PATCH)
     assert world.done == ["play rotation/patch.yml", *restarted]
 
 
 @pytest.mark.parametrize("set_up", [0, UNREACHABLE_EXIT_CODE])
-def test_the_new_machine_is_asked_for_with_the_address_of_the_old_one(set_up: int, world: World) -> None:
+def test_new_machine_is_created_with_the_old_address(set_up: int, world: World) -> None:
     world.set_up = set_up
     replace(world)
     assert world.done == [
@@ -145,28 +145,28 @@ def test_the_new_machine_is_asked_for_with_the_address_of_the_old_one(set_up: in
 
 
 @pytest.mark.parametrize("answer", ["192.0.2.99", "node-2.example"])
-def test_another_address_halts_before_anything_is_set_up(answer: str, world: World) -> None:
+def test_different_address_halts_before_setup(answer: str, world: World) -> None:
     world.answer = answer
-    with pytest.raises(ChangeHalted, match=f"has the address {answer}; its peers know it as 192.0.2.12"):
+    with pytest.raises(ChangeHalted, match=f"has the address {answer}, but its peers expect 192.0.2.12"):
         replace(world)
     assert world.done[-1].startswith("create")
 
 
-def test_what_the_provider_could_not_make_again_is_not_removed(world: World) -> None:
+def test_does_not_delete_a_machine_that_cannot_be_recreated(world: World) -> None:
     world.refused = "quota exceeded"
     with pytest.raises(TrivetError, match="quota exceeded"):
         replace(world)
     assert world.done == ["check node-2 6 192.0.2.12"]
 
 
-def test_the_live_cluster_asks_for_the_machine_as_it_is_to_be(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_live_cluster_checks_creation_with_the_target_settings(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cluster, "provider_for", lambda _environment: world)
     with LiveCluster(environment()) as live:
         live.check_new((NODE.name,))
     assert world.done == ["check node-2 6 192.0.2.12"]
 
 
-def test_a_machine_that_an_earlier_attempt_has_made_is_kept(world: World) -> None:
+def test_keeps_a_machine_created_by_an_earlier_attempt(world: World) -> None:
     world.set_up = 1
     replace(world)
     assert world.done == [
@@ -177,13 +177,13 @@ def test_a_machine_that_an_earlier_attempt_has_made_is_kept(world: World) -> Non
     ]
 
 
-def test_what_the_provider_says_while_it_works_is_told(world: World) -> None:
+def test_logs_provider_progress(world: World) -> None:
     replace(world)
-    assert world.told == ["removing the machine", "making a new machine", "cloning the image"]
+    assert world.told == ["deleting the machine", "creating a new machine", "cloning the image"]
 
 
 def test_a_restart_of_the_services_needs_no_provider(monkeypatch: pytest.MonkeyPatch) -> None:
-    """`trivet init` names the provider ``command`` without a program, and `status` asks for restarts."""
+    """`trivet init` sets the provider ``command`` without a program, and `status` suggests restarts."""
     monkeypatch.setattr(cluster, "check_secrets", lambda _environment: None)
     bare = dataclasses.replace(environment(), variables={"trivet_provider": "command"})
     live, restart = object.__new__(LiveCluster), Change(Kind.RESTART, (bare.nodes[0].name,))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet upscale`` and ``trivet rollout``: what is refused before a probe begins, what is asked, exit codes."""
+"""``trivet node resize`` and ``trivet rollout``: refusals before the probe starts, prompts and exit codes."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ OWNER = "operator@laptop:7"
 
 @dataclass
 class World:
-    """What the commands asked for, and what they are answered."""
+    """Records the commands' calls and supplies the responses."""
 
     refusals: tuple[Refusal, ...] = ()
     open: bool = True
@@ -71,7 +71,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
 
         def check_open(self) -> None:
             if not world.open:
-                raise InputError("test has no change that was broken off")
+                raise InputError("test has no interrupted change")
 
         def status(self) -> dict[str, Any]:
             return {"state": "running", "owner": OWNER, "held_by": world.held_by}
@@ -103,7 +103,7 @@ def run(*words: str, answer: str = "") -> Any:
     return CliRunner().invoke(app, list(words), input=answer)
 
 
-def test_a_refused_change_is_refused_before_a_probe_places_orders(world: World) -> None:
+def test_refuses_a_change_before_the_probe_places_orders(world: World) -> None:
     world.refusals = (Refusal("test is not healthy", "trivet status test"),)
     result = run("upscale", "test", "--size", "12", "--yes", "--probe", "25")
     assert isinstance(result.exception, InputError)
@@ -111,14 +111,14 @@ def test_a_refused_change_is_refused_before_a_probe_places_orders(world: World) 
     assert (world.asked, world.probed) == (["plan"], False)
 
 
-def test_what_is_to_be_resumed_is_looked_for_before_a_probe_places_orders(world: World) -> None:
+def test_checks_for_a_rollout_to_resume_before_the_probe_places_orders(world: World) -> None:
     world.open = False
     result = run("rotation", "resume", "test", "--probe", "25")
     assert isinstance(result.exception, InputError)
     assert (world.asked, world.probed) == ([], False)
 
 
-def test_at_the_question_a_signal_ends_the_command_as_ever(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_signal_at_the_prompt_exits_normally(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     found = []
     monkeypatch.setattr(typer, "confirm", lambda *_args, **_options: found.append(signal.getsignal(signal.SIGINT)))
     before = signal.getsignal(signal.SIGINT)
@@ -127,7 +127,7 @@ def test_at_the_question_a_signal_ends_the_command_as_ever(world: World, monkeyp
     assert world.asked == ["plan", "apply"]
 
 
-def test_a_run_under_nohup_goes_on_when_its_terminal_goes_away() -> None:
+def test_run_under_nohup_ignores_hangup() -> None:
     before = signal.signal(signal.SIGHUP, signal.SIG_IGN)
     try:
         with change_command.stoppable(Output(json=False)) as stop:
@@ -140,18 +140,18 @@ def test_a_run_under_nohup_goes_on_when_its_terminal_goes_away() -> None:
         signal.signal(signal.SIGHUP, before)
 
 
-def test_as_json_nobody_is_asked_and_nothing_is_planned(world: World) -> None:
+def test_json_mode_neither_prompts_nor_plans(world: World) -> None:
     result = run("upscale", "test", "--size", "12", "--json")
     assert isinstance(result.exception, InputError)
     assert world.asked == []
 
 
-def test_abort_asks_a_living_runner_to_stop_and_says_that_it_is_not_over(world: World) -> None:
+def test_abort_asks_a_live_runner_to_stop_and_reports_unfinished(world: World) -> None:
     world.held_by, world.lives = f"{OWNER} since 12:00 for: resize", True
     result = run("rotation", "abort", "test", "--yes")
     assert result.exit_code == 1
     assert world.asked == ["stop"]
-    assert "say abort again" in result.stderr
+    assert "run abort again" in result.stderr
 
 
 def test_abort_takes_over_from_a_dead_runner_whose_lease_has_not_expired(world: World) -> None:
@@ -162,7 +162,7 @@ def test_abort_takes_over_from_a_dead_runner_whose_lease_has_not_expired(world: 
     assert json.loads(result.stdout.splitlines()[-1])["event"] == "done"
 
 
-def test_abort_is_refused_while_somebody_else_has_the_environment(world: World) -> None:
+def test_abort_is_refused_while_another_run_holds_the_lease(world: World) -> None:
     world.held_by, world.lives = "backup@host:9 since 12:00 for: backup", True
     result = run("rotation", "abort", "test", "--yes")
     assert isinstance(result.exception, LeaseHeld)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rolling changes against a simulated cluster: order, gates, what a failure leaves, and the journal."""
+"""Rollouts against a simulated cluster: order, health checks, failure handling and the journal."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     monkeypatch.setattr(engine, "SETTLE_SECONDS", -1.0)
     monkeypatch.setattr(engine, "LOOK_SECONDS", 0.0)
-    # As in life, no two runs have one process: their journals would have one name.
+    # Give each run its own pid, as in production, so that journal names are unique.
     numbers = itertools.count()
     monkeypatch.setattr(rotations_module, "run_owner", lambda: f"operator@laptop:{next(numbers)}")
 
@@ -60,7 +60,7 @@ def all_steps(*names: str, change: Change = RESIZE) -> list[tuple[str, str]]:
     return [(name, step.value) for name in names for step in change.steps]
 
 
-def test_one_node_after_the_other_and_the_writer_last() -> None:
+def test_updates_one_node_at_a_time_with_the_writer_last() -> None:
     world, events = World(), []
     report = rotations(world, events).apply(RESIZE)
     assert world.steps == all_steps("node-2", "node-3", "node-1")
@@ -75,7 +75,7 @@ def test_one_node_after_the_other_and_the_writer_last() -> None:
     assert [type(event) for event in events] == [RunStarted, *[StepStarted, StepEnded] * 27]
 
 
-def test_a_change_first_completes_the_nodes_copies_of_earlier_ones() -> None:
+def test_reconciles_earlier_journals_first() -> None:
     world = World()
     rotations(world).apply(RESIZE)
     whole = journal(world)
@@ -89,7 +89,7 @@ def test_a_change_first_completes_the_nodes_copies_of_earlier_ones() -> None:
 
 
 @pytest.mark.parametrize("failing", [None, Step.START])
-def test_every_change_leaves_its_report(failing: Step | None) -> None:
+def test_every_change_writes_a_report(failing: Step | None) -> None:
     world, events = World(), []
     if failing:
         world.fails["node-3", failing] = ChangeHalted("in vain")
@@ -104,14 +104,14 @@ def test_every_change_leaves_its_report(failing: Step | None) -> None:
     assert "<html" in Path(told.html).read_text()
 
 
-def test_this_machine_keeps_the_same_journal_as_the_nodes() -> None:
+def test_local_journal_matches_the_nodes() -> None:
     world = World()
     report = rotations(world).apply(RESIZE)
     assert [json.loads(line) for line in report.journal.read_text().splitlines()] == journal(world)
 
 
 @pytest.mark.parametrize("kind", list(Kind))
-def test_every_kind_of_change_goes_through_the_same_engine(kind: Kind) -> None:
+def test_every_kind_uses_the_same_engine(kind: Kind) -> None:
     world, change = World(), change_of(kind)
     rotations(world).apply(change)
     assert sorted(world.steps) == sorted(all_steps(*change.nodes, change=change))
@@ -143,7 +143,7 @@ def test_a_failure_after_the_node_was_touched_leaves_it_drained(step: Step) -> N
 
 
 @pytest.mark.parametrize("kind", list(Kind))
-def test_the_way_out_that_a_halt_names_is_not_refused(kind: Kind) -> None:
+def test_halt_suggests_a_command_that_is_accepted(kind: Kind) -> None:
     world = World(fails={(name, Step.SOAK): ChangeHalted("waited in vain") for name in NAMES})
     with pytest.raises(ChangeHalted) as raised:
         rotations(world).apply(change_of(kind))
@@ -154,7 +154,7 @@ def test_the_way_out_that_a_halt_names_is_not_refused(kind: Kind) -> None:
 
 @pytest.mark.parametrize("step", list(RESIZE.steps))
 @pytest.mark.parametrize("verb", ["resume", "rollback", "abort"])
-def test_every_failed_step_can_be_continued_taken_back_or_ended(step: Step, verb: str) -> None:
+def test_every_failed_step_can_be_resumed_rolled_back_or_aborted(step: Step, verb: str) -> None:
     world = World(fails={("node-3", step): RemoteError("no answer")})
     with pytest.raises(ChangeHalted):
         rotations(world).apply(RESIZE)
@@ -175,12 +175,12 @@ def test_every_failed_step_can_be_continued_taken_back_or_ended(step: Step, verb
     assert world.recorded == {"resume": "12", "rollback": "6", "abort": "6"}[verb]
 
 
-def test_a_second_change_waits_until_the_first_is_over() -> None:
+def test_unfinished_change_blocks_a_second_one() -> None:
     world = World(fails={("node-2", Step.DRAIN): RemoteError("no answer")})
     with pytest.raises(ChangeHalted):
         rotations(world).apply(RESIZE)
     before = list(world.acts)
-    with pytest.raises(InputError, match=r"resize to size 12 by .* is not over") as raised:
+    with pytest.raises(InputError, match=r"resize to size 12 by .* is unfinished") as raised:
         rotations(world).apply(change_of(Kind.PATCH))
     assert raised.value.next_command is not None
     assert "trivet rollout status test" in raised.value.next_command
@@ -188,60 +188,60 @@ def test_a_second_change_waits_until_the_first_is_over() -> None:
 
 
 @pytest.mark.parametrize("kind", [Kind.RESTART, Kind.PATCH, Kind.UPGRADE, Kind.REPLACE])
-def test_what_cannot_be_taken_back_is_refused_with_its_reason(kind: Kind) -> None:
+def test_refuses_to_roll_back_an_irreversible_change(kind: Kind) -> None:
     world = World(fails={("node-1", Step.START): RemoteError("no answer")})
     with pytest.raises(ChangeHalted):
         rotations(world).apply(change_of(kind))
-    with pytest.raises(InputError, match=f"a {kind} cannot be rolled back: "):
+    with pytest.raises(InputError, match=f"cannot roll back the {change_of(kind).purpose}: "):
         rotations(world).rollback()
     rotations(world).resume()
     assert all(machine.serves for machine in world.machines.values())
 
 
 @pytest.mark.parametrize("verb", ["resume", "abort", "rollback", "request_stop"])
-def test_without_a_broken_off_change_there_is_nothing_to_go_on_with(verb: str) -> None:
+def test_actions_require_an_interrupted_change(verb: str) -> None:
     world = World()
     rotations(world).apply(change_of(Kind.RESTART))
-    with pytest.raises(InputError, match="no change that was broken off"):
+    with pytest.raises(InputError, match="no interrupted change"):
         getattr(rotations(world), verb)()
 
 
-def test_a_node_is_not_stopped_while_another_does_not_serve() -> None:
+def test_does_not_stop_a_node_while_another_is_out_of_service() -> None:
     def lose(world: World) -> None:
         world.machines["node-1"].powered = False
 
     world = World(writer="node-3", then={("node-2", Step.GATEWAY): lose})
-    with pytest.raises(ChangeHalted, match="node-2 stays as it is, since another node does not serve: node-1"):
+    with pytest.raises(ChangeHalted, match="cannot continue with node-2 while another node is out of service: node-1"):
         rotations(world).apply(Change(Kind.RESIZE, ("node-2",), size="12", size_before="6"))
     assert world.machines["node-2"].serves
     assert ("node-2", Step.STOP.value) not in world.steps
 
 
-def test_a_node_is_not_stopped_while_the_search_engine_of_another_is_gone() -> None:
+def test_does_not_stop_a_node_while_another_search_engine_is_down() -> None:
     world = World(writer="node-3", then={("node-2", Step.GATEWAY): lambda world: world.without_search.add("node-1")})
-    with pytest.raises(ChangeHalted, match="node-1: its search engine is in no cluster"):
+    with pytest.raises(ChangeHalted, match="node-1: its search engine has not joined the cluster"):
         rotations(world).apply(Change(Kind.RESTART, ("node-2",)))
     assert world.machines["node-2"].serves
     assert ("node-2", Step.STOP.value) not in world.steps
 
 
-def test_a_machine_is_not_removed_while_another_node_does_not_serve() -> None:
+def test_does_not_delete_a_machine_while_another_node_is_out_of_service() -> None:
     def lose(world: World) -> None:
         world.machines["node-1"].powered = False
 
     world = World(writer="node-3", then={("node-2", Step.STOP): lose})
-    with pytest.raises(ChangeHalted, match="node-2 stays as it is, since another node does not serve: node-1"):
+    with pytest.raises(ChangeHalted, match="cannot continue with node-2 while another node is out of service: node-1"):
         rotations(world).apply(Change(Kind.REPLACE, ("node-2",)))
     assert ("node-2", Step.REPLACE.value) not in world.steps
 
 
-def test_a_provider_that_cannot_keep_the_address_replaces_nothing() -> None:
+def test_refuses_replacement_if_provider_cannot_keep_the_address() -> None:
     aws = dataclasses.replace(environment(), variables={"trivet_provider": "aws"})
-    with pytest.raises(InputError, match="another address"):
+    with pytest.raises(InputError, match="a different address"):
         engine.check_input(cast("Cluster", SimpleNamespace(environment=aws)), Change(Kind.REPLACE, ("node-2",)))
 
 
-def test_the_next_node_waits_for_a_fresh_verdict() -> None:
+def test_next_node_requires_a_fresh_health_check() -> None:
     world = World(then={("node-2", Step.SOAK): lambda world: setattr(world.machines["node-3"], "broken", True)})
     with pytest.raises(ChangeHalted, match="no longer healthy: node-3: web: does not answer"):
         rotations(world).apply(RESIZE)
@@ -249,26 +249,26 @@ def test_the_next_node_waits_for_a_fresh_verdict() -> None:
     assert world.recorded == "6"
     world.machines["node-3"].broken = False
     rotations(world).resume()
-    assert world.steps == all_steps("node-2", "node-3", "node-1"), "what was finished is not done again"
+    assert world.steps == all_steps("node-2", "node-3", "node-1"), "finished nodes are not updated again"
 
 
-def test_roles_that_moved_meanwhile_are_planned_anew_and_said() -> None:
+def test_replans_and_reports_when_roles_have_moved() -> None:
     events: list[Any] = []
     world = World(then={("node-2", Step.SOAK): lambda world: setattr(world, "writer", "node-3")})
     rotations(world, events).apply(RESIZE)
     assert list(dict.fromkeys(name for name, _ in world.steps)) == ["node-2", "node-1", "node-3"]
     told = [event.reason for event in events if isinstance(event, Replanned)]
-    assert told == ["node-1 goes before node-3, which now holds the database writer"]
+    assert told == ["updating node-1 before node-3, which now holds the database writer"]
     assert [line["reason"] for line in journal(world) if line["kind"] == "replanned"] == told
 
 
-def test_what_differs_from_the_plan_that_was_agreed_to_is_said_first() -> None:
+def test_reports_differences_from_the_confirmed_plan_first() -> None:
     world, events = World(), []
     shown = rotations(world).plan(RESIZE)
     world.writer = "node-2"
     rotations(world, events).apply(RESIZE, shown)
     first = [event for event in events if isinstance(event, Replanned)]
-    assert first[0].reason == "the order is now node-1, node-3, node-2 and was node-2, node-3, node-1"
+    assert first[0].reason == "the order is now node-1, node-3, node-2 instead of node-2, node-3, node-1"
     assert events.index(first[0]) < next(n for n, event in enumerate(events) if isinstance(event, StepStarted))
 
 
@@ -296,7 +296,7 @@ def test_a_command_opens_the_cluster_once_plans_once_and_checks_under_the_lease(
     assert planned == [False, True]
 
 
-def test_an_operator_stops_it_before_a_node_is_touched() -> None:
+def test_stop_request_takes_effect_before_a_node_is_touched() -> None:
     stop = StopRequest()
     world = World(then={("node-2", Step.DRAIN): lambda world: setattr(stop, "by", "SIGINT")})
     with pytest.raises(ChangeStopped, match=r"stopped by SIGINT \(the drain was undone") as raised:
@@ -316,7 +316,7 @@ def test_a_touched_node_is_finished_before_the_run_stops() -> None:
     assert all(machine.serves for machine in world.machines.values())
 
 
-def test_asked_twice_it_stops_after_the_step_that_runs() -> None:
+def test_second_stop_request_stops_after_the_current_step() -> None:
     stop = StopRequest()
 
     def twice(world: World) -> None:
@@ -330,7 +330,7 @@ def test_asked_twice_it_stops_after_the_step_that_runs() -> None:
     assert all(machine.serves for machine in world.machines.values())
 
 
-def test_another_operator_asks_a_run_to_stop_by_its_journal() -> None:
+def test_another_operator_can_stop_a_run_through_the_journal() -> None:
     world = World(then={("node-2", Step.HAND_OVER): lambda world: rotations(world).request_stop() and None})
     with pytest.raises(ChangeStopped, match="stopped by "):
         rotations(world).apply(RESIZE)
@@ -339,7 +339,7 @@ def test_another_operator_asks_a_run_to_stop_by_its_journal() -> None:
     assert {machine.size for machine in world.machines.values()} == {"12"}
 
 
-def test_without_a_majority_for_the_journal_nothing_is_taken_away() -> None:
+def test_takes_nothing_out_of_service_without_a_journal_majority() -> None:
     def lose(world: World) -> None:
         for name in ("node-1", "node-3"):
             world.machines[name].powered = False
@@ -350,7 +350,7 @@ def test_without_a_majority_for_the_journal_nothing_is_taken_away() -> None:
     assert ("node-2", Step.STOP.value) not in world.steps
 
 
-def test_a_node_comes_back_even_when_the_others_are_lost_meanwhile() -> None:
+def test_node_returns_even_if_the_others_are_lost() -> None:
     def lose(world: World) -> None:
         for name in ("node-1", "node-3"):
             world.machines[name].powered = False
@@ -361,7 +361,7 @@ def test_a_node_comes_back_even_when_the_others_are_lost_meanwhile() -> None:
     assert world.machines["node-2"].serves
 
 
-def test_a_living_run_keeps_others_out() -> None:
+def test_live_run_blocks_others() -> None:
     world = World(lease=("somebody@else:7", "a backup"), lease_alive=True)
     for verb in (lambda: rotations(world).apply(RESIZE),):
         with pytest.raises(LeaseHeld, match="somebody@else:7 for a backup"):
@@ -369,8 +369,8 @@ def test_a_living_run_keeps_others_out() -> None:
     assert world.steps == []
 
 
-def test_a_run_that_lost_its_lease_takes_no_drain_back_when_a_step_fails() -> None:
-    """Whoever has the lease by now may be stopping that very node."""
+def test_does_not_undo_the_drain_after_losing_the_lease() -> None:
+    """The new lease holder may be stopping the same node."""
 
     def fail_and_lose(_world: World) -> None:
         handle.lose_lease()
@@ -383,7 +383,7 @@ def test_a_run_that_lost_its_lease_takes_no_drain_back_when_a_step_fails() -> No
     assert world.machines["node-2"].drained
 
 
-def test_a_lost_lease_ends_the_run_before_the_next_step_and_leaves_the_nodes_journals_alone() -> None:
+def test_lost_lease_stops_before_the_next_step_and_writes_only_locally() -> None:
     world = World()
     handle = Handle(world)
     world.then["node-2", Step.DRAIN] = lambda world: handle.lose_lease()
@@ -398,8 +398,11 @@ def test_a_lost_lease_ends_the_run_before_the_next_step_and_leaves_the_nodes_jou
     [
         (World(machines={**World().machines, "node-2": World().machines["node-2"].__class__(broken=True)}), "healthy"),
         (World(strangers=("trivet_environment is 'new' in the inventory and 'test' on node-1",)), "trivet_environment"),
-        (World(session_mib=4000), "MiB of memory"),
-        (World(kept={"node-1": ("shop from node-2: in a transaction",)}), "would cut shop from node-2: in a trans"),
+        (World(session_mib=4000), "MiB for sessions"),
+        (
+            World(kept={"node-1": ("shop from node-2: in a transaction",)}),
+            "would disconnect shop from node-2: in a trans",
+        ),
     ],
 )
 def test_a_refused_change_touches_nothing(world: World, words: str) -> None:
@@ -413,14 +416,14 @@ def test_a_refused_change_touches_nothing(world: World, words: str) -> None:
 @pytest.mark.parametrize(
     ("change", "count", "words"),
     [
-        (Change(Kind.RESIZE, NAMES, size="13"), 3, "size '13' is not in the table"),
-        (RESIZE, 1, "a rotation needs three"),
+        (Change(Kind.RESIZE, NAMES, size="13"), 3, "unknown size '13'"),
+        (RESIZE, 1, "a rollout needs three"),
         (Change(Kind.RESTART, ("node-9",)), 3, "no node 'node-9'"),
-        (Change(Kind.PATCH, ("node-1", "node-1")), 3, "node-1 is named twice"),
+        (Change(Kind.PATCH, ("node-1", "node-1")), 3, "node-1 is listed twice"),
         (Change(Kind.PATCH, ("web-1",)), 3, "web-1 is a web node"),
     ],
 )
-def test_bad_input_is_refused_before_a_node_is_asked(change: Change, count: int, words: str) -> None:
+def test_rejects_bad_input_before_contacting_nodes(change: Change, count: int, words: str) -> None:
     world = World()
     described = dataclasses.replace(environment(count), web_nodes=(Node("web-1", 11, "192.0.2.41"),))
     with pytest.raises(InputError, match=words):
@@ -428,14 +431,14 @@ def test_bad_input_is_refused_before_a_node_is_asked(change: Change, count: int,
     assert world.acts == []
 
 
-def test_a_wish_to_stop_before_the_begin_leaves_no_journal() -> None:
+def test_stop_request_before_the_start_leaves_no_journal() -> None:
     world = World()
-    with pytest.raises(ChangeStopped, match="before anything was touched"):
+    with pytest.raises(ChangeStopped, match="before anything was changed"):
         rotations(world, stop=StopRequest(by="SIGINT")).apply(RESIZE)
     assert (world.acts, rotations(world).history()) == ([], [])
 
 
-def test_an_aborted_rollback_ends_the_change_that_it_was_to_take_back_too() -> None:
+def test_aborting_a_rollback_also_ends_the_original_change() -> None:
     world = World(fails={("node-3", Step.START): RemoteError("no answer")})
     with pytest.raises(ChangeHalted):
         rotations(world).apply(RESIZE)
@@ -446,12 +449,12 @@ def test_an_aborted_rollback_ends_the_change_that_it_was_to_take_back_too() -> N
     assert [item["state"] for item in rotations(world).history()] == ["aborted", "aborted"]
 
 
-def test_a_rollback_gives_the_size_back_that_the_machines_had_whatever_the_inventory_says() -> None:
+def test_rollback_restores_the_actual_size_not_the_inventorys() -> None:
     world = World()
     rotations(world).apply(RESIZE)
-    # The inventory says 6 as before: with some providers it is the operator who writes the new size down.
+    # The inventory still says 6: with some providers the operator must update it.
     larger = Change(Kind.RESIZE, NAMES, size="24", size_before="6")
-    assert "trivet_size 6: a rollback gives size 12 back" in rotations(world).plan(larger).warnings[0]
+    assert "trivet_size 6: a rollback would restore size 12" in rotations(world).plan(larger).warnings[0]
     world.fails[("node-3", Step.START)] = RemoteError("no answer")
     with pytest.raises(ChangeHalted):
         rotations(world).apply(larger)
@@ -459,7 +462,7 @@ def test_a_rollback_gives_the_size_back_that_the_machines_had_whatever_the_inven
     assert {machine.size for machine in world.machines.values()} == {"12"}
 
 
-def test_machines_of_the_size_that_the_inventory_says_are_no_warning() -> None:
+def test_no_warning_when_machines_match_the_inventory() -> None:
     assert rotations(World()).plan(RESIZE).warnings == ()
 
 
@@ -470,7 +473,7 @@ def test_a_machine_that_the_provider_does_not_know_is_refused() -> None:
     assert world.acts == []
 
 
-def test_a_node_whose_machine_could_not_be_made_again_is_not_touched() -> None:
+def test_does_not_touch_a_node_whose_machine_cannot_be_recreated() -> None:
     world = World(refused_new="quota exceeded")
     with pytest.raises(RemoteError, match="quota exceeded"):
         rotations(world).apply(change_of(Kind.REPLACE))
@@ -479,7 +482,7 @@ def test_a_node_whose_machine_could_not_be_made_again_is_not_touched() -> None:
 
 
 @pytest.mark.parametrize("kind", [Kind.PATCH, Kind.UPGRADE, Kind.REPLACE])
-def test_a_repository_that_does_not_answer_is_told_before_a_node_is_taken_out(kind: Kind) -> None:
+def test_reports_an_unreachable_repository_before_draining(kind: Kind) -> None:
     world = World(refused_packages="node-2: a package repository does not answer")
     for verb in (rotations(world).plan, rotations(world).apply):
         with pytest.raises(RemoteError, match="repository does not answer"):
@@ -488,7 +491,7 @@ def test_a_repository_that_does_not_answer_is_told_before_a_node_is_taken_out(ki
     rotations(world).apply(change_of(Kind.RESTART))
 
 
-def test_an_operator_who_stops_it_at_once_is_told_as_such(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_journal_records_an_operator_interrupt(monkeypatch: pytest.MonkeyPatch) -> None:
     world = World()
 
     def pressed(*_: object) -> None:
@@ -497,10 +500,10 @@ def test_an_operator_who_stops_it_at_once_is_told_as_such(monkeypatch: pytest.Mo
     monkeypatch.setattr(engine.Engine, "rotate", pressed)
     with pytest.raises(KeyboardInterrupt):
         rotations(world).apply(RESIZE)
-    assert journal(world)[-1]["error"] == "its operator stopped it at once"
+    assert journal(world)[-1]["error"] == "interrupted by the operator"
 
 
-def test_the_next_plan_expects_what_the_last_change_took() -> None:
+def test_plan_estimates_durations_from_the_last_change() -> None:
     world = World()
     assert rotations(world).plan(RESIZE).seconds is None
     rotations(world).apply(RESIZE)
@@ -511,7 +514,7 @@ def test_the_next_plan_expects_what_the_last_change_took() -> None:
     assert rotations(world).plan(change_of(Kind.PATCH)).seconds is None
 
 
-def test_a_killed_run_is_told_apart_from_a_living_one() -> None:
+def test_distinguishes_a_killed_run_from_a_live_one() -> None:
     world = World()
     with pytest.raises(Killed):
         rotations(world, handle=Handle(world, kill_at=40)).apply(RESIZE)
@@ -522,7 +525,7 @@ def test_a_killed_run_is_told_apart_from_a_living_one() -> None:
 
 
 def scaling_journal(world: World, *, kind: str = "scale-out", over: bool = False) -> None:
-    """The journal of a change of web nodes, left on the nodes after its first step was begun."""
+    """Leave the journal of a scaling change on the nodes, with its first step started."""
     change = {
         "kind": kind,
         "nodes": ["shop-web-1", "shop-web-2"],
@@ -541,17 +544,17 @@ def scaling_journal(world: World, *, kind: str = "scale-out", over: bool = False
 
 @pytest.mark.parametrize("verb", ["resume", "rollback", "abort"])
 @pytest.mark.parametrize("kind", ["scale-out", "scale-in"])
-def test_a_change_of_web_nodes_goes_on_with_its_own_command_only(verb: str, kind: str) -> None:
+def test_scaling_resumes_only_with_its_own_command(verb: str, kind: str) -> None:
     world = World()
     scaling_journal(world, kind=kind)
-    with pytest.raises(InputError, match=f"the {kind} of shop-web-1, shop-web-2 is not over") as raised:
+    with pytest.raises(InputError, match=f"the unfinished {kind} of shop-web-1, shop-web-2 is not a rollout") as raised:
         getattr(rotations(world), verb)()
     assert raised.value.next_command == f"trivet {kind} test --web 2"
     assert (world.steps, world.lease) == ([], None)
 
 
 @pytest.mark.parametrize("over", [False, True])
-def test_status_and_history_tell_of_web_nodes_too(over: bool) -> None:
+def test_status_and_history_include_scaling(over: bool) -> None:
     world = World()
     scaling_journal(world, over=over)
     status = rotations(world).status()
@@ -571,7 +574,7 @@ def test_status_and_history_tell_of_web_nodes_too(over: bool) -> None:
     assert [item["change"]["kind"] for item in rotations(world).history()] == ["scale-out"]
 
 
-def test_a_halted_change_of_web_nodes_neither_hides_nor_refuses_a_rolling_one() -> None:
+def test_halted_scaling_neither_hides_nor_blocks_a_rollout() -> None:
     world = World()
     scaling_journal(world)
     world.fails[("node-2", Step.START)] = RemoteError("no answer")
@@ -583,7 +586,7 @@ def test_a_halted_change_of_web_nodes_neither_hides_nor_refuses_a_rolling_one() 
     assert rotations(world).status()["change"]["kind"] == "scale-out"
 
 
-def test_the_change_that_runs_is_the_one_that_is_asked_to_stop() -> None:
+def test_stop_request_targets_the_running_change() -> None:
     world = World()
     scaling_journal(world)
     world.then[("node-2", Step.HAND_OVER)] = lambda world: rotations(world).request_stop() and None

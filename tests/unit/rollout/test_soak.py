@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long everything must be healthy before the next node, and who is asked what meanwhile."""
+"""The stabilization period after a node update, and the health checks during it."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ LOOK = 1.6
 
 
 class Soaked:
-    """A soak of the second node on a clock of its own.
+    """Runs the stabilization step for the second node on a fake clock.
 
     Args:
-        busy: whether the environment is busy at a time, in seconds from the begin.
+        busy: whether the environment is busy at a given number of seconds after the start.
         joining: seconds that the node's search engine takes to join.
     """
 
@@ -38,12 +38,12 @@ class Soaked:
         self._has_joined = False
         monkeypatch.setattr(steps_module, "time", self)
         monkeypatch.setattr(steps_module, "provider_for", lambda *_args: None)
-        monkeypatch.setattr(NodeSteps, "_look", lambda _steps, heal_from=None: self.look(heal_from is None))
-        monkeypatch.setattr(NodeSteps, "_make_whole", lambda _steps: self.join(joining))
+        monkeypatch.setattr(NodeSteps, "_health_report", lambda _steps, heal_from=None: self.look(heal_from is None))
+        monkeypatch.setattr(NodeSteps, "_finish_return", lambda _steps: self.join(joining))
         described = environment()
         node = described.nodes[1]
         taken = NodeSteps(described, None, None, node, change_of(Kind.RESIZE), "us", lambda _text: None)  # type: ignore[arg-type]
-        taken.soak()
+        taken.stabilize()
 
     def monotonic(self) -> float:
         return self.now
@@ -62,31 +62,31 @@ class Soaked:
         return HealthReport("test", NAMES, (), (BUSY,) * self._busy(asked) + (() if self._has_joined else BEHIND))
 
 
-def test_it_ends_with_a_look_at_everything_once_all_was_healthy_long_enough(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ends_with_a_full_check_after_the_stabilization_period(monkeypatch: pytest.MonkeyPatch) -> None:
     soaked = Soaked(monkeypatch, busy=lambda _at: False)
     assert [whole for _, whole in soaked.looks] == [False, False, True]
     assert soaked.looks[-1][0] == pytest.approx(SOAK_SECONDS)
     assert soaked.now - 1000.0 == pytest.approx(SOAK_SECONDS + LOOK)
 
 
-def test_it_begins_anew_with_whatever_is_not_healthy(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_restarts_the_period_on_any_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     soaked = Soaked(monkeypatch, busy=lambda at: 3.0 < at < 9.0)
     first_healthy = min(at for at, _ in soaked.looks if at >= 9.0)
     assert soaked.looks[-1] == (pytest.approx(first_healthy + SOAK_SECONDS), True)
     assert not any(whole for _, whole in soaked.looks[:-1])
 
 
-def test_the_last_look_may_begin_it_anew(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_final_check_can_restart_the_period(monkeypatch: pytest.MonkeyPatch) -> None:
     soaked = Soaked(monkeypatch, busy=lambda at: 5.9 < at < 7.0)
     assert [whole for _, whole in soaked.looks].count(True) == 2
     assert soaked.looks[-1][0] >= 7.0 + SOAK_SECONDS
 
 
-def test_the_time_in_which_the_search_engine_joins_counts(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_join_time_counts_toward_the_period(monkeypatch: pytest.MonkeyPatch) -> None:
     soaked = Soaked(monkeypatch, busy=lambda _at: False, joining=20.0)
     assert soaked.looks == [(0.0, False), (pytest.approx(LOOK + 20.0), True)]
 
 
-def test_it_joins_whatever_else_is_wrong_and_that_time_does_not_count(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_search_joins_despite_problems_but_that_time_does_not_count(monkeypatch: pytest.MonkeyPatch) -> None:
     soaked = Soaked(monkeypatch, busy=lambda at: at < 1.0, joining=20.0)
     assert soaked.looks[-1][0] >= 20.0 + SOAK_SECONDS

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tables that Galera does not keep alike are told with the plan."""
+"""The plan warns about tables that Galera does not replicate consistently."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from trivet.model import Node
 
 
 class Servers:
-    """Nodes of which the first does not answer."""
+    """Nodes of which the first is unreachable."""
 
     def __init__(self, output: str) -> None:
         self.environment = environment()
@@ -34,18 +34,18 @@ def warnings(output: str) -> tuple[str, ...]:
     return found
 
 
-def test_each_kind_is_a_sentence_that_names_some() -> None:
+def test_one_warning_per_kind_lists_the_first_tables() -> None:
     rows = [f"shop\tindex_{number}\tMEMORY\t1" for number in range(7)] + ["shop\tlog\tInnoDB\t0"]
     engines, keys = warnings("\n".join(rows))
     assert "shop.index_0 (MEMORY)" in engines and "shop.index_4 (MEMORY) and 2 more" in engines
     assert keys.endswith("shop.log")
 
 
-def test_none_is_no_warning() -> None:
+def test_no_warning_without_such_tables() -> None:
     assert warnings("") == ()
 
 
-def test_a_plan_tells_them_and_refuses_nothing() -> None:
+def test_plan_warns_but_does_not_refuse() -> None:
     world = World(table_warnings=("tables without a primary key: shop.log",))
     plan: Any = Rotations(environment(), connect=Handle(world)).plan(change_of(Kind.RESIZE))
     assert plan.to_dict()["warnings"] == ["tables without a primary key: shop.log"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a node is used again, also when its address cannot come home, and what an untouched node is given back."""
+"""Returning a node to service, even if its gateway address cannot move back, and undoing a drain."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from trivet.model import Node
 
 
 class World:
-    """Agents that do all they are told, and the priorities of the cores; what each was told, in order."""
+    """Fake agents and CPU priorities that record every call in order."""
 
     def __init__(self) -> None:
         self.environment = environment()
@@ -78,14 +78,14 @@ USED = [
 ]
 
 
-def test_the_address_comes_home_while_the_proxies_learn_of_the_node(world: World) -> None:
+def test_address_moves_back_while_proxies_detect_the_node(world: World) -> None:
     steps(world).undrain()
-    # It gets its cores first: it may be used as soon as it is not drained.
+    # Its priority is restored first, since it may receive traffic as soon as it is undrained.
     assert world.told == ["node-2 gets its cores", "node-2 undrain all", "node-2 address home", *USED]
 
 
 @pytest.mark.parametrize("error", [ChangeHalted("it stays"), RemoteError("node-3 was not reached")])
-def test_a_node_whose_address_does_not_come_home_is_used_all_the_same(
+def test_node_returns_even_if_its_address_does_not_move_back(
     error: TrivetError, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def stays(_move: GatewayMove, _home: Node) -> None:
@@ -100,7 +100,7 @@ def test_a_node_whose_address_does_not_come_home_is_used_all_the_same(
     assert world.told == ["node-2 gets its cores", "node-2 undrain all", *USED]
 
 
-def test_nothing_is_forwarded_from_a_node_that_gets_its_address_back(world: World) -> None:
+def test_undoing_a_drain_removes_forwarding(world: World) -> None:
     steps(world).undo_drain()
     before = ["node-2 settled", "node-2 search allocation", "node-2 gets its cores", "node-2 undrain all"]
     assert world.told[:4] == before
@@ -114,18 +114,18 @@ def test_the_search_engine_stays_drained_when_the_node_comes_back(world: World) 
 
 
 @pytest.mark.parametrize("cold", [None, RemoteError("no copy here")])
-def test_the_engine_searches_before_customers_reach_it(world: World, cold: RemoteError | None) -> None:
+def test_warms_up_search_before_undraining_it(world: World, cold: RemoteError | None) -> None:
     world.cold = cold
-    steps(world)._join()
+    steps(world)._join_late_services()
     assert world.told[1:4] == ["node-2 search warm", "node-2 search allocation", "node-2 undrain all"]
     assert world.awaited == {"search"}
 
 
-def test_a_run_that_has_not_started_the_engine_configures_it_anew(world: World) -> None:
+def test_resumed_run_configures_search_again(world: World) -> None:
     resumed, own = steps(world), steps(world)
-    resumed._join()
+    resumed._join_late_services()
     own.start()
-    own._join()
+    own._join_late_services()
     assert [words for words in world.told if words.startswith("rotation/")] == [
         "rotation/join.yml {'rotation_configured': False}",
         "rotation/start.yml {'rotation_behind': ['search']}",
@@ -133,16 +133,14 @@ def test_a_run_that_has_not_started_the_engine_configures_it_anew(world: World) 
     ]
 
 
-def test_the_other_nodes_note_their_clients_once_this_one_runs(world: World) -> None:
-    """Its workers have connected anew by then. That nobody answers here stops nothing."""
+def test_other_nodes_record_their_clients_after_the_start_step(world: World) -> None:
+    """Its workers have reconnected by then. A failure of this query is ignored."""
     steps(world).start()
     assert world.told[1:] == ["node-1 database clients --watch 0", "node-3 database clients --watch 0"]
 
 
 @pytest.mark.parametrize("failing", ["", "address", "engine"])
-def test_the_address_comes_home_while_the_engine_joins_and_both_end(
-    world: World, monkeypatch: pytest.MonkeyPatch, failing: str
-) -> None:
+def test_address_move_and_search_join_both_finish(world: World, monkeypatch: pytest.MonkeyPatch, failing: str) -> None:
     both, ended = threading.Barrier(2, timeout=10), set()
 
     def act(what: str) -> None:
@@ -153,7 +151,7 @@ def test_the_address_comes_home_while_the_engine_joins_and_both_end(
         ended.add(what)
 
     monkeypatch.setattr(GatewayMove, "come_home", lambda _move, _home: act("address"))
-    monkeypatch.setattr(NodeSteps, "_join", lambda _steps: act("engine"))
+    monkeypatch.setattr(NodeSteps, "_join_late_services", lambda _steps: act("engine"))
     with pytest.raises(ChangeHalted, match=f"no {failing}") if failing else nullcontext():
-        steps(world)._make_whole()
+        steps(world)._finish_return()
     assert ended == {"address", "engine"} - {failing}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an upgrade of Debian refuses and tells before it touches anything, and what it leaves."""
+"""Debian upgrades: preconditions, warnings and results."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def rotations(world: World, events: list[Event] | None = None) -> Rotations:
     return Rotations(environment(), (events if events is not None else []).append, connect=Handle(world))
 
 
-def test_every_node_gets_it_and_the_inventory_says_so() -> None:
+def test_upgrades_every_node_and_updates_the_inventory() -> None:
     world, events = World(), []
     assert rotations(world).behind("trixie") == NAMES
     rotations(world, events).apply(UPGRADE)
@@ -49,24 +49,24 @@ def test_every_node_gets_it_and_the_inventory_says_so() -> None:
     assert rotations(world).behind("trixie") == ()
 
 
-def test_an_operator_who_keeps_the_inventory_is_told_what_to_set() -> None:
+def test_asks_the_operator_to_update_an_unmanaged_inventory() -> None:
     events: list[Event] = []
     rotations(World(keeps_inventory=False), events).apply(UPGRADE)
     (note,) = [event for event in events if isinstance(event, Noted)]
     assert note.text == "now set base_debian_release: trixie in inventories/test"
 
 
-def test_a_node_between_two_releases_goes_on_and_is_not_brought_back_as_it_is() -> None:
+def test_partly_upgraded_node_can_be_resumed_but_not_aborted() -> None:
     world = World(fails={("node-2", Step.UPGRADE): RemoteError("no answer")})
     with pytest.raises(ChangeHalted, match="the node stays drained"):
         rotations(world).apply(UPGRADE)
-    with pytest.raises(ChangeHalted, match="node-2 is between two releases of Debian"):
+    with pytest.raises(ChangeHalted, match="node-2 is only partly upgraded"):
         rotations(world).abort()
     rotations(world).resume()
     assert {machine.release for machine in world.machines.values()} == {"trixie"}
 
 
-def test_what_was_aborted_between_two_nodes_is_taken_up_by_another_upgrade() -> None:
+def test_new_upgrade_continues_one_aborted_between_nodes() -> None:
     world = World(fails={("node-3", Step.DRAIN): RemoteError("no answer")})
     with pytest.raises(ChangeHalted):
         rotations(world).apply(UPGRADE)
@@ -77,7 +77,7 @@ def test_what_was_aborted_between_two_nodes_is_taken_up_by_another_upgrade() -> 
     assert {machine.release for machine in world.machines.values()} == {"trixie"}
 
 
-def test_an_upgrade_that_apt_could_not_make_touches_nothing() -> None:
+def test_failed_apt_check_changes_nothing() -> None:
     world = World(refused_upgrade="node-2: its package sources do not lead to Debian 13")
     for verb in (rotations(world).plan, rotations(world).apply):
         with pytest.raises(RemoteError, match="do not lead to Debian 13"):
@@ -85,7 +85,7 @@ def test_an_upgrade_that_apt_could_not_make_touches_nothing() -> None:
     assert world.acts == []
 
 
-def test_a_node_that_names_no_release_has_debian_12() -> None:
+def test_node_without_a_recorded_release_is_debian_12() -> None:
     said: dict[str, dict[str, Any]] = {"node-1": {}, "node-2": {"base_debian_release": "trixie"}}
     looked: Any = SimpleNamespace(
         facts={name: SimpleNamespace(identity=IdentityFacts(settings=settings)) for name, settings in said.items()}
@@ -94,18 +94,18 @@ def test_a_node_that_names_no_release_has_debian_12() -> None:
 
 
 def test_an_unknown_release_is_refused() -> None:
-    with pytest.raises(InputError, match="nodes run Debian bookworm or trixie, not 'sid'"):
+    with pytest.raises(InputError, match="the Debian release must be bookworm or trixie, not 'sid'"):
         rotations(World()).plan(Change(Kind.UPGRADE, NAMES, release="sid"))
 
 
-def test_the_plan_says_what_cannot_be_taken_back_and_what_changes_for_the_application() -> None:
+def test_plan_warns_of_irreversibility_and_version_changes() -> None:
     plan = rotations(World()).plan(UPGRADE)
     assert plan.refusals == ()
     told = " ".join(plan.warnings)
-    assert "a node that is upgraded stays so" in told
-    assert "PHP 8.4 runs the application instead of 8.2" in told
-    assert "has to fit into database_gcache_mib" in told
-    assert "OpenSearch 3.8.0 answers searches instead of 2.19.4" in told
+    assert "an upgrade cannot be rolled back" in told
+    assert "runs the application on PHP 8.4 instead of 8.2" in told
+    assert "must fit into database_gcache_mib" in told
+    assert "OpenSearch changes from 2.19.4 to 3.8.0" in told
 
 
 @pytest.mark.parametrize(
@@ -117,15 +117,17 @@ def test_the_plan_says_what_cannot_be_taken_back_and_what_changes_for_the_applic
         ({"php_source": "sury"}, {"php8.2-cli", "php8.4-imap"}, None),
     ],
 )
-def test_the_php_of_a_kept_release_must_be_available(
+def test_php_of_a_retained_release_must_be_available(
     variables: dict[str, Any], packages: set[str], unavailable: str | None
 ) -> None:
     results = judge_upgrade(described(**variables), "trixie", BOOKWORM, frozenset(packages))
     reasons = [item.reason for item in results if isinstance(item, Refusal)]
-    assert reasons == ([f"a kept release needs {unavailable}, which Debian 13 does not have"] if unavailable else [])
+    assert reasons == (
+        [f"a retained release needs {unavailable}, which Debian 13 does not have"] if unavailable else []
+    )
 
 
-def test_a_version_of_the_search_engine_that_is_set_stays() -> None:
+def test_pinned_search_version_gives_no_warning() -> None:
     environment = described(search_version="2.19.4")
     assert not [told for told in judge_upgrade(environment, "trixie", BOOKWORM) if "OpenSearch" in str(told)]
 
@@ -133,24 +135,24 @@ def test_a_version_of_the_search_engine_that_is_set_stays() -> None:
 @pytest.mark.parametrize(
     ("variables", "words"),
     [
-        ({"rabbitmq_enabled": True}, "RabbitMQ 4.0 joins no cluster of 3.10"),
-        ({"php_fpm_version": "8.2"}, "php_fpm_version is 8.2 in the inventory, and Debian 13 has PHP 8.4"),
+        ({"rabbitmq_enabled": True}, "RabbitMQ 4.0 cannot join a 3.10 cluster"),
+        ({"php_fpm_version": "8.2"}, "php_fpm_version is 8.2 in the inventory, but Debian 13 has PHP 8.4"),
         (
             {"search_engine": "elasticsearch", "search_repository_local_directory": "/var/cache/trivet/search"},
-            "Elasticsearch of packaging/search needs Java 17, and Debian 13 has 21",
+            "Elasticsearch from packaging/search needs Java 17, but Debian 13 has 21",
         ),
     ],
 )
-def test_versions_that_cannot_serve_beside_each_other_are_refused(variables: dict[str, Any], words: str) -> None:
+def test_refuses_incompatible_versions(variables: dict[str, Any], words: str) -> None:
     (reason,) = refusals(described(**variables))
     assert words in reason
 
 
-def test_a_php_that_both_releases_are_asked_for_is_no_reason() -> None:
+def test_accepts_a_configured_php_that_the_target_release_has() -> None:
     assert refusals(described(php_fpm_version="8.4")) == []
 
 
-def test_web_nodes_are_made_anew_and_debian_is_not_downgraded() -> None:
+def test_refuses_web_nodes_and_downgrades() -> None:
     with_web = dataclasses.replace(environment(), web_nodes=(Node("web-1", 11, "192.0.2.41"),))
     assert "web-1 would keep the old Debian" in refusals(with_web)[0]
     (reason,) = refusals(environment(), {**BOOKWORM, "node-2": "trixie"}, release="bookworm")

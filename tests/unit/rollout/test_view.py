@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What refuses the plan of a change, and what is looked at again."""
+"""Which cluster states block a rollout, and which are checked again."""
 
 from __future__ import annotations
 
@@ -35,7 +35,9 @@ def test_only_a_queue_consumer_may_hold_a_lock_for_long(client: Client, consumer
 
 @pytest.mark.parametrize("way", ["direct", "proxied"])
 @pytest.mark.parametrize(("page", "blocks"), [(Page(error="timed out", late=True), False), (Page(status=500), True)])
-def test_one_late_page_halts_no_change(way: str, page: Page, blocks: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_slow_page_does_not_halt_a_change(
+    way: str, page: Page, blocks: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(engine, "LOOK_SECONDS", 0)
     looks = (change(healthy(), f"node-2.web.{way}", page), healthy())
     views = (view_of(environment(), Observation(facts, assess(expectation(), facts))) for facts in looks)
@@ -43,9 +45,9 @@ def test_one_late_page_halts_no_change(way: str, page: Page, blocks: bool, monke
 
 
 @pytest.mark.parametrize(("what", "value"), [("error", "refuses connections"), ("cluster_uuid", "_na_")])
-def test_no_stop_leaves_one_search_engine_alone(what: str, value: str) -> None:
+def test_refuses_a_stop_that_leaves_one_search_engine(what: str, value: str) -> None:
     facts = change(healthy(), f"node-1.search.{what}", value)
     view = view_of(environment(), Observation(facts, assess(expectation(), facts)))
-    assert view.against_stop("node-2") == ["node-1: its search engine is in no cluster"]
-    # Its own stop takes none away, and a dead node may be replaced beside it.
+    assert view.against_stop("node-2") == ["node-1: its search engine has not joined the cluster"]
+    # Stopping that node itself loses no engine, and a dead node can still be replaced.
     assert view.against_stop("node-1") == view.not_serving(but="node-2") == []

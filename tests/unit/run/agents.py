@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three nodes whose agents are the real ones, each with a directory of its own in the place of /var/lib/trivet."""
+"""Three nodes that run the real agent, each with its own directory in place of /var/lib/trivet."""
 
 from __future__ import annotations
 
@@ -19,11 +19,7 @@ from trivet.node.agent import lease as agent_lease
 
 
 class Agents:
-    """As :class:`trivet.machines.remote.Nodes`.
-
-    Args:
-        silent: nodes that do not answer, or have no agent yet.
-    """
+    """A fake :class:`trivet.machines.remote.Nodes`. ``silent`` lists nodes that are unreachable or have no agent."""
 
     def __init__(self, folder: Path, patch: pytest.MonkeyPatch) -> None:
         self.environment = environment()

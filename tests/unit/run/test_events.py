@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a change tells has one form as JSON, and one line for people, for every kind of event."""
+"""Every kind of event has a JSON form and a human-readable line."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def some(kind: type[Event]) -> st.SearchStrategy[Event]:
 
 
 @given(st.sampled_from(KINDS).flatmap(some))
-def test_an_event_is_json_with_its_kind_and_what_applies(event: Event) -> None:
+def test_event_serializes_its_kind_and_set_fields(event: Event) -> None:
     data = json.loads(json.dumps(event.to_dict()))
     assert data["event"] == event.kind
     assert None not in data.values()
@@ -41,12 +41,12 @@ def test_an_event_is_json_with_its_kind_and_what_applies(event: Event) -> None:
 
 
 @given(st.sampled_from(KINDS).flatmap(some))
-def test_an_event_is_a_line_that_is_its_own(event: Event) -> None:
-    # The kind alone would say that nobody wrote a line for it; no text here is as short as a kind.
+def test_every_event_has_a_formatted_line(event: Event) -> None:
+    # A line equal to the kind means that the event has no formatter; no generated text is that short.
     assert event_line(event) != event.kind
 
 
-def test_kinds_have_names_of_their_own() -> None:
+def test_event_kinds_are_unique() -> None:
     assert len({kind.kind for kind in KINDS}) == len(KINDS) == 12
 
 
@@ -59,9 +59,9 @@ def test_kinds_have_names_of_their_own() -> None:
             "resize to size 12; journal 20301201-one",
         ),
         (StepStarted("stop", "n1"), {"event": "step begins", "step": "stop", "node": "n1"}, "n1: stop …"),
-        (StepStarted("admit"), {"event": "step begins", "step": "admit"}, "admit …"),
+        (StepStarted("admit"), {"event": "step begins", "step": "admit"}, "grant access …"),
         (StepEnded("stop", 4.21), {"event": "step ends", "step": "stop", "seconds": 4.21}, "stop done in 4.2 s"),
     ],
 )
-def test_the_forms_that_programs_and_people_read(event: Event, data: dict[str, Any], line: str) -> None:
+def test_json_and_text_forms(event: Event, data: dict[str, Any], line: str) -> None:
     assert (event.to_dict(), event_line(event)) == (data, line)

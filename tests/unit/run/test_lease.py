@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lease as a runner holds it: lost at once when another has it, kept through a short outage."""
+"""Acquiring, renewing, losing and taking over the lease."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ OWN, OTHER = "operator@laptop:1", "operator@desk:2"
 
 
 class Votes:
-    """Three nodes' votes, by owner; None of a node that does not answer."""
+    """The owner that each of three nodes votes for; None for an unreachable node."""
 
     def __init__(self) -> None:
         self.environment = environment()
@@ -68,7 +68,7 @@ def lost(lease: Lease) -> bool:
     return False
 
 
-def test_a_lease_that_another_has_by_now_is_lost_at_once(votes: Votes) -> None:
+def test_lease_is_lost_immediately_when_taken_over(votes: Votes) -> None:
     with Lease(cast("Nodes", votes), OWN, "resize") as lease:
         assert not lost(lease)
         votes.owners = dict.fromkeys(votes.owners, OTHER)
@@ -77,7 +77,7 @@ def test_a_lease_that_another_has_by_now_is_lost_at_once(votes: Votes) -> None:
             lease.check()
 
 
-def test_a_lease_outlives_a_short_outage(votes: Votes) -> None:
+def test_lease_survives_a_short_outage(votes: Votes) -> None:
     with Lease(cast("Nodes", votes), OWN, "resize") as lease:
         votes.owners = dict.fromkeys(votes.owners)
         time.sleep(0.2)
@@ -88,9 +88,7 @@ def test_a_lease_outlives_a_short_outage(votes: Votes) -> None:
         assert not lost(lease)
 
 
-def test_it_is_lost_when_it_could_not_be_renewed_until_others_may_have_it(
-    votes: Votes, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_lease_is_lost_when_renewal_fails_until_expiry(votes: Votes, monkeypatch: pytest.MonkeyPatch) -> None:
     with Lease(cast("Nodes", votes), OWN, "resize") as lease:
         votes.owners = dict.fromkeys(votes.owners)
         later = lease_module._now() + lease_module.LEASE_SECONDS
@@ -98,7 +96,7 @@ def test_it_is_lost_when_it_could_not_be_renewed_until_others_may_have_it(
         assert lost(lease)
 
 
-def test_who_is_refused_reads_who_has_it_since_when_what_for_and_where_to_look(votes: Votes) -> None:
+def test_refusal_names_holder_start_purpose_and_next_command(votes: Votes) -> None:
     votes.owners = dict.fromkeys(votes.owners, OTHER)
     with pytest.raises(LeaseHeld) as raised, Lease(cast("Nodes", votes), OWN, "backup"):
         pass
@@ -106,23 +104,19 @@ def test_who_is_refused_reads_who_has_it_since_when_what_for_and_where_to_look(v
     assert raised.value.next_command == "wait, or see: trivet activity runs test"
 
 
-def test_nodes_that_do_not_answer_are_told_when_nobody_has_the_lease(votes: Votes) -> None:
+def test_refusal_names_unreachable_nodes_when_lease_is_free(votes: Votes) -> None:
     votes.owners = dict.fromkeys(votes.owners)
-    with pytest.raises(LeaseHeld, match="no majority of the nodes of test gave its vote: node-1 does not answer"):
+    with pytest.raises(LeaseHeld, match="no majority of the nodes of test granted the lease: node-1 does not answer"):
         Lease(cast("Nodes", votes), OWN, "backup").__enter__()
 
 
 @pytest.mark.parametrize(("mode", "said"), [(LeaseMode.HANDS_OFF, ()), (LeaseMode.NO_CHANGE, ("--mode", "no-change"))])
-def test_an_agent_is_told_the_mode_only_where_an_older_one_would_keep_others_off_anyway(
-    votes: Votes, mode: LeaseMode, said: tuple[str, ...]
-) -> None:
+def test_default_mode_is_not_sent_to_agents(votes: Votes, mode: LeaseMode, said: tuple[str, ...]) -> None:
     with Lease(cast("Nodes", votes), OWN, "backup", mode=mode):
         assert votes.asked[-1][8:] == said
 
 
-def test_the_lease_of_a_dead_run_of_this_machine_is_taken_over_at_once(
-    votes: Votes, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_takes_over_from_a_dead_local_run_immediately(votes: Votes, monkeypatch: pytest.MonkeyPatch) -> None:
     votes.owners = dict.fromkeys(votes.owners, OTHER)
     told: list[str] = []
 
@@ -134,4 +128,4 @@ def test_the_lease_of_a_dead_run_of_this_machine_is_taken_over_at_once(
     monkeypatch.setattr(lease_module, "died_here", lambda owner, since: owner == OTHER)
     with Lease(cast("Nodes", votes), OWN, "deploy", patience=True, at_once=True, tell=told.append) as lease:
         assert not lost(lease)
-    assert told == [f"took the lease over from {OTHER}, whose run on this machine is dead"]
+    assert told == [f"took over the lease from dead local process {OTHER}"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run of this machine that has died is told from one that lives, and from one of another machine."""
+"""A dead local run is distinguished from a live one, and from a run on another machine."""
 
 from __future__ import annotations
 
@@ -29,19 +29,19 @@ def state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def test_a_run_that_lives_is_not_dead_and_one_that_ended_left_nothing(state: Path) -> None:
+def test_live_run_is_not_dead_and_finished_run_leaves_no_file(state: Path) -> None:
     with alive(OWNER):
         assert not died_here(OWNER, moment(time.time()))
     assert not died_here(OWNER, moment(time.time()))
     assert not list(state.glob("trivet/alive/*"))
 
 
-def test_one_that_was_killed_is_dead_once() -> None:
+def test_killed_run_is_reported_dead_once() -> None:
     assert subprocess.run([sys.executable, "-c", DIES], check=False).returncode == 9
     assert died_here(OWNER, moment(time.time()))
     assert not died_here(OWNER, moment(time.time()))
 
 
-def test_one_of_the_same_name_at_another_time_is_that_of_another_machine() -> None:
+def test_same_owner_at_another_time_is_another_machine() -> None:
     assert subprocess.run([sys.executable, "-c", DIES], check=False).returncode == 9
     assert not died_here(OWNER, moment(time.time() - 3600))

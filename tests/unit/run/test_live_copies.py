@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How lines reach the agents: in commands that a remote shell can take."""
+"""Journal lines are sent to the agents in commands that fit the shell's size limit."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from trivet.model import Node
 
 
 class Agents:
-    """Agents that keep what they are told, but for one that stops answering."""
+    """Agents that store the lines they receive, some of which stop responding."""
 
     def __init__(self, silent_after: dict[str, int] | None = None) -> None:
         self.environment = environment()
@@ -45,14 +45,14 @@ def append(agents: Agents) -> dict[str, str | None]:
     return NodeJournals(cast("Nodes", agents)).append("one", {"node-1": LINES, "node-2": LINES[:3]})
 
 
-def test_many_lines_go_in_pieces_that_a_shell_can_take() -> None:
+def test_splits_many_lines_into_batches() -> None:
     agents = Agents()
     assert append(agents) == {"node-1": None, "node-2": None}
     assert agents.kept == {"node-1": list(range(1, 201)), "node-2": [1, 2, 3]}
     assert MOST_BYTES / 2 < agents.longest < 2 * MOST_BYTES
 
 
-def test_a_node_that_has_not_all_of_them_acknowledges_none() -> None:
+def test_node_that_misses_a_batch_acknowledges_nothing() -> None:
     agents = Agents(silent_after={"node-1": 2})
     assert append(agents) == {"node-2": None}
     assert 0 < len(agents.kept["node-1"]) < len(LINES)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs that are begun anew when they were broken off: what their journals say, and that nobody waits for them."""
+"""Runs that cannot be resumed: their journals, and that an interrupted one blocks nothing."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ RESIZE = {"kind": "resize", "summary": "resize to size 12", "nodes": ["node-1", 
 
 
 class Killed(BaseException):
-    """The runner got signal 9: nothing of it runs any more."""
+    """Simulates SIGKILL of the runner."""
 
 
 @pytest.fixture
@@ -43,7 +43,7 @@ def newest(agents: Agents) -> RunSummary:
 
 
 def kill(agents: Agents, kind: str, monkeypatch: pytest.MonkeyPatch, leased: bool = True) -> None:
-    """Begin a run and let its runner die: no line follows, and the votes stay until they expire."""
+    """Start a run and kill its runner, which leaves the journal open and the votes in place."""
     with monkeypatch.context() as patch:
         patch.setattr(Journal, "write", _dying(Journal.write))
         patch.setattr(Lease, "_give_back", lambda self: None)
@@ -60,12 +60,12 @@ def _dying(write: Any) -> Any:
 
 
 def expire(tmp_path: Path) -> None:
-    """The lease of a dead runner is over."""
+    """Expire the lease of a dead runner."""
     for name in ("node-1", "node-2", "node-3"):
         VoteFile(tmp_path / name / "lease.json").release(run_owner())
 
 
-def test_a_run_is_written_down_with_who_what_for_seconds_and_result(agents: Agents) -> None:
+def test_records_owner_purpose_duration_and_result(agents: Agents) -> None:
     with recorded(nodes_of(agents), "converge", "converge") as run:
         seen = newest(agents)
         assert (seen.state, seen.kind, seen.owner) == ("running", "converge", run_owner())
@@ -78,7 +78,7 @@ def test_a_run_is_written_down_with_who_what_for_seconds_and_result(agents: Agen
 
 
 @pytest.mark.parametrize("raised", [True, False])
-def test_a_run_that_failed_says_why(agents: Agents, *, raised: bool) -> None:
+def test_failed_run_records_its_error(agents: Agents, *, raised: bool) -> None:
     if raised:
         with pytest.raises(InputError), recorded(nodes_of(agents), "recover", "recover redis"):
             raise InputError("node-3 is paused")
@@ -88,7 +88,7 @@ def test_a_run_that_failed_says_why(agents: Agents, *, raised: bool) -> None:
     assert (newest(agents).state, newest(agents).error) == ("failed", "node-3 is paused")
 
 
-def test_who_is_refused_the_lease_writes_nothing(agents: Agents, tmp_path: Path) -> None:
+def test_refused_run_writes_no_journal(agents: Agents, tmp_path: Path) -> None:
     for name in ("node-1", "node-2"):
         VoteFile(tmp_path / name / "lease.json").acquire("bob@desk:1", "resize to size 12", 60.0)
     with pytest.raises(LeaseHeld, match=r"test is locked by bob@desk:1 since .* UTC \(resize to size 12\)"):
@@ -96,7 +96,7 @@ def test_who_is_refused_the_lease_writes_nothing(agents: Agents, tmp_path: Path)
     assert list_runs(nodes_of(agents), 20) == ()
 
 
-def test_a_first_converge_is_known_here_until_the_nodes_have_agents(agents: Agents) -> None:
+def test_first_converge_is_only_local_until_nodes_have_agents(agents: Agents) -> None:
     agents.silent = {"node-1", "node-2", "node-3"}
     with recorded(nodes_of(agents), "converge", "converge", leased=False):
         assert newest(agents).state == "running"
@@ -108,11 +108,11 @@ def test_a_first_converge_is_known_here_until_the_nodes_have_agents(agents: Agen
 
 
 @pytest.mark.parametrize("leased", [True, False])
-def test_a_killed_converge_is_broken_off_once_its_lease_is_gone_and_refuses_no_change(
+def test_killed_converge_is_interrupted_after_lease_expiry_and_blocks_nothing(
     agents: Agents, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, leased: bool
 ) -> None:
     kill(agents, "converge", monkeypatch, leased)
-    assert newest(agents).state == "running", "its lease, or without one its process, is there"
+    assert newest(agents).state == "running", "its lease or its process still exists"
     expire(tmp_path)
     if not leased:
         monkeypatch.setattr("trivet.changes.run.runs._runs_here", lambda process: False)
@@ -126,16 +126,14 @@ def test_a_killed_converge_is_broken_off_once_its_lease_is_gone_and_refuses_no_c
     assert [run.state for run in list_runs(nodes_of(agents), 20)] == ["done", BROKEN_OFF]
 
 
-def test_without_a_majority_that_says_who_has_the_lease_nothing_is_known(
-    agents: Agents, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_state_is_unknown_without_a_majority(agents: Agents, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     kill(agents, "converge", monkeypatch)
     expire(tmp_path)
     agents.silent = {"node-1", "node-2"}
     assert newest(agents).state == UNKNOWN
 
 
-def test_a_hundred_converges_push_out_neither_a_rotation_that_is_not_over_nor_one_that_is(agents: Agents) -> None:
+def test_many_converges_do_not_evict_rollout_journals(agents: Agents) -> None:
     copies = NodeJournals(nodes_of(agents))
     begun = {}
     for state in ("done", "halted"):
@@ -152,7 +150,7 @@ def test_a_hundred_converges_push_out_neither_a_rotation_that_is_not_over_nor_on
         assert {name: found[name]["state"] for name in begun} == begun
 
 
-def test_one_run_is_shown_with_its_lines_and_another_is_no_run(agents: Agents) -> None:
+def test_reads_one_run_and_rejects_an_unknown_id(agents: Agents) -> None:
     with recorded(nodes_of(agents), "clean", "clean") as run:
         run.result = {"flags": []}
     details = read_run(nodes_of(agents), run.journal)
@@ -163,7 +161,7 @@ def test_one_run_is_shown_with_its_lines_and_another_is_no_run(agents: Agents) -
     assert raised.value.next_command == "trivet activity runs test"
 
 
-def test_a_limit_shows_the_newest(agents: Agents) -> None:
+def test_limit_returns_the_newest_runs(agents: Agents) -> None:
     ids = []
     for _ in range(3):
         with recorded(nodes_of(agents), "clean", "clean") as run:

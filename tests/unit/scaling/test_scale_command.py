@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``trivet web scale-out`` and ``scale-in``: the probe beside them, what is told, exit codes, Ctrl-C."""
+"""``trivet web scale-out`` and ``scale-in``: the probe, output, exit codes and signals."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ PLAN = ScalePlan("scale-out", "shop", (WebHost("shop-web-1", "", 11, Progress.JO
 
 @dataclass
 class World:
-    """What the command made of its arguments. `during` is done while the change runs."""
+    """Records the command's calls. `during` runs while the change is in progress."""
 
     made: list[dict[str, Any]] = field(default_factory=list)
     rates: list[float] = field(default_factory=list)
@@ -124,20 +124,20 @@ def run(*arguments: str) -> Any:
 
 @pytest.mark.parametrize("command", ["scale-out", "scale-in"])
 @pytest.mark.parametrize(("ok", "code"), [(True, 0), (False, 1)])
-def test_the_probe_runs_beside_it_and_decides_the_exit_code(command: str, ok: bool, code: int, world: World) -> None:
+def test_probe_runs_during_the_change_and_sets_the_exit_code(command: str, ok: bool, code: int, world: World) -> None:
     world.ok = ok
     result = run(command, "shop", "--web", "1", "--yes", "--probe", "25")
     assert result.exit_code == code
     assert world.rates == [25.0]
     assert world.agreed == [PLAN]
     assert f"probe ok: {ok}" in result.output
-    assert "probe: 25 requests/s of contract demo on http://192.0.2.21" in result.output
+    assert "probe: 25 requests/s of workload demo on http://192.0.2.21" in result.output
     assert "report: /reports/one.html" in result.output
 
 
-def test_the_contract_of_the_probe_can_be_chosen(world: World) -> None:
+def test_probe_workload_can_be_chosen(world: World) -> None:
     result = run("scale-out", "shop", "--web", "1", "--yes", "--probe", "5", "--contract", "pages")
-    assert "5 requests/s of contract pages" in result.output
+    assert "5 requests/s of workload pages" in result.output
     refused = run("scale-out", "shop", "--web", "1", "--yes", "--probe", "5", "--contract", "blog")
     assert isinstance(refused.exception, InputError)
     assert world.rates == [5.0]
@@ -150,7 +150,7 @@ def test_without_a_rate_no_probe_runs(world: World) -> None:
     assert "journal 20261124-120000-one" in result.output
 
 
-def test_as_json_every_line_is_an_event_and_the_probe_is_one(world: World) -> None:
+def test_json_mode_prints_only_events_including_the_probe(world: World) -> None:
     result = run("scale-out", "shop", "--web", "1", "--yes", "--probe", "5", "--json")
     events = [json.loads(line) for line in result.stdout.splitlines()]
     assert [event["event"] for event in events] == [
@@ -160,15 +160,15 @@ def test_as_json_every_line_is_an_event_and_the_probe_is_one(world: World) -> No
     assert events[-2]["journal"] == "/journals/one.jsonl"
 
 
-def test_the_plan_alone_starts_neither_the_change_nor_the_probe(world: World) -> None:
+def test_plan_option_starts_neither_change_nor_probe(world: World) -> None:
     result = run("scale-out", "shop", "--web", "1", "--plan", "--probe", "25")
     assert result.exit_code == 0
-    assert "shop-web-1 (a machine of the provider, size 6)" in result.output
+    assert "shop-web-1 (a provider machine, size 6)" in result.output
     assert (world.rates, len(world.made)) == ([], 1)
 
 
 @pytest.mark.parametrize("command", ["scale-out", "scale-in"])
-def test_what_refuses_it_is_shown_with_the_plan_and_ends_with_2(command: str, world: World) -> None:
+def test_shows_refusals_with_the_plan_and_exits_with_2(command: str, world: World) -> None:
     world.refusals = (Refusal("shop is not healthy", "trivet status shop"),)
     result = run(command, "shop", "--web", "1", "--plan")
     assert result.exit_code == 2
@@ -180,16 +180,16 @@ def test_what_refuses_it_is_shown_with_the_plan_and_ends_with_2(command: str, wo
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
-def test_a_signal_stops_it_after_the_step(number: signal.Signals, world: World) -> None:
+def test_signal_stops_after_the_current_step(number: signal.Signals, world: World) -> None:
     before = signal.getsignal(number)
     world.during = lambda stop: os.kill(os.getpid(), number)
     result = run("scale-out", "shop", "--web", "1", "--yes")
     assert isinstance(result.exception, ChangeStopped)
-    assert f"{number.name}: stopping after this step (again: at once)" in result.output
+    assert f"{number.name}: stopping after this step (repeat to stop immediately)" in result.output
     assert signal.getsignal(number) is before
 
 
-def test_a_second_signal_stops_it_at_once(world: World) -> None:
+def test_second_signal_stops_immediately(world: World) -> None:
     def twice(_stop: StopRequest) -> None:
         os.kill(os.getpid(), signal.SIGINT)
         os.kill(os.getpid(), signal.SIGINT)

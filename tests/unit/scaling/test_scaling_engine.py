@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The loops of scale-out and scale-in against a made-up environment: order, refusals, continuing after a failure."""
+"""Scale-out and scale-in against a fake environment: order, refusals, and resuming after a failure."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ from trivet.node.agent.journal import merge, state_of, summary
 from trivet.node.health.findings import Finding, State
 from trivet.node.status.assess import HealthReport
 
-OUT = ["create", "let_in", "configure", "gate", "enter", "verdict"]
-IN = ["drain", "tell_proxies", "remove", "tell_members", "verdict"]
+OUT = ["create", "grant_access", "configure", "check_readiness", "enter", "check_health"]
+IN = ["drain", "update_proxies", "remove", "update_members", "check_health"]
 
 
 @dataclass
 class World:
-    """What the engine talks to. `done` has everything that was done, with the record's states at that time."""
+    """The fake environment. `done` logs every action with the nodes' recorded progress at that time."""
 
     folder: Path
     done: list[tuple[str, dict[str, str]]] = field(default_factory=list)
@@ -58,7 +58,7 @@ class World:
 
     @property
     def lines(self) -> list[dict[str, Any]]:
-        """The newest journal, as the first node has it."""
+        """The first node's copy of the newest journal."""
         copies = self.journals["shop-1"]
         return copies[max(copies)]
 
@@ -148,7 +148,7 @@ class FakeSteps:
         self.environment = environment
         self.names = names
 
-    def try_given(self, hosts: list[WebHost]) -> None:
+    def check_given_hosts(self, hosts: list[WebHost]) -> None:
         assert not {host.name for host in hosts} & {host.name for host in self.world.record.hosts}
         for host in hosts:
             self.world.do(f"try {host.name}")
@@ -165,7 +165,7 @@ class FakeSteps:
     def __getattr__(self, name: str) -> Callable[..., None]:
         def step(*arguments: Any, **_options: bool) -> None:
             known = {node.name for node in self.environment.web_nodes}
-            assert set(self.names) <= known, "the inventory knows the nodes by the time a step is done on them"
+            assert set(self.names) <= known, "the nodes are in the inventory before any step runs"
             self.world.do(name)
             if name == "remove":
                 (hosts,) = arguments
@@ -214,7 +214,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> World:
             module, "observe", lambda _nodes: Observation({}, HealthReport("shop", nodes, (), made.findings))
         )
     monkeypatch.setattr(engine, "NodeJournals", FakeJournals)
-    # As in life, no two runs have one process: their journals would have one name.
+    # Give each run its own pid, as in production, so that journal names are unique.
     numbers = itertools.count()
     monkeypatch.setattr(base, "run_owner", lambda: f"operator@laptop:{next(numbers):04d}")
     monkeypatch.setattr(engine, "provider_for", lambda _environment: FakeProvider(made))
@@ -235,14 +235,14 @@ def out(world: World, count: int = 2, **changes: Any) -> Any:
     return ScaleOut(world.environment, count, **changes).apply()
 
 
-def test_new_nodes_are_used_only_after_their_gate(world: World) -> None:
+def test_new_nodes_get_traffic_only_after_the_readiness_check(world: World) -> None:
     events: list[Any] = []
     report = out(world, listener=events.append)
     assert world.steps == ["lease for scale-out of shop-web-1, shop-web-2", "create", *OUT, "lease back"]
     states = dict(world.done)
-    for step in ("let_in", "configure", "gate"):
+    for step in ("grant_access", "configure", "check_readiness"):
         assert set(states[step].values()) == {"joining"}, f"no HAProxy may have them at {step}"
-    assert set(states["enter"].values()) == set(states["verdict"].values()) == {"entering"}
+    assert set(states["enter"].values()) == set(states["check_health"].values()) == {"entering"}
     assert [(host.name, host.address, host.progress) for host in world.record.hosts] == [
         ("shop-web-1", "192.0.2.31", Progress.SERVING),
         ("shop-web-2", "192.0.2.32", Progress.SERVING),
@@ -254,34 +254,34 @@ def test_new_nodes_are_used_only_after_their_gate(world: World) -> None:
     ]
 
 
-def test_nodes_that_go_are_drained_then_forgotten_then_removed(world: World) -> None:
+def test_scale_in_drains_then_unregisters_then_deletes(world: World) -> None:
     out(world, 3)
     world.done.clear()
     ScaleIn(world.environment, 2).apply()
     assert world.steps == ["lease for scale-in of shop-web-3, shop-web-2", *IN, "lease back"]
     states = dict(world.done)
     assert states["drain"] == {"shop-web-1": "serving", "shop-web-2": "draining", "shop-web-3": "draining"}
-    for step in ("tell_proxies", "remove", "tell_members", "verdict"):
+    for step in ("update_proxies", "remove", "update_members", "check_health"):
         assert states[step] == {"shop-web-1": "serving", "shop-web-2": "leaving", "shop-web-3": "leaving"}
     assert [host.name for host in world.record.hosts] == ["shop-web-1"]
     assert list(world.machines) == ["shop-web-1"]
 
 
 @pytest.mark.parametrize("step", OUT)
-def test_a_scale_out_that_failed_is_continued_by_the_same_command(step: str, world: World) -> None:
+def test_repeating_the_command_resumes_a_failed_scale_out(step: str, world: World) -> None:
     world.fails[step] = RemoteError("shop-web-1: no answer")
-    with pytest.raises(ChangeHalted, match=r"no answer .*the other nodes go on serving") as raised:
+    with pytest.raises(ChangeHalted, match=r"no answer .*the other nodes keep serving") as raised:
         out(world)
     assert str(raised.value.next_command).startswith("trivet web scale-out ")
     assert str(raised.value.next_command).endswith("--web 2")
     assert Progress.SERVING not in {host.progress for host in world.record.hosts}
     out(world)
     assert {host.progress for host in world.record.hosts} == {Progress.SERVING}
-    assert sorted(world.machines) == ["shop-web-1", "shop-web-2"], "no third machine is made"
+    assert sorted(world.machines) == ["shop-web-1", "shop-web-2"], "no third machine is created"
 
 
 @pytest.mark.parametrize("step", OUT[1:])
-def test_a_scale_out_that_was_killed_is_taken_back_by_a_scale_in(step: str, world: World) -> None:
+def test_scale_in_undoes_a_killed_scale_out(step: str, world: World) -> None:
     world.fails[step] = KeyboardInterrupt()
     with pytest.raises(KeyboardInterrupt):
         out(world)
@@ -289,22 +289,22 @@ def test_a_scale_out_that_was_killed_is_taken_back_by_a_scale_in(step: str, worl
     ScaleIn(world.environment, 2).apply()
     assert world.record.hosts == ()
     assert world.machines == {}
-    if step in ("let_in", "configure", "gate"):
-        assert "drain" not in world.steps, "what no HAProxy has is not put into one to be drained"
+    if step in ("grant_access", "configure", "check_readiness"):
+        assert "drain" not in world.steps, "a node that is in no HAProxy is not added just to drain it"
 
 
 @pytest.mark.parametrize("step", IN)
-def test_a_scale_in_that_failed_is_continued_by_the_same_command(step: str, world: World) -> None:
+def test_repeating_the_command_resumes_a_failed_scale_in(step: str, world: World) -> None:
     out(world, 3)
     world.fails[step] = RemoteError("shop-1: no answer")
     with pytest.raises(ChangeHalted, match="no answer"):
         ScaleIn(world.environment, 2).apply()
     ScaleIn(world.environment, 2).apply()
-    assert [host.name for host in world.record.hosts] == ["shop-web-1"], "no other node goes in their place"
+    assert [host.name for host in world.record.hosts] == ["shop-web-1"], "no other node is removed instead"
     assert list(world.machines) == ["shop-web-1"]
 
 
-def test_given_hosts_are_neither_made_nor_removed(world: World) -> None:
+def test_given_hosts_are_neither_created_nor_deleted(world: World) -> None:
     world.memory_mib = 1
     out(world, 1, given={"mine": "198.51.100.7"})
     assert world.record.hosts == (WebHost("mine", "198.51.100.7", 11, Progress.SERVING, given=True),)
@@ -313,7 +313,7 @@ def test_given_hosts_are_neither_made_nor_removed(world: World) -> None:
     assert world.record.hosts == ()
 
 
-def test_a_given_host_that_is_not_reached_is_not_recorded_and_may_be_given_with_another_address(world: World) -> None:
+def test_unreachable_given_host_is_not_recorded_and_can_be_corrected(world: World) -> None:
     world.not_reached = {"198.51.100.7"}
     with pytest.raises(ChangeHalted, match="not reachable over SSH: mine"):
         out(world, 2, given={"first": "198.51.100.1", "mine": "198.51.100.7"})
@@ -322,15 +322,15 @@ def test_a_given_host_that_is_not_reached_is_not_recorded_and_may_be_given_with_
     assert [host.address for host in world.record.hosts] == ["198.51.100.1", "198.51.100.8"]
 
 
-def test_a_given_host_that_is_recorded_is_not_tried_as_an_unknown_one(world: World) -> None:
-    world.fails["let_in"] = RemoteError("no answer")
+def test_recorded_given_host_is_not_checked_as_new(world: World) -> None:
+    world.fails["grant_access"] = RemoteError("no answer")
     with pytest.raises(ChangeHalted):
         out(world, 1, given={"mine": "198.51.100.7"})
     out(world, 1, given={"mine": "198.51.100.7"})
     assert world.steps.count("try mine") == 1
 
 
-def test_a_machine_is_recorded_as_soon_as_it_is_made(world: World) -> None:
+def test_records_each_machine_as_soon_as_it_is_created(world: World) -> None:
     world.not_made = {"shop-web-2"}
     with pytest.raises(ChangeHalted, match="quota exceeded"):
         out(world)
@@ -339,7 +339,7 @@ def test_a_machine_is_recorded_as_soon_as_it_is_made(world: World) -> None:
     assert (world.machines, world.record.hosts) == ({}, ())
 
 
-def test_the_same_command_makes_the_machines_that_are_missing_and_goes_on_with_all(world: World) -> None:
+def test_resume_creates_the_missing_machines(world: World) -> None:
     world.not_made = {"shop-web-2"}
     with pytest.raises(ChangeHalted):
         out(world)
@@ -350,26 +350,28 @@ def test_the_same_command_makes_the_machines_that_are_missing_and_goes_on_with_a
     assert (len(world.journals["shop-1"]), state_of(world.lines)) == (1, "done")
 
 
-def test_two_machines_of_one_address_are_refused(world: World) -> None:
+def test_refuses_two_machines_with_the_same_address(world: World) -> None:
     world.machines.update({"shop-web-1": "192.0.2.31", "shop-web-2": "192.0.2.31"})
-    with pytest.raises(ChangeHalted, match=r"shop-web-2 got 192\.0\.2\.31, which is the address of shop-web-1"):
+    with pytest.raises(
+        ChangeHalted, match=r"shop-web-2 was assigned 192\.0\.2\.31, which is the address of shop-web-1"
+    ):
         out(world)
     assert [host.name for host in world.record.hosts] == ["shop-web-1"]
 
 
-def test_a_machine_that_came_back_with_another_address_is_told(world: World) -> None:
-    world.fails["let_in"] = RemoteError("no answer")
+def test_reports_a_machine_whose_address_changed(world: World) -> None:
+    world.fails["grant_access"] = RemoteError("no answer")
     with pytest.raises(ChangeHalted):
         out(world, 1)
     world.machines["shop-web-1"] = "192.0.2.77"
     with pytest.raises(
-        ChangeHalted, match=r"recorded with the address 192\.0\.2\.31, and its machine has 192\.0\.2\.77"
+        ChangeHalted, match=r"recorded with the address 192\.0\.2\.31, but its machine now has 192\.0\.2\.77"
     ):
         out(world, 1)
     assert [host.address for host in world.record.hosts] == ["192.0.2.31"]
 
 
-def test_an_environment_that_is_not_healthy_is_not_touched(world: World) -> None:
+def test_refuses_an_unhealthy_environment(world: World) -> None:
     world.findings = (Finding("database", "shop-2", State.BROKEN, "does not run"),)
     with pytest.raises(InputError, match="shop-2: database: does not run"):
         ScaleOut(world.environment, 1).apply()
@@ -380,7 +382,7 @@ def test_an_environment_that_is_not_healthy_is_not_touched(world: World) -> None
     assert world.machines == {}
 
 
-def test_an_overloaded_environment_grows_and_does_not_shrink(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_overloaded_environment_can_scale_out_but_not_in(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(engine, "SETTLE_SECONDS", 0.0)
     world.findings = (Finding("web", "shop-2", State.BROKEN, "the page does not come", late=True),)
     out(world, 1)
@@ -389,7 +391,7 @@ def test_an_overloaded_environment_grows_and_does_not_shrink(world: World, monke
         ScaleIn(world.environment, 1).apply()
 
 
-def test_a_web_node_that_is_broken_can_be_taken_away(world: World) -> None:
+def test_broken_web_node_can_be_removed(world: World) -> None:
     out(world, 1)
     world.findings = (Finding("host", "shop-web-1", State.BROKEN, "shop-web-1 cannot be reached"),)
     with pytest.raises(InputError, match="cannot be reached"):
@@ -399,32 +401,32 @@ def test_a_web_node_that_is_broken_can_be_taken_away(world: World) -> None:
 
 
 @pytest.mark.parametrize(
-    ("size", "memory", "words"), [("13", None, "size '13' is not in the table"), ("6", 512, "a web node 512 MiB")]
+    ("size", "memory", "words"), [("13", None, "unknown size '13'"), ("6", 512, "a web node 512 MiB")]
 )
-def test_a_size_that_does_not_do_is_refused(size: str, memory: int | None, words: str, world: World) -> None:
+def test_refuses_an_unsuitable_size(size: str, memory: int | None, words: str, world: World) -> None:
     world.memory_mib = memory
     with pytest.raises(InputError, match=words):
         out(world, 1, size=size)
     assert world.done == []
 
 
-def test_what_another_run_did_before_the_lease_was_had_is_not_done_twice(world: World) -> None:
+def test_does_not_repeat_a_change_made_before_the_lease_was_acquired(world: World) -> None:
     world.meanwhile = lambda: world.record.add([WebHost("shop-web-1", "192.0.2.31", 11, Progress.SERVING)])
-    with pytest.raises(InputError, match="scale-out of shop-web-1, and would be a scale-out of shop-web-2") as raised:
+    with pytest.raises(InputError, match="scale-out of shop-web-1 would now be a scale-out of shop-web-2") as raised:
         out(world, 1)
     assert raised.value.next_command == f"trivet web scale-out {world.environment.label} --web 1 --plan"
     assert (world.machines, world.journals["shop-1"]) == ({}, {})
 
 
-def test_no_other_nodes_are_taken_away_than_those_that_were_shown(world: World) -> None:
+def test_removes_only_the_nodes_that_were_shown(world: World) -> None:
     out(world, 2)
     world.meanwhile = lambda: world.record.remove(["shop-web-2"])
-    with pytest.raises(InputError, match="scale-in of shop-web-2, and would be a scale-in of shop-web-1 now"):
+    with pytest.raises(InputError, match="scale-in of shop-web-2 would now be a scale-in of shop-web-1"):
         ScaleIn(world.environment, 1).apply()
     assert [host.progress for host in world.record.hosts] == [Progress.SERVING]
 
 
-def test_how_far_the_nodes_are_is_read_again_under_the_lease(world: World) -> None:
+def test_rereads_progress_under_the_lease(world: World) -> None:
     world.fails["drain"] = RemoteError("no answer")
     out(world, 1)
     with pytest.raises(ChangeHalted):
@@ -435,7 +437,7 @@ def test_how_far_the_nodes_are_is_read_again_under_the_lease(world: World) -> No
     assert "drain" not in world.steps
 
 
-def test_an_environment_that_broke_before_the_lease_was_had_is_not_touched(world: World) -> None:
+def test_rechecks_health_under_the_lease(world: World) -> None:
     broken = (Finding("database", "shop-2", State.BROKEN, "does not run"),)
     world.meanwhile = lambda: setattr(world, "findings", broken)
     with pytest.raises(InputError, match="shop-2: database: does not run"):
@@ -445,9 +447,7 @@ def test_an_environment_that_broke_before_the_lease_was_had_is_not_touched(world
 
 @pytest.mark.parametrize("kind", list(Kind))
 @pytest.mark.parametrize("ending", [None, "halted", "done"])
-def test_beside_a_rolling_change_that_is_not_over_no_web_node_comes_or_goes(
-    ending: str | None, kind: Kind, world: World
-) -> None:
+def test_unfinished_rollout_blocks_scaling(ending: str | None, kind: Kind, world: World) -> None:
     change = Change(kind, ("shop-1",)).to_dict()
     lines = [{"seq": 1, "at": 1.0, "kind": "plan", "owner": "colleague@desk:1", "plan": {"change": change}}]
     if ending:
@@ -456,7 +456,7 @@ def test_beside_a_rolling_change_that_is_not_over_no_web_node_comes_or_goes(
     if ending == "done":
         out(world, 1)
         return
-    words = f"by colleague@desk:1 is not over ({ending or 'running'})"
+    words = f"by colleague@desk:1 is unfinished ({ending or 'running'})"
     with pytest.raises(InputError, match=re.escape(words)) as raised:
         ScaleOut(world.environment, 1).apply()
     (refusal,) = ScaleOut(world.environment, 1).plan().refusals
@@ -472,7 +472,7 @@ def test_a_lost_lease_ends_the_run_before_the_next_step(world: World) -> None:
     assert world.machines == {}
 
 
-def test_an_address_that_is_taken_is_not_recorded(world: World) -> None:
+def test_does_not_record_an_address_that_is_in_use(world: World) -> None:
     world.machines["shop-web-1"] = "192.0.2.12"
     with pytest.raises(ChangeHalted, match="the address of shop-2"):
         out(world, 1)
@@ -496,7 +496,7 @@ def test_every_step_is_in_the_journal_on_every_node(scaling: Any, world: World) 
 
 
 @pytest.mark.parametrize("step", OUT)
-def test_the_same_command_goes_on_with_the_journal_of_the_run_that_failed(step: str, world: World) -> None:
+def test_resume_continues_the_failed_runs_journal(step: str, world: World) -> None:
     world.fails[step] = RemoteError("shop-web-1: no answer")
     with pytest.raises(ChangeHalted) as raised:
         out(world)
@@ -508,8 +508,8 @@ def test_the_same_command_goes_on_with_the_journal_of_the_run_that_failed(step: 
     assert ("resumed" in world.kinds, state_of(world.lines)) == (True, "done")
 
 
-def test_a_scale_in_closes_the_journal_of_the_scale_out_that_it_takes_back(world: World) -> None:
-    world.fails["gate"] = RemoteError("no answer")
+def test_scale_in_closes_the_journal_of_the_scale_out_it_undoes(world: World) -> None:
+    world.fails["check_readiness"] = RemoteError("no answer")
     with pytest.raises(ChangeHalted):
         out(world)
     ScaleIn(world.environment, 2).apply()
@@ -517,7 +517,7 @@ def test_a_scale_in_closes_the_journal_of_the_scale_out_that_it_takes_back(world
 
 
 def killed_after_its_last_step(world: World) -> None:
-    """Take away what the newest change wrote when all of its steps were done."""
+    """Remove what the newest change wrote after its last step."""
     newest = max(world.journals["shop-1"])
     for copies in world.journals.values():
         lines = copies[newest]
@@ -528,7 +528,7 @@ def killed_after_its_last_step(world: World) -> None:
 
 
 @pytest.mark.parametrize("recorded", [True, False])
-def test_a_scale_out_that_was_killed_before_its_last_line_adds_no_more_nodes(recorded: bool, world: World) -> None:
+def test_scale_out_killed_before_its_last_line_adds_no_more_nodes(recorded: bool, world: World) -> None:
     first = out(world, 2)
     killed_after_its_last_step(world)
     if not recorded:
@@ -539,19 +539,19 @@ def test_a_scale_out_that_was_killed_before_its_last_line_adds_no_more_nodes(rec
     report = out(world, 2, listener=events.append)
     assert world.steps == ["lease for scale-out of shop-web-1, shop-web-2", "lease back"]
     assert [type(event) for event in events] == [Noted, Noted, RunStarted]
-    assert "the scale-out of shop-web-1, shop-web-2 was done by an earlier run" in events[0].text
+    assert "already completed the scale-out of shop-web-1, shop-web-2" in events[0].text
     assert (report.plan.names, report.steps, report.journal) == (first.plan.names, first.steps, first.journal)
     assert [(host.name, host.progress) for host in world.record.hosts] == [
         ("shop-web-1", Progress.SERVING),
         ("shop-web-2", Progress.SERVING),
     ]
     assert (world.kinds[-3:], len(world.journals["shop-1"])) == (["resumed", "snapshot", "done"], 1)
-    # From then on it is a command like any other.
+    # Repeating the command now starts a new change.
     assert out(world, 2).plan.names == ("shop-web-3", "shop-web-4")
 
 
 @pytest.mark.parametrize("recorded", [True, False])
-def test_a_scale_in_that_was_killed_before_its_last_line_takes_no_more_nodes(recorded: bool, world: World) -> None:
+def test_scale_in_killed_before_its_last_line_removes_no_more_nodes(recorded: bool, world: World) -> None:
     out(world, 4)
     gone = [host for host in world.record.hosts if host.name in ("shop-web-3", "shop-web-4")]
     first = ScaleIn(world.environment, 2).apply()
@@ -567,7 +567,7 @@ def test_a_scale_in_that_was_killed_before_its_last_line_takes_no_more_nodes(rec
 
 
 @pytest.mark.parametrize("other", ["another number", "the other direction"])
-def test_another_command_is_done_after_a_run_that_was_killed_before_its_last_line(other: str, world: World) -> None:
+def test_different_command_runs_after_a_kill_before_the_last_line(other: str, world: World) -> None:
     out(world, 1)
     killed_after_its_last_step(world)
     if other == "another number":
@@ -579,7 +579,7 @@ def test_another_command_is_done_after_a_run_that_was_killed_before_its_last_lin
 
 
 @pytest.mark.parametrize("error", [None, RemoteError("no answer"), KeyboardInterrupt()])
-def test_a_report_is_left_however_it_ends(error: BaseException | None, world: World) -> None:
+def test_writes_a_report_for_every_outcome(error: BaseException | None, world: World) -> None:
     events: list[Any] = []
     ends = nullcontext() if error is None else pytest.raises((ChangeHalted, KeyboardInterrupt))
     if error is not None:
@@ -596,7 +596,7 @@ def test_a_report_is_left_however_it_ends(error: BaseException | None, world: Wo
 
 
 @pytest.mark.parametrize("asked", ["by a signal", "by another operator"])
-def test_asked_to_stop_it_stops_after_the_step_that_runs(asked: str, world: World) -> None:
+def test_stop_request_stops_after_the_current_step(asked: str, world: World) -> None:
     stop = StopRequest()
 
     def listen(event: Any) -> None:
@@ -608,21 +608,21 @@ def test_asked_to_stop_it_stops_after_the_step_that_runs(asked: str, world: Worl
         out(world, listener=listen, stop=stop)
     assert raised.value.exit_code == 130
     assert raised.value.next_command == f"trivet web scale-out {world.environment.label} --web 2"
-    assert world.steps[-1] == "let_in"
+    assert world.steps[-1] == "grant_access"
     assert world.kinds[-2:] == ["stop requested", "halted"]
     world.stop = None
     out(world)
     assert state_of(world.lines) == "done"
 
 
-def test_without_a_majority_for_the_journal_nothing_is_made(world: World) -> None:
+def test_creates_nothing_without_a_journal_majority(world: World) -> None:
     world.silent = {"shop-2", "shop-3"}
-    with pytest.raises(ChangeHalted, match="a majority is needed"):
+    with pytest.raises(ChangeHalted, match="a majority is required"):
         out(world)
     assert (world.machines, world.record.hosts) == ({}, ())
 
 
-def test_a_lost_lease_leaves_the_nodes_journals_alone(world: World) -> None:
+def test_writes_only_locally_after_losing_the_lease(world: World) -> None:
     world.lease = LeaseHeld("the lease could not be renewed")
     with pytest.raises(LeaseHeld):
         out(world)
@@ -631,8 +631,8 @@ def test_a_lost_lease_leaves_the_nodes_journals_alone(world: World) -> None:
     assert [json.loads(line)["kind"] for line in local] == ["plan", "snapshot", "lease lost", "halted"]
 
 
-def test_what_goes_on_with_a_run_names_its_own_hosts_and_size(world: World) -> None:
-    world.fails["let_in"] = RemoteError("no answer")
+def test_resume_command_includes_hosts_and_size(world: World) -> None:
+    world.fails["grant_access"] = RemoteError("no answer")
     with pytest.raises(ChangeHalted) as raised:
         out(world, 1, given={"mine": "198.51.100.7"}, size="12")
     assert (

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps of web nodes as far as the provider and SSH do them."""
+"""The scaling steps that use the provider and SSH."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ ENVIRONMENT = Environment(
 
 @dataclass
 class World:
-    """The provider and the nodes. `told` has every line of progress, `asked` the nodes that a command was run on."""
+    """Fake provider and nodes. `told` has the progress messages, `asked` the nodes that ran a command."""
 
     told: list[tuple[str, str]] = field(default_factory=list)
     asked: list[Node] = field(default_factory=list)
@@ -69,25 +69,25 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     return made
 
 
-def test_what_the_provider_says_while_it_works_is_told_of_the_node(world: World) -> None:
+def test_logs_provider_progress_under_the_nodes_name(world: World) -> None:
     assert world.steps("shop-web-2").make("shop-web-2", "6") == "192.0.2.32"
     world.steps("shop-web-1").remove([WebHost("shop-web-1", "192.0.2.31", 11, Progress.LEAVING)])
     assert world.told == [
-        ("shop-web-2", "making a machine of size 6"),
+        ("shop-web-2", "creating a machine of size 6"),
         ("shop-web-2", "cloning the image"),
-        ("shop-web-1", "removing the machine"),
+        ("shop-web-1", "deleting the machine"),
         ("shop-web-1", "deleting 192.0.2.31"),
     ]
 
 
-def test_given_hosts_are_tried_each_over_a_connection_of_its_own(world: World) -> None:
+def test_checks_each_given_host_over_its_own_connection(world: World) -> None:
     world.errors["theirs"] = "Host key verification failed."
     hosts = [
         WebHost(name, f"198.51.100.{node_id}", node_id, Progress.JOINING, given=True)
         for name, node_id in (("mine", 12), ("theirs", 13))
     ]
     with pytest.raises(ChangeHalted, match=r"not reachable over SSH: theirs \(Host key verification failed\.\)$"):
-        world.steps("mine", "theirs").try_given(hosts)
+        world.steps("mine", "theirs").check_given_hosts(hosts)
     assert [(node.login, node.node_id) for node in world.asked] == [
         ("admin@198.51.100.12", 12),
         ("admin@198.51.100.13", 13),

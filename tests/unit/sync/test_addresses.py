@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is an e-mail address. The same expression searches the database (tests/scratch) and the names of files."""
+"""The e-mail address pattern, which is used for both the database (tests/scratch) and file names."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ AROUND = st.sampled_from(("", " ", "<", ">", '"', "mailto:", "/", "(", "€", "\
 
 
 @given(AROUND, LOCAL, DOMAIN, ENDING, st.sampled_from(("@", "%40")), AROUND)
-def test_an_address_is_found_wherever_it_stands(
+def test_finds_an_address_anywhere_in_the_text(
     before: str, local: str, domain: list[str], ending: str, at: str, after: str
 ) -> None:
     assert in_name(f"{before}{local}{at}{'.'.join([*domain, ending])}{after}", ())
 
 
 @given(LOCAL, st.lists(WORD, max_size=2), st.sampled_from(NOBODYS))
-def test_nobody_has_an_address_at_a_reserved_domain(local: str, below: list[str], domain: str) -> None:
+def test_ignores_reserved_domains(local: str, below: list[str], domain: str) -> None:
     assert not in_name(f"to {local}@{'.'.join([*below, domain[1:]])}", ())
 
 
 @pytest.mark.parametrize("name", ["logo@2x.png", "catalog/a@1.5x.webp", "a@b", "@media.print", "x @ y.de", "é@.de"])
-def test_what_only_looks_like_one_is_none(name: str) -> None:
+def test_ignores_names_that_only_resemble_an_address(name: str) -> None:
     assert not in_name(name, ())
 
 
@@ -48,9 +48,9 @@ def test_what_only_looks_like_one_is_none(name: str) -> None:
         ("press@shop.de boss@shop.de", True),
     ],
 )
-def test_some_addresses_may_stay(text: str, found: bool) -> None:
+def test_ignores_allowed_addresses(text: str, found: bool) -> None:
     assert in_name(text, ("press@shop.de", "@agency.eu")) is found
 
 
-def test_columns_are_named_that_have_some() -> None:
+def test_reports_columns_that_contain_addresses() -> None:
     assert list(Question("t", ("a", "b", "c"), "").found("0\t3\t1\n")) == [("b", 3), ("c", 1)]

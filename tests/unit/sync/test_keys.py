@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Magento's keys, in the files that people have."""
+"""Parsing Magento's encryption keys from the formats that operators supply."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ SEALED = (
     "0:3:nJa1n6PG6tvaDjrfntdEBoVh9/wiRyWr8LRY/p80dSF9GQ==",
     "1:3:CuJYidnr/QtFm+nDBb2D2Oj6xb9W7RX4iagtjsL0i/1/FA==",
 )
-"""A value for each, made by PHP's sodium."""
+"""One value per key, encrypted with PHP's sodium extension."""
 
 
 @pytest.mark.parametrize(
@@ -38,14 +38,14 @@ def test_rotated_keys_are_found_in_their_order(text: str) -> None:
     "text",
     ["", f"'{FIRST}x'", f"{FIRST}{FIRST}", SECOND[:-3], f"<?php return ['crypt' => ['key' => '{FIRST}' . $more]];"],
 )
-def test_what_is_no_key_is_refused_and_not_shown(text: str) -> None:
+def test_rejects_an_invalid_key_without_printing_it(text: str) -> None:
     with pytest.raises(InputError, match=r"env\.php") as caught:
         given_keys(text, "env.php")
     assert FIRST not in caught.value.message
 
 
 @given(st.text("aän\\'\"$#/*]=> \n").map(str.split))
-def test_any_keys_are_written_and_nothing_else(keys: list[str]) -> None:
+def test_writes_any_keys_and_changes_nothing_else(keys: list[str]) -> None:
     php = "<?php return ['crypt' => ['key' => 'x'], 'db' => getenv('DB')];"
     written = with_keys(php, "env.php", keys)
     assert list(keys_of(written, "env.php")) == keys and with_keys(written, "env.php", ["x"]) == php

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules become SQL, or are refused with their places. What the SQL does is shown on a real server (tests/scratch)."""
+"""Rules are translated to SQL or rejected with their location. tests/scratch runs the SQL on a real server."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def rules_of(said: Mapping[str, Mapping[str, Method]], *, optional: bool = False
 
 
 @given(SCHEMAS, RULES)
-def test_a_rule_is_kept_or_refused_and_never_passed_over(
+def test_rule_is_applied_or_rejected_but_never_ignored(
     given_schema: dict[str, dict[str, tuple[str, int, bool]]], said: dict[str, dict[str, Method]]
 ) -> None:
     schema = {t: {c: Column(c, *what) for c, what in columns.items()} for t, columns in given_schema.items()}
@@ -49,7 +49,7 @@ def test_a_rule_is_kept_or_refused_and_never_passed_over(
 
 
 @given(SCHEMAS, RULES)
-def test_a_rule_that_comes_with_trivet_need_not_fit_every_shop(
+def test_built_in_rule_need_not_match_every_shop(
     given_schema: dict[str, dict[str, tuple[str, int, bool]]], said: dict[str, dict[str, Method]]
 ) -> None:
     schema = {t: {c: Column(c, "varchar", 255) for c in columns} for t, columns in given_schema.items()}
@@ -63,19 +63,19 @@ def test_a_rule_that_comes_with_trivet_need_not_fit_every_shop(
 @pytest.mark.parametrize(
     ("method", "column", "problem"),
     [
-        (Method.EMAIL, Column("c", "varchar", 20), "`email` needs 28 characters, and this column has 20"),
-        (Method.NAME, Column("c", "int"), "`name` is for text, and this column is int"),
+        (Method.EMAIL, Column("c", "varchar", 20), "`email` needs 28 characters, but this column has 20"),
+        (Method.NAME, Column("c", "int"), "`name` needs a text column, but this column is int"),
         (Method.NULL, Column("c", "date", nullable=False), "this column cannot be null"),
-        (Method.HASH, Column("c", "varchar", 9, generated=True), "the database computes this column"),
-        (Method.IP, Column("c", "smallint"), "`ip` is for text, and this column is smallint"),
+        (Method.HASH, Column("c", "varchar", 9, generated=True), "this column is generated"),
+        (Method.IP, Column("c", "smallint"), "`ip` needs a text column, but this column is smallint"),
     ],
 )
-def test_a_method_that_does_not_fit_is_told(method: Method, column: Column, problem: str) -> None:
+def test_reports_a_method_that_does_not_fit_the_column(method: Method, column: Column, problem: str) -> None:
     with pytest.raises(InputError, match=f"^f:1: k: {problem}"):
         steps(rules_of({"t": {"c": method}}), {"t": {"c": column}})
 
 
-def test_a_column_that_sounds_personal_and_has_no_rule_is_named() -> None:
+def test_reports_personal_looking_columns_without_a_rule() -> None:
     names = ("customer_email", "firstname", "phone", "mailing", "ship", "zip", "remote_ip", "email_sent")
     schema = {name: {column: Column(column, "varchar", 99) for column in names} for name in ("a", "b")}
     schema["b"]["email_sent"] = Column("email_sent", "smallint")
@@ -89,7 +89,7 @@ def test_a_column_that_sounds_personal_and_has_no_rule_is_named() -> None:
     assert unruled(rules, schema) == ("b.customer_email", "b.firstname", "b.remote_ip")
 
 
-def test_the_rules_for_magento_begin_with_whole_tables() -> None:
+def test_magento_rules_empty_tables_first() -> None:
     rules = preset("magento")
     schema = {name: {c: Column(c, "varchar", 255) for c in rule.columns} for name, rule in rules.tables.items()}
     made = steps(rules, schema)
@@ -97,12 +97,12 @@ def test_the_rules_for_magento_begin_with_whole_tables() -> None:
     assert verbs == sorted(verbs) and len(made) == len(rules.tables)
 
 
-def test_a_schema_is_read_as_the_database_tells_it() -> None:
+def test_parses_the_schema_query_output() -> None:
     rows = "t\tid\tint\t0\t0\t0\t1\nt\tname\tvarchar\t64\t1\t0\t0\n"
     assert read(rows)["t"] == {"id": Column("id", "int", 0, False, False, True), "name": Column("name", "varchar", 64)}
 
 
-def test_all_tables_change_places_in_one_statement() -> None:
+def test_swaps_all_tables_in_one_statement() -> None:
     old = Contents.read("table\ta\nview\tv\ntrigger\tt\n")
     lines = exchange("shop", old, "away", ("a", "b"), "new").splitlines()
     assert lines[1:] == [
@@ -114,7 +114,7 @@ def test_all_tables_change_places_in_one_statement() -> None:
     assert all(len(name) <= 64 for name in names_beside("x" * 64)) and len(set(names_beside("x" * 64))) == 2
 
 
-def test_rows_of_the_target_get_new_numbers_where_they_are_some() -> None:
+def test_partially_preserved_rows_get_new_ids() -> None:
     schema = {"t": {"id": Column("id", "int", counted=True), "a": Column("a", "text")}}
     older = {"t": {"id": Column("id", "int", counted=True)}}
     assert "(`a`) SELECT `a` FROM `own`.`t`" in merge("t", "a = 1", schema, schema, "own")

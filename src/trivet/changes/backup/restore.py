@@ -242,12 +242,12 @@ class Restore:
 
         def exchange() -> None:
             try:
-                steps.rest()
+                steps.stop_workers()
                 steps.hold()
                 self._report.result |= nodes.agent(node, *argv, timeout=ASK_SECONDS)
             except TrivetError:
                 with suppress(TrivetError):
-                    steps.work()
+                    steps.start_workers()
                 raise
             finally:
                 steps.release()
@@ -269,7 +269,7 @@ class Restore:
 
         def stop() -> None:
             steps.announce()
-            steps.rest()
+            steps.stop_workers()
             nodes.agents(self._environment.nodes, "backup", "give-way", timeout=ASK_SECONDS)
 
         def join() -> None:
@@ -282,7 +282,7 @@ class Restore:
                 nodes.agent(node, "release", "sync", "--wait", "60", timeout=ASK_SECONDS)
             self._refresh(nodes, steps)
             steps.release()
-            steps.verdict()
+            steps.check_health()
 
         self._step("stop", stop)
         self._step("install", lambda: self._on(nodes, first, ["install", "--id", name]))
@@ -303,7 +303,7 @@ class Restore:
         current = nodes.agent(node, "release", "list")["current"]
         if current is not None:
             steps.hook(current, HOOK, node.name)
-            steps.work()
+            steps.start_workers()
         # Not every post-deploy hook purges the cache.
         if self._environment.terms[cache.ENABLED]:
             nodes.agent(node, "cache", "purge", ALL)

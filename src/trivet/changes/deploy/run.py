@@ -131,10 +131,10 @@ class DeployRun:
             DeployStep.STATIC: self._static,
             DeployStep.EXTEND: self._extend,
             DeployStep.HOLD: self._hold,
-            DeployStep.REST: self._steps.rest,
-            DeployStep.WORK: self._steps.work,
+            DeployStep.REST: self._steps.stop_workers,
+            DeployStep.WORK: self._steps.start_workers,
             DeployStep.HOOK: lambda: self._hook("deploy"),
-            DeployStep.TAKE: lambda: self._steps.take(
+            DeployStep.TAKE: lambda: self._steps.distribute_files(
                 instance, self._plan.hook_node, is_return=self._plan.kind == ROLLBACK
             ),
             DeployStep.WARM: lambda: self._steps.warm(instance),
@@ -143,7 +143,7 @@ class DeployRun:
             DeployStep.RELEASE: self._release,
             DeployStep.POST_DEPLOY: self._post_deploy,
             DeployStep.RETIRE: lambda: self._steps.retire(instance),
-            DeployStep.VERDICT: self._steps.verdict,
+            DeployStep.VERDICT: self._steps.check_health,
         }
 
     def _ship(self) -> None:
@@ -168,7 +168,7 @@ class DeployRun:
     def _ask(self) -> None:
         plan = self._plan
         for instance, hold in {plan.instance: plan.hold, **plan.beside}.items():
-            last = self._decisions[instance] = self._steps.ask(instance, hold, plan.before, plan.hook_node)
+            last = self._decisions[instance] = self._steps.check_migrations(instance, hold, plan.before, plan.hook_node)
             if last.held:
                 break
         self.held, reason = last.held, (last if last.held else self._decisions[plan.instance]).why

@@ -125,7 +125,7 @@ class DeployRunner:
             except BaseException as error:
                 self._failed(journal, plan, run, error)
                 raise
-            after = steps.judged or observe(self._nodes)
+            after = steps.last_observation or observe(self._nodes)
             journal.write("snapshot", **view_of(self._environment, after).to_line("after"))
             report = run.report(journal.path)
             journal.write("done", seconds=round(report.seconds, 1), result=report.to_dict())
@@ -150,9 +150,9 @@ class DeployRunner:
         if held:
             steps.release()
         steps.discard(plan.instance)
-        steps.work()
+        steps.start_workers()
         journal.write("run failed", error=error, by=self._owner)
-        if problems := steps.visit():
+        if problems := steps.request_pages():
             text = f"W: the deploy was undone, but pages are failing: {'; '.join(problems[:3])}"
         else:
             text = f"the deploy was undone: {plan.before or 'the previous release'} is still active"

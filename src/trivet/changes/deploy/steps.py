@@ -55,7 +55,7 @@ class DeploySteps:
         self._owner = owner
         self._tell = tell
         self._lost: dict[str, str] = {}
-        self.judged: Observation | None = None
+        self.last_observation: Observation | None = None
         """The result of the last health check."""
 
     @property
@@ -113,7 +113,7 @@ class DeploySteps:
         responses = self._everywhere("release", "restore", instance, timeout=PREPARE_SECONDS)
         self._need_answers(responses, health_page=None)
 
-    def ask(self, instance: str, hold: str, before: str | None, name: str = "") -> Decision:
+    def check_migrations(self, instance: str, hold: str, before: str | None, name: str = "") -> Decision:
         """Decide whether requests must be held during the deploy hook.
 
         Args:
@@ -216,13 +216,13 @@ class DeploySteps:
     def _proxies(self) -> list[Node]:
         return [node for node in self._environment.nodes if node.name not in self._lost]
 
-    def rest(self) -> None:
+    def stop_workers(self) -> None:
         """Pause crons, and stop running crons and workers on every node."""
         argv = ("cron", "pause", "--owner", self._owner, "--expires", str(ANNOUNCED_SECONDS))
         self._on_one(lambda node: self._nodes.asked(node, argv), argv)
         self._everywhere("release", "rest", timeout=SWITCH_SECONDS)
 
-    def work(self) -> None:
+    def start_workers(self) -> None:
         """Start the active instance's workers on every node, and resume crons."""
         self._everywhere("release", "work", timeout=SWITCH_SECONDS)
         argv = ("cron", "resume")
@@ -252,7 +252,7 @@ class DeploySteps:
         except RemoteError as error:
             raise ChangeHalted(f"{name}: {error.message.rpartition(': trivet-agent ')[2] or error.message}") from error
 
-    def take(self, instance: str, name: str, *, is_return: bool) -> None:
+    def distribute_files(self, instance: str, name: str, *, is_return: bool) -> None:
         """Distribute the files that the deploy hook wrote on node ``name`` to all nodes.
 
         This fails if that node is lost, since only it has the files.
@@ -306,7 +306,7 @@ class DeploySteps:
             if result.code != 0:
                 self._tell(result.node, f"could not remove the new instance: {result.error or result.output}")
 
-    def verdict(self) -> None:
+    def check_health(self) -> None:
         """Wait until the participating nodes are healthy, then check that they serve pages."""
         deadline = time.monotonic() + HEALTHY_SECONDS
         while problems := self._wrong():
@@ -316,13 +316,13 @@ class DeploySteps:
                     f"trivet status {self._environment.label}",
                 )
             time.sleep(POLL_SECONDS)
-        if problems := self.visit():
+        if problems := self.request_pages():
             raise ChangeHalted(
                 f"the nodes are healthy, but pages are failing: {'; '.join(problems[:3])}",
                 f"trivet logs {self._environment.label} php",
             )
 
-    def visit(self) -> list[str]:
+    def request_pages(self) -> list[str]:
         """Request the warm-up pages from every node and describe the failures."""
         argv = ("release", "visit")
         problems = []
@@ -344,10 +344,10 @@ class DeploySteps:
 
     def _wrong(self) -> list[str]:
         """Describe current problems. A lost node degrades every cluster, so then only the web tier counts."""
-        self.judged = observe(self._nodes)
+        self.last_observation = observe(self._nodes)
         counted = [
             item
-            for item in self.judged.verdict.findings
+            for item in self.last_observation.verdict.findings
             if item.node not in self._lost and (not self._lost or item.service in SERVING)
         ]
         unhealthy = [item for item in counted if item.state in (State.BROKEN, State.UNKNOWN)]

@@ -158,7 +158,7 @@ class Change:
                 Kind.REPLACE: "the old machine has been deleted",
             }
             raise InputError(
-                f"the {self.kind} cannot be rolled back: {reasons[self.kind]}",
+                f"cannot roll back the {self.purpose}: {reasons[self.kind]}",
                 "trivet rollout resume ENV, or trivet rollout abort ENV to leave it as it is",
             )
         return Change(Kind.RESIZE, touched, self.size_before, self.size, rolls_back=journal)

@@ -145,9 +145,9 @@ class NodeSteps:
             Step.REBOOT: self.reboot,
             Step.REPLACE: self.replace,
             Step.START: self.start,
-            Step.GATE: self.gate,
+            Step.GATE: self.check_readiness,
             Step.UNDRAIN: self.bring_back,
-            Step.SOAK: self.soak,
+            Step.SOAK: self.stabilize,
         }[step]()
 
     def _is_gone(self) -> bool:
@@ -298,7 +298,7 @@ class NodeSteps:
         for hooks in self._of(LOOK_AHEAD):
             hooks.look_ahead(self._on)
 
-    def gate(self) -> None:
+    def check_readiness(self) -> None:
         """Wait until the environment is healthy, apart from this node's drain and its late-starting services.
 
         If another node has failed, this one is needed. Only its own problems count then, so that it returns to service
@@ -316,7 +316,7 @@ class NodeSteps:
                     hooks.catch_up(self._on)
                 caught_up_at = time.monotonic()
             # The first check is a full one because it often passes, and only a full check may admit the node.
-            report = apart_from(self._look(None if full_check else self._node), BEHIND, self._node.name)
+            report = apart_from(self._health_report(None if full_check else self._node), BEHIND, self._node.name)
             problems = self._kept_out(report)
             if not problems and full_check:
                 if lost := others_broken(report, self._node.name):
@@ -329,7 +329,7 @@ class NodeSteps:
                 timeouts.spend(problems[0], broken, f"{self._node.name} is not healthy", self._on.status_command)
                 time.sleep(LOOK_SECONDS)
 
-    def _look(self, heal_from: Node | None = None) -> HealthReport:
+    def _health_report(self, heal_from: Node | None = None) -> HealthReport:
         return self._looks.look(heal_from).verdict
 
     def _kept_out(self, verdict: HealthReport) -> list[str]:
@@ -375,7 +375,7 @@ class NodeSteps:
         for hooks in self._of([service for service in USED if service in services]):
             hooks.used(self._on)
 
-    def _join(self) -> None:
+    def _join_late_services(self) -> None:
         """Wait for the late-starting services, warm them up and undrain them."""
         self._playbook("rotation/join.yml", rotation_configured=self._has_configured)
         for hooks in self._of(BEHIND):
@@ -383,29 +383,29 @@ class NodeSteps:
         self._nodes.agent(self._node, "undrain", "all")
         self._use(BEHIND)
 
-    def _make_whole(self) -> None:
+    def _finish_return(self) -> None:
         """Move the gateway address back while the late services join. Both finish even if one fails."""
         gateway_move = meanwhile(self._come_home)
         try:
-            self._join()
+            self._join_late_services()
         except Exception:
             wait([gateway_move])
             raise
         gateway_move.result()
 
-    def soak(self) -> None:
+    def stabilize(self) -> None:
         """Finish the node's return, and wait until the whole environment stays healthy for STABILIZATION_SECONDS."""
         checked_at = time.monotonic()
         # Finish the node's return whatever this check finds: if another node has failed, this one is needed.
-        is_healthy = not blocking(apart_from(self._look(self._node), BEHIND, self._node.name), self._node.name)
+        is_healthy = not blocking(apart_from(self._health_report(self._node), BEHIND, self._node.name), self._node.name)
         healthy_since = checked_at if is_healthy else None
-        self._make_whole()
+        self._finish_return()
         timeouts = Timeouts(self._tell)
         while True:
             checked_at = time.monotonic()
             # The last health check is a full one.
             is_last = healthy_since is not None and checked_at - healthy_since >= SOAK_SECONDS
-            report = self._look(None if is_last else self._node)
+            report = self._health_report(None if is_last else self._node)
             problems = blocking(report, drained=None)
             if problems:
                 healthy_since = None

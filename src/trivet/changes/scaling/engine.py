@@ -290,12 +290,12 @@ class ScaleOut(_Scaling):
     def _run(self, run: _Run) -> None:
         plan, record = run.plan, run.record
         self._step(run, OutStep.CREATE, lambda steps: self._create(plan, record, steps))
-        self._step(run, OutStep.ADMIT, lambda steps: steps.let_in())
+        self._step(run, OutStep.ADMIT, lambda steps: steps.grant_access())
         self._step(run, OutStep.CONFIGURE, lambda steps: steps.configure())
-        self._step(run, OutStep.GATE, lambda steps: steps.gate())
+        self._step(run, OutStep.GATE, lambda steps: steps.check_readiness())
         record.progressed(plan.names, Progress.ENTERING)
         self._step(run, OutStep.ENTER, lambda steps: steps.enter())
-        self._step(run, OutStep.VERDICT, lambda steps: steps.verdict(may_be_late=True))
+        self._step(run, OutStep.VERDICT, lambda steps: steps.check_health(may_be_late=True))
 
     def _settle(self, record: Record, names: tuple[str, ...]) -> None:
         record.progressed(names, Progress.SERVING)
@@ -303,7 +303,7 @@ class ScaleOut(_Scaling):
     def _create(self, plan: ScalePlan, record: Record, steps: ScalingSteps) -> None:
         """Create or check each machine and record it immediately, since only recorded nodes can be removed again."""
         recorded = {host.name for host in record.hosts}
-        steps.try_given([host for host in plan.nodes if host.given and host.name not in recorded])
+        steps.check_given_hosts([host for host in plan.nodes if host.given and host.name not in recorded])
         taken = {node.address: node.name for node in self._environment.machines} | dict.fromkeys(
             self._environment.public_addresses, "a gateway"
         )
@@ -360,10 +360,10 @@ class ScaleIn(_Scaling):
             record.progressed(in_proxies, Progress.DRAINING)
             self._step(run, InStep.DRAIN, lambda steps: steps.drain())
         record.progressed(plan.names, Progress.LEAVING)
-        self._step(run, InStep.LEAVE, lambda steps: steps.tell_proxies())
+        self._step(run, InStep.LEAVE, lambda steps: steps.update_proxies())
         self._step(run, InStep.REMOVE, lambda steps: steps.remove(plan.nodes))
-        self._step(run, InStep.FORGET, lambda steps: steps.tell_members())
-        self._step(run, InStep.VERDICT, lambda steps: steps.verdict())
+        self._step(run, InStep.FORGET, lambda steps: steps.update_members())
+        self._step(run, InStep.VERDICT, lambda steps: steps.check_health())
 
     def _settle(self, record: Record, names: tuple[str, ...]) -> None:
         record.remove(names)

@@ -47,12 +47,12 @@ class ScalingSteps:
         """The web nodes being added or removed."""
         return [node for node in self._environment.web_nodes if node.name in self._names]
 
-    def let_in(self) -> None:
+    def grant_access(self) -> None:
         """Check SSH access to the new nodes, then grant them access to the other nodes."""
         self._try_ssh(self.moving)
-        self.tell_members()
+        self.update_members()
 
-    def try_given(self, hosts: Iterable[WebHost]) -> None:
+    def check_given_hosts(self, hosts: Iterable[WebHost]) -> None:
         """Check SSH access to given hosts that are not in the inventory yet."""
         machines = [(host.node_id, given_node(self._environment, host.name, host.address)) for host in hosts]
         # Connections are cached by node id. Keeping the first node's id would test the first node instead.
@@ -64,7 +64,7 @@ class ScalingSteps:
         if unreachable:
             raise ChangeHalted(f"not reachable over SSH: {', '.join(unreachable)}")
 
-    def tell_members(self) -> None:
+    def update_members(self) -> None:
         """Apply the current membership to the other nodes."""
         self._playbook("web/members.yml")
 
@@ -72,7 +72,7 @@ class ScalingSteps:
         """Install and start the web tier on the new nodes."""
         self._playbook("web/configure.yml", limit=self._names)
 
-    def gate(self) -> None:
+    def check_readiness(self) -> None:
         """Wait until the new nodes are healthy and every service node can fetch real pages from them."""
         self._wait(lambda: self._first_wrong(self._wrong_with_new), GATE_SECONDS, "the new nodes to be healthy")
         self._wait(self._bad_page, USED_SECONDS, "real pages from the new nodes")
@@ -94,13 +94,13 @@ class ScalingSteps:
                         return f"{result.node} gets {result.output or result.error} for {url}"
         return ""
 
-    def tell_proxies(self) -> None:
+    def update_proxies(self) -> None:
         """Configure every HAProxy with exactly the web nodes that are in service."""
         self._playbook("web/proxies.yml")
 
     def enter(self) -> None:
         """Add the new nodes to every HAProxy and wait until the public ones report them as up."""
-        self.tell_proxies()
+        self.update_proxies()
         self._wait(lambda: self._not_in_state({"UP"}), USED_SECONDS, "every HAProxy to use the new nodes")
 
     def drain(self) -> None:
@@ -168,7 +168,7 @@ class ScalingSteps:
             return
         self._playbook("web/stop.yml", limit=[node.name])
 
-    def verdict(self, *, may_be_late: bool = False) -> None:
+    def check_health(self, *, may_be_late: bool = False) -> None:
         """Wait until the environment stays healthy, ignoring web nodes that are out of service.
 
         Args:
