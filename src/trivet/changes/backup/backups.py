@@ -43,7 +43,7 @@ class Listing:
 
 
 def need_backups(environment: Environment) -> None:
-    """Raise InputError if backups are not enabled for the environment."""
+
     if not environment.terms[ENABLED]:
         raise InputError(
             f"backups are not enabled for {environment.name}: set backup_enabled: true in its inventory",

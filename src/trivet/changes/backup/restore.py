@@ -130,7 +130,7 @@ def plan(environment: Environment, wish: RestoreTarget) -> RestorePlan:
 
 
 def _backup_for(environment: Environment, there: Listing, wish: RestoreTarget) -> Backup:
-    """Return the backup to restore from. Raise InputError if none matches."""
+
     list_command = f"trivet backup list {environment.label}"
     # Ignore backups dated in the future: the clock was set back since, so they are older than they appear.
     now = time.time() + CLOCKS_SECONDS
@@ -151,7 +151,7 @@ REPEAT = "replay the binary log up to the requested time"
 
 
 def planned(environment: Environment, wish: RestoreTarget, backup: Backup) -> RestorePlan:
-    """Build the plan for restoring from a given backup."""
+
     read = {"read": READ if wish.moment is None else f"{READ}; {REPEAT}"}
     kept = f"before_{backup.id.replace('-', '_')}"
     match wish.aim:
@@ -203,8 +203,6 @@ class RestoreReport:
 
 
 class Restore:
-    """Runs one restore plan."""
-
     def __init__(self, environment: Environment, made: RestorePlan, listener: Listener) -> None:
         self._environment = environment
         self._plan = made

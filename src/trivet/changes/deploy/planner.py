@@ -30,13 +30,11 @@ from trivet.release.build import Release
 
 
 def recorded(listed: Mapping[str, Mapping[str, Any]]) -> str | None:
-    """Return the instance that is recorded as active, if any."""
+
     return next((item["recorded"] for item in listed.values() if item.get("recorded")), None)
 
 
 class Planner:
-    """Plans the deploys of one environment."""
-
     def __init__(self, environment: Environment, nodes: Nodes) -> None:
         self._environment, self._nodes = environment, nodes
 

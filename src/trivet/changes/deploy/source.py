@@ -40,7 +40,7 @@ SETTINGS = (".magento.env.yaml", OWN_FILE, *(f"{prefix}/{name}.yaml" for prefix 
 
 
 def release_store() -> Store:
-    """Return the local release store."""
+
     return Store(releases_directory())
 
 

@@ -223,7 +223,7 @@ class DeploySteps:
         self._everywhere("release", "rest", timeout=SWITCH_SECONDS)
 
     def start_workers(self) -> None:
-        """Start the active instance's workers on every node, and resume crons."""
+        """Start the active instance's workers and resume crons."""
         self._everywhere("release", "work", timeout=SWITCH_SECONDS)
         argv = ("cron", "resume")
         self._on_one(lambda node: self._nodes.asked(node, argv), argv)
@@ -411,7 +411,7 @@ class DeploySteps:
 
 
 def still_in_flight(left: int, label: str) -> ChangeHalted:
-    """Build the error for requests that did not finish during a hold."""
+
     return ChangeHalted(
         f"cannot change the database: {left} requests were still in flight after {IN_FLIGHT_SECONDS:.0f} s",
         f"trivet-agent proxy sessions web, on each node; then deploy to {label} again",

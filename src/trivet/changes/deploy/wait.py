@@ -32,7 +32,7 @@ class Decision(NamedTuple):
 
 
 def decision_of(forecast: Mapping[str, Any], *, static: bool) -> Decision:
-    """Turn the agent's migration forecast into a decision."""
+
     if forecast["reasons"]:
         reason = listed(forecast["reasons"], "; ")
     elif forecast["additions"]:
@@ -43,7 +43,7 @@ def decision_of(forecast: Mapping[str, Any], *, static: bool) -> Decision:
 
 
 def listed(items: Sequence[str], between: str = ", ") -> str:
-    """Join the first few items and count the rest."""
+
     return between.join(items[:NAMED]) + (f" and {len(items) - NAMED} more" if len(items) > NAMED else "")
 
 

@@ -61,7 +61,7 @@ def record(database: str, swap: Swap) -> str:
 
 
 def find(machine: Machine, database: str) -> Previous | None:
-    """Return the previous version of a database, or None if there is none."""
+
     server, name = Server(machine), name_of(database)
     source = f"information_schema.TABLES WHERE TABLE_SCHEMA = {literal(name)}"
     sizes = {table: int(size or 0) for table, size in server.rows("TABLE_NAME, DATA_LENGTH + INDEX_LENGTH", source)}
@@ -73,7 +73,7 @@ def find(machine: Machine, database: str) -> Previous | None:
 
 
 def remove(machine: Machine, database: str) -> None:
-    """Drop the previous version, if there is one."""
+
     Server(machine).sql(drop(name_of(database)))
 
 
@@ -114,7 +114,7 @@ def set_aside(target: TargetDatabase) -> Iterator[None]:
 
 
 def _moving(target: TargetDatabase, source: str, to: str) -> str:
-    """Return a script that moves all tables from one database to another."""
+
     tables = target.contents(source).tables
     return exchange(to, Contents(), source, tables, source, split_keys(target.server, source, tables, to))
 

@@ -42,8 +42,6 @@ _DELIMITER = re.compile(rb"""(?i)delimiter[ \t]+(['"`]?)([^\s'"`\\]{1,15})\1(?:\
 
 
 class Kind(Enum):
-    """The type of a part of the input."""
-
     STATEMENT = auto()
     COMMENT = auto()
     DELIMITER = auto()

@@ -42,7 +42,7 @@ class Connection:
 
     @property
     def user(self) -> str:
-        """The application's account."""
+
         return str(self.inside.relationships[self.relationship]["username"])
 
     def run(self, name: str, session: bytes, blocks: Iterable[bytes], remedy: str, **login: str) -> None:

@@ -197,7 +197,7 @@ def check_input(cluster: Cluster, change: Change) -> None:
 
 
 def _check_names(environment: Environment, names: tuple[str, ...]) -> None:
-    """Reject unknown nodes, web nodes and duplicates."""
+
     service_nodes = [node.name for node in environment.nodes]
     for name in names:
         if environment.node(name).name not in service_nodes:
@@ -279,7 +279,7 @@ class Engine:
         self._journal.write("done", seconds=round(self.report.seconds, 1))
 
     def _record(self, variable: str, value: str) -> None:
-        """Update the inventory variable, or ask the operator to."""
+
         if not self._cluster.record(variable, value):
             self._listener(Noted(f"now set {variable}: {value} in {self._environment.inventory}"))
 

@@ -97,7 +97,7 @@ class NodeContext:
         return f"trivet status {self.environment.label}"
 
     def agent(self, *arguments: str, timeout: float = 30.0) -> dict[str, Any]:
-        """Run an agent command on this node and return its response."""
+
         return self.nodes.agent(self.node, *arguments, timeout=timeout)
 
     def every_agent(self, *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:

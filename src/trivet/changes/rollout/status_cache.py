@@ -15,7 +15,7 @@ RECENT_SECONDS = 5.0
 
 
 class StatusCache:
-    """Runs health checks and caches the last full one."""
+    """Caches the last full health check."""
 
     def __init__(self, nodes: Nodes) -> None:
         self._nodes = nodes

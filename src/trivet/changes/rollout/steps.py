@@ -129,7 +129,7 @@ class NodeSteps:
         return [self._turns[service] for service in services if service in self._turns]
 
     def apply(self, step: Step) -> None:
-        """Run one step to completion. A TrivetError halts the rollout."""
+
         self._nodes.want_session(self._node, step not in AGENT_EXCHANGED)
         if step in TAKES_OUT and self._change.kind is Kind.REPLACE and self._is_gone():
             self._tell("skipping: the machine is unreachable")
@@ -184,7 +184,7 @@ class NodeSteps:
         return ("proxy", "wait", self._node.name, aim, ",".join(backends), "--timeout", str(seconds))
 
     def _all_done(self, answers: Mapping[str, Mapping[str, Any]], what: str) -> None:
-        """Raise ChangeHalted if the wait timed out on any proxy."""
+
         if timed_out := [f"{name}: {response['why']}" for name, response in answers.items() if not response["done"]]:
             raise ChangeHalted(
                 f"timed out after {SETTLE_SECONDS:.0f} s waiting for {what}: {'; '.join(timed_out)}",
@@ -236,7 +236,7 @@ class NodeSteps:
             self.reboot()
 
     def upgrade(self) -> None:
-        """Upgrade the node's Debian release and reboot."""
+
         self._playbook("rotation/upgrade.yml", rotation_release=self._change.release)
         self.reboot()
 
@@ -423,7 +423,7 @@ class NodeSteps:
             time.sleep(seconds_left if seconds_left < 2 * LOOK_SECONDS else LOOK_SECONDS)
 
     def undo_drain(self) -> None:
-        """Undo the drain of a node whose services have not been stopped."""
+
         # Remove forwarding rules first: their target may have died in the meantime.
         self._gateway.settle(self._node)
         for hooks in self._of(UNDO):

@@ -24,8 +24,6 @@ from trivet.node.agent.journal import KEPT_JOURNALS, OPEN_STATES, check_format, 
 
 @dataclass(frozen=True, slots=True)
 class StepTime:
-    """Duration of one step on one node."""
-
     node: str
     step: str
     seconds: float

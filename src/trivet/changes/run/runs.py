@@ -147,7 +147,7 @@ def _own_lines(label: str, id: str) -> list[Line]:
 
 
 def _runs_here(process: Mapping[str, Any]) -> bool:
-    """Return whether the recorded process is running on this host."""
+
     if process["host"] != socket.gethostname():
         return False
     try:

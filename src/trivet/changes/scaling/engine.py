@@ -65,7 +65,7 @@ class _Intent:
     ended: Journal | None = None
 
     def tell(self, listener: Listener) -> None:
-        """Notify the listener if there is nothing left to do."""
+
         if self.ended is not None:
             text = f"nothing to do: an interrupted run had already completed the {self.plan.purpose}"
             listener(Noted(text))

@@ -140,7 +140,7 @@ def _is_of(change: Mapping[str, Any], plan: ScalePlan) -> bool:
 
 
 def _went_through(lines: Sequence[Mapping[str, Any]]) -> bool:
-    """Return whether the last step, the health check, has finished."""
+
     steps = [line for line in lines if line["kind"] in ("begin", "end")]
     return bool(steps) and (steps[-1]["kind"], steps[-1]["step"]) == ("end", InStep.VERDICT.value)
 

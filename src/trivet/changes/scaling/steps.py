@@ -159,7 +159,7 @@ class ScalingSteps:
                 self._provider(host.name).delete(node)
 
     def _provider(self, name: str) -> Provider:
-        """Return the provider, with its progress logged under this node's name."""
+
         return provider_for(self._environment, lambda text: self._tell(name, text))
 
     def _stop_services(self, node: Node) -> None:
@@ -221,7 +221,7 @@ class ScalingSteps:
 
 
 def wrong(findings: Iterable[Finding]) -> list[str]:
-    """Describe each finding that is not healthy."""
+
     return [
         f"{item.node or 'cluster'}: {item.service}: {item.reason}"
         for item in findings

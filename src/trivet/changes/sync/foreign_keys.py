@@ -23,11 +23,11 @@ class ForeignKey:
     definition: str
 
     def drop(self, database: str) -> str:
-        """Return SQL that drops the key if it exists."""
+
         return f"{self._alter(database)} DROP FOREIGN KEY IF EXISTS {identifier(self.name)};"
 
     def add(self, database: str) -> str:
-        """Return SQL that adds the key unless it exists."""
+
         constraint = f"CONSTRAINT {identifier(self.name)} FOREIGN KEY IF NOT EXISTS"
         return f"{self._alter(database)} ADD {constraint} {self.definition};"
 

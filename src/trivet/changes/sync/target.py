@@ -131,7 +131,7 @@ class TargetDatabase:
         self.server.sql(f"{drop(self.source)}; {drop(self._away)}")
 
     def contents(self, database: str) -> Contents:
-        """Return the tables, views and triggers of a database."""
+
         return Contents.read(self.server.sql(contents_question(database)))
 
     def definitions(self, database: str, views: Sequence[str]) -> str:

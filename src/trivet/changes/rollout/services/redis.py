@@ -49,7 +49,7 @@ def _moved(on: NodeContext, instance: str, clients: ClientCommands, newest: int)
 
 
 def _let_go(on: NodeContext) -> None:
-    """Close idle connections to the replicas."""
+
     for instance in SESSIONS_FIRST:
         on.let_go(ClientCommands("redis", (instance,)))
 
