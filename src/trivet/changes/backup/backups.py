@@ -43,7 +43,6 @@ class Listing:
 
 
 def need_backups(environment: Environment) -> None:
-
     if not environment.terms[ENABLED]:
         raise InputError(
             f"backups are not enabled for {environment.name}: set backup_enabled: true in its inventory",

@@ -130,7 +130,6 @@ def plan(environment: Environment, wish: RestoreTarget) -> RestorePlan:
 
 
 def _backup_for(environment: Environment, there: Listing, wish: RestoreTarget) -> Backup:
-
     list_command = f"trivet backup list {environment.label}"
     # Ignore backups dated in the future: the clock was set back since, so they are older than they appear.
     now = time.time() + CLOCKS_SECONDS
@@ -151,7 +150,6 @@ REPEAT = "replay the binary log up to the requested time"
 
 
 def planned(environment: Environment, wish: RestoreTarget, backup: Backup) -> RestorePlan:
-
     read = {"read": READ if wish.moment is None else f"{READ}; {REPEAT}"}
     kept = f"before_{backup.id.replace('-', '_')}"
     match wish.aim:

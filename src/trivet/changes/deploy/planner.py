@@ -30,7 +30,6 @@ from trivet.release.build import Release
 
 
 def recorded(listed: Mapping[str, Mapping[str, Any]]) -> str | None:
-
     return next((item["recorded"] for item in listed.values() if item.get("recorded")), None)
 
 

@@ -64,7 +64,6 @@ class DeployRunner:
         return self._run(lease, journal, plan, work, list(plan.steps), held=None)
 
     def resume(self, lease: Lease, journal: Journal) -> DeployReport:
-
         plan = _plan_of(journal)
         progress = DeployProgress.of(journal.lines)
         journal.write("resumed", majority=True, owner=self._owner)

@@ -40,7 +40,6 @@ SETTINGS = (".magento.env.yaml", OWN_FILE, *(f"{prefix}/{name}.yaml" for prefix 
 
 
 def release_store() -> Store:
-
     return Store(releases_directory())
 
 

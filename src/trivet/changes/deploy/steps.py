@@ -411,7 +411,6 @@ class DeploySteps:
 
 
 def still_in_flight(left: int, label: str) -> ChangeHalted:
-
     return ChangeHalted(
         f"cannot change the database: {left} requests were still in flight after {IN_FLIGHT_SECONDS:.0f} s",
         f"trivet-agent proxy sessions web, on each node; then deploy to {label} again",

@@ -32,7 +32,6 @@ class Decision(NamedTuple):
 
 
 def decision_of(forecast: Mapping[str, Any], *, static: bool) -> Decision:
-
     if forecast["reasons"]:
         reason = listed(forecast["reasons"], "; ")
     elif forecast["additions"]:
@@ -43,7 +42,6 @@ def decision_of(forecast: Mapping[str, Any], *, static: bool) -> Decision:
 
 
 def listed(items: Sequence[str], between: str = ", ") -> str:
-
     return between.join(items[:NAMED]) + (f" and {len(items) - NAMED} more" if len(items) > NAMED else "")
 
 

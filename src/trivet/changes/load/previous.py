@@ -61,7 +61,6 @@ def record(database: str, swap: Swap) -> str:
 
 
 def find(machine: Machine, database: str) -> Previous | None:
-
     server, name = Server(machine), name_of(database)
     source = f"information_schema.TABLES WHERE TABLE_SCHEMA = {literal(name)}"
     sizes = {table: int(size or 0) for table, size in server.rows("TABLE_NAME, DATA_LENGTH + INDEX_LENGTH", source)}
@@ -73,7 +72,6 @@ def find(machine: Machine, database: str) -> Previous | None:
 
 
 def remove(machine: Machine, database: str) -> None:
-
     Server(machine).sql(drop(name_of(database)))
 
 
@@ -114,7 +112,6 @@ def set_aside(target: TargetDatabase) -> Iterator[None]:
 
 
 def _moving(target: TargetDatabase, source: str, to: str) -> str:
-
     tables = target.contents(source).tables
     return exchange(to, Contents(), source, tables, source, split_keys(target.server, source, tables, to))
 

@@ -42,7 +42,6 @@ class Connection:
 
     @property
     def user(self) -> str:
-
         return str(self.inside.relationships[self.relationship]["username"])
 
     def run(self, name: str, session: bytes, blocks: Iterable[bytes], remedy: str, **login: str) -> None:

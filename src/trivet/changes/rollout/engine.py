@@ -197,7 +197,6 @@ def check_input(cluster: Cluster, change: Change) -> None:
 
 
 def _check_names(environment: Environment, names: tuple[str, ...]) -> None:
-
     service_nodes = [node.name for node in environment.nodes]
     for name in names:
         if environment.node(name).name not in service_nodes:
@@ -279,7 +278,6 @@ class Engine:
         self._journal.write("done", seconds=round(self.report.seconds, 1))
 
     def _record(self, variable: str, value: str) -> None:
-
         if not self._cluster.record(variable, value):
             self._listener(Noted(f"now set {variable}: {value} in {self._environment.inventory}"))
 

@@ -97,7 +97,6 @@ class NodeContext:
         return f"trivet status {self.environment.label}"
 
     def agent(self, *arguments: str, timeout: float = 30.0) -> dict[str, Any]:
-
         return self.nodes.agent(self.node, *arguments, timeout=timeout)
 
     def every_agent(self, *arguments: str, timeout: float = 30.0) -> dict[str, dict[str, Any]]:

@@ -129,7 +129,6 @@ class NodeSteps:
         return [self._turns[service] for service in services if service in self._turns]
 
     def apply(self, step: Step) -> None:
-
         self._nodes.want_session(self._node, step not in AGENT_EXCHANGED)
         if step in TAKES_OUT and self._change.kind is Kind.REPLACE and self._is_gone():
             self._tell("skipping: the machine is unreachable")
@@ -184,7 +183,6 @@ class NodeSteps:
         return ("proxy", "wait", self._node.name, aim, ",".join(backends), "--timeout", str(seconds))
 
     def _all_done(self, answers: Mapping[str, Mapping[str, Any]], what: str) -> None:
-
         if timed_out := [f"{name}: {response['why']}" for name, response in answers.items() if not response["done"]]:
             raise ChangeHalted(
                 f"timed out after {SETTLE_SECONDS:.0f} s waiting for {what}: {'; '.join(timed_out)}",
@@ -236,7 +234,6 @@ class NodeSteps:
             self.reboot()
 
     def upgrade(self) -> None:
-
         self._playbook("rotation/upgrade.yml", rotation_release=self._change.release)
         self.reboot()
 

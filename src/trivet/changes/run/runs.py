@@ -147,7 +147,6 @@ def _own_lines(label: str, id: str) -> list[Line]:
 
 
 def _runs_here(process: Mapping[str, Any]) -> bool:
-
     if process["host"] != socket.gethostname():
         return False
     try:

@@ -65,7 +65,6 @@ class _Intent:
     ended: Journal | None = None
 
     def tell(self, listener: Listener) -> None:
-
         if self.ended is not None:
             text = f"nothing to do: an interrupted run had already completed the {self.plan.purpose}"
             listener(Noted(text))

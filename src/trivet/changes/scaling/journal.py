@@ -140,7 +140,6 @@ def _is_of(change: Mapping[str, Any], plan: ScalePlan) -> bool:
 
 
 def _went_through(lines: Sequence[Mapping[str, Any]]) -> bool:
-
     steps = [line for line in lines if line["kind"] in ("begin", "end")]
     return bool(steps) and (steps[-1]["kind"], steps[-1]["step"]) == ("end", InStep.VERDICT.value)
 

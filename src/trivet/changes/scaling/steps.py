@@ -159,7 +159,6 @@ class ScalingSteps:
                 self._provider(host.name).delete(node)
 
     def _provider(self, name: str) -> Provider:
-
         return provider_for(self._environment, lambda text: self._tell(name, text))
 
     def _stop_services(self, node: Node) -> None:
@@ -221,7 +220,6 @@ class ScalingSteps:
 
 
 def wrong(findings: Iterable[Finding]) -> list[str]:
-
     return [
         f"{item.node or 'cluster'}: {item.service}: {item.reason}"
         for item in findings

@@ -23,11 +23,9 @@ class ForeignKey:
     definition: str
 
     def drop(self, database: str) -> str:
-
         return f"{self._alter(database)} DROP FOREIGN KEY IF EXISTS {identifier(self.name)};"
 
     def add(self, database: str) -> str:
-
         constraint = f"CONSTRAINT {identifier(self.name)} FOREIGN KEY IF NOT EXISTS"
         return f"{self._alter(database)} ADD {constraint} {self.definition};"
 

@@ -76,7 +76,6 @@ def with_keys(php: str, name: str, keys: Sequence[str]) -> str:
 
 
 def opens(keys: Sequence[str], value: str) -> bool:
-
     number, _cipher, text = value.split(":")
     try:
         encrypted = base64.b64decode(text)

@@ -131,7 +131,6 @@ class TargetDatabase:
         self.server.sql(f"{drop(self.source)}; {drop(self._away)}")
 
     def contents(self, database: str) -> Contents:
-
         return Contents.read(self.server.sql(contents_question(database)))
 
     def definitions(self, database: str, views: Sequence[str]) -> str:

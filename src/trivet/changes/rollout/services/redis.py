@@ -49,7 +49,6 @@ def _moved(on: NodeContext, instance: str, clients: ClientCommands, newest: int)
 
 
 def _let_go(on: NodeContext) -> None:
-
     for instance in SESSIONS_FIRST:
         on.let_go(ClientCommands("redis", (instance,)))
 
